@@ -9,7 +9,7 @@ public class CoreTests
     private static readonly ClusterConfig Three = new([N1, N2, N3]);
 
     [Fact]
-    public void Bad_options_are_named_all_at_once()
+    public void All_invalid_options_are_reported_together()
     {
         var options = new RaftOptions { Self = NodeId.None, ElectionTicks = 1, HeartbeatTicks = 0 };
 
@@ -128,7 +128,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void A_hint_that_the_leader_is_gone_counts_once_and_in_its_term_only()
+    public void Leader_gone_hint_is_ignored_if_repeated_or_from_another_term()
     {
         var solo = new Solo().Step(Beat(N2, 2)).Persist();
 
@@ -139,7 +139,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void A_member_says_how_long_ago_it_heard_any_leader()
+    public void A_member_reports_the_time_since_its_last_contact_with_a_leader()
     {
         var solo = new Solo();
         Assert.Equal(-1, solo.Status.TicksSinceLeader);
@@ -178,7 +178,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void A_forwarded_change_is_processed_once_regardless_of_other_forwards()
+    public void Forwarded_membership_changes_are_deduplicated_separately_from_forwarded_commands()
     {
         var solo = new Solo().LeadAndCommit();
         var puts = new Message.ForwardedProposals(N2, N1, new Term(2), [Put(5), Put(7)]);

@@ -14,7 +14,7 @@ public class GoldenTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void Scenario_gives_its_output(string file)
+    public void Scenario_output_matches_its_golden_file(string file)
     {
         var path = Path.Combine(Folder(), file);
 

@@ -47,7 +47,7 @@ public class TermGateTests
 
     // The sender may have become the leader of the current term by the time the response arrives.
     [Fact]
-    public void The_response_to_a_stale_snapshot_offer_does_not_claim_its_entries()
+    public void The_response_to_a_stale_snapshot_offer_acknowledges_no_entries()
     {
         var snapshot = new SnapshotMetadata(Id(9, 1), new LogIndex(1), ClusterConfig.Empty);
 
@@ -108,7 +108,7 @@ public class TermGateTests
     }
 
     [Fact]
-    public void A_pre_vote_in_our_own_term_follows_the_rules_of_a_vote()
+    public void A_pre_vote_for_the_current_term_is_denied_after_voting_for_another_candidate()
     {
         var solo = new Solo().Step(AskVote(N2, 2, Id(1, 1))).Persist();
         solo.Sent.Clear();
@@ -121,7 +121,7 @@ public class TermGateTests
     }
 
     [Fact]
-    public void Forwards_and_reads_are_handled_by_role_and_responses_carry_the_request_number()
+    public void Follower_rejects_forwarded_proposals_and_reads_without_adopting_their_term()
     {
         var solo = new Solo().Step(
             new Message.ForwardedProposals(N2, N1, new Term(9), [Proposal(N2, 1)]),

@@ -119,7 +119,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_3_6_2_no_commit_by_counting_an_older_term()
+    public void Thesis_3_6_2_entries_of_an_older_term_are_not_committed_by_counting_replicas()
     {
         var solo = new Solo([1, 1]).Lead().Persist();
 
@@ -131,7 +131,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_3_8_a_vote_waits_for_its_disk()
+    public void Thesis_3_8_a_vote_is_persisted_before_it_is_sent()
     {
         var solo = new Solo().Step(AskVote(N2, 2, Id(1, 1)));
         Assert.Empty(solo.Sent);
@@ -142,7 +142,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_3_8_a_request_for_votes_waits_for_its_disk()
+    public void Thesis_3_8_a_candidate_persists_its_state_before_it_requests_votes()
     {
         var solo = new Solo().Tick(10).Step(new Message.PreVoteResponse(N2, N1, new Term(2), Granted: true));
         Assert.DoesNotContain(solo.Sent, message => message is Message.VoteRequest);
@@ -153,7 +153,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_3_8_an_acknowledgement_waits_for_its_disk()
+    public void Thesis_3_8_entries_are_persisted_before_they_are_acknowledged()
     {
         var solo = new Solo().Step(Append(N2, 2, Id(1, 1), 0, Entry(2, 2)));
         Assert.Empty(solo.Sent);
@@ -165,7 +165,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_3_8_commit_and_applied_are_learnt_again_after_a_restart()
+    public void Thesis_3_8_commit_and_applied_indexes_are_reset_by_a_restart()
     {
         var solo = new Solo().LeadAndCommit().Apply().Restart();
 

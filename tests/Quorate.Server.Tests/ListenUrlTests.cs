@@ -37,7 +37,7 @@ public sealed class ListenUrlTests
         Assert.Equal(bound, Assert.Single(Resolve(url)).ToString());
 
     [Fact]
-    public void Localhost_is_both_loopback_addresses_where_there_are_two()
+    public void Localhost_binds_both_ipv4_and_ipv6_loopback_if_available()
     {
         var bound = Resolve("http://localhost:2379");
 
@@ -87,7 +87,7 @@ public sealed class ListenUrlTests
     }
 
     [Fact]
-    public void Options_list_every_fault_at_once()
+    public void All_invalid_options_are_reported_together()
     {
         var options = new ServerOptions { ListenClientUrls = ["x", "http://host"], KeysMax = 0, BodyBytesMax = 1 };
 

@@ -62,7 +62,7 @@ public sealed class AbstractModelTests
     }
 
     [Fact]
-    public void Only_entries_of_the_own_term_commit_by_counting()
+    public void Only_entries_of_the_leaders_term_are_committed_by_counting_replicas()
     {
         Assert.True(AbstractRules.MayCommit(leaderTerm: 3, entryTerm: 3, holders: 2, voters: 3));
         Assert.False(AbstractRules.MayCommit(leaderTerm: 3, entryTerm: 2, holders: 2, voters: 3));

@@ -206,7 +206,7 @@ public sealed class HistoryCheckerTests
         return renewal;
     }
 
-    // There is no such lease.
+    // Completes a renewal as rejected because its lease does not exist.
     private void Rejected(Operation renewal, ulong index)
     {
         renewal.Outcome = OperationOutcome.Done;

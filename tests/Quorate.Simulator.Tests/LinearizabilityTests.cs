@@ -16,7 +16,7 @@ public sealed class LinearizabilityTests
         Write(0, 1, "a"), Read(2, 3, null));
 
     [Fact]
-    public void A_read_during_a_write_may_see_either() => Accepts(
+    public void A_read_during_a_write_may_see_the_old_or_the_new_value() => Accepts(
         Write(0, 1, "a"), Write(2, 9, "b"), Read(3, 4, "a"), Read(5, 6, "b"));
 
     [Fact]

@@ -15,14 +15,14 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void Seeds_with_upgrades_are_clean_and_refuse_the_old_build_in_every_way()
+    public void Seeds_with_upgrades_pass_and_cover_every_way_to_reject_an_old_build()
     {
         Assert.True(Workload.TryLoad("upgrade", out var scenario, out var error), error);
         var faults = new FaultTable();
         static bool IsWanted(FaultKind kind) =>
             kind is >= FaultKind.MachineUpgraded and <= FaultKind.EarlyCommandRefused;
 
-        // Which seeds reach the rare cases changes whenever the node's code does.
+        // Run extra seeds until the rare cases have occurred, because any code change alters which seeds reach them.
         for (var seed = 1UL; seed <= 12 || (seed <= 100 && faults.NeverFired.Any(IsWanted)); seed++)
         {
             var result = SeedResult.Of(seed, new RunOptions { Workload = scenario });

@@ -1,6 +1,6 @@
 namespace Quorate.Simulator.Tests;
 
-/// <summary>The checker of transactions, on histories that are made by hand.</summary>
+/// <summary>Tests the serializability checker on fixed example histories.</summary>
 public sealed class SerializabilityTests
 {
     [Theory]

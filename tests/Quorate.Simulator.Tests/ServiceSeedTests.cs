@@ -10,7 +10,7 @@ public sealed class ServiceSeedTests
         var faults = new FaultTable();
         static bool IsWanted(FaultKind kind) => kind is >= FaultKind.CallServed and <= FaultKind.CallAtRemoved;
 
-        // Which seeds reach the rare states changes with every change of the node.
+        // Run extra seeds until the rare states have occurred, because any code change alters which seeds reach them.
         for (var seed = 1UL; seed <= 3 || (seed <= 30 && faults.NeverFired.Any(IsWanted)); seed++)
         {
             var result = Run(seed % 3 == 0 ? "service-lost-log" : "service", seed);

@@ -81,7 +81,7 @@ public sealed class SimDiskTests
     }
 
     [Fact]
-    public void After_a_failed_sync_the_next_one_succeeds_and_keeps_nothing()
+    public void Sync_after_a_failed_sync_succeeds_without_making_the_data_durable()
     {
         var table = new FaultTable();
         var losses = 0;

@@ -1,12 +1,12 @@
 namespace Quorate.Simulator.Tests;
 
 /// <summary>
-/// A single-key history, valid or with one wrong read, for both checkers: the search, which does not see the log, and
-/// the linear checker, which does.
+/// Generates a single-key history that is valid or has one wrong read. It is used to compare two checkers: the
+/// linearizability search, which does not see the log, and the linear-time checker, which does.
 /// </summary>
 internal static class SmallHistory
 {
-    /// <summary>The history for the search, and what the linear checker says of it.</summary>
+    /// <summary>Returns a random history for the search, and whether the linear-time checker accepts it.</summary>
     public static (IReadOnlyList<RegisterOperation> Register, bool IsAccepted) Draw(SimRandom random)
     {
         var register = new List<RegisterOperation>();

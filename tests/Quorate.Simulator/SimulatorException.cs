@@ -1,6 +1,6 @@
 namespace Quorate.Simulator;
 
-/// <summary>The simulator itself, or the way a node uses it, is wrong.</summary>
+/// <summary>Reports a bug in the simulator, or in how a node uses it.</summary>
 internal sealed class SimulatorException(string because) : Exception(because);
 
 /// <summary>A checker has found an invariant violation.</summary>

@@ -26,7 +26,7 @@ public sealed class BoltTests
     }
 
     [Fact]
-    public void Content_is_read_once_and_only_as_far_as_it_is_written()
+    public void Writer_reads_its_input_lazily()
     {
         var (entries, read) = (Entries(2000, 1000), 0);
         var counted = entries.Select(entry => (Entry: entry, Count: read++).Entry);
@@ -38,7 +38,8 @@ public sealed class BoltTests
         Assert.InRange(read, 1, 1000);
     }
 
-    // bbolt panics when it deletes below such a branch. 170 of these keys fill one.
+    // bbolt panics when it deletes a key under a branch page that has a single child. A branch page holds 170 of this
+    // test's keys.
     [Fact]
     public void No_branch_has_a_single_child()
     {
@@ -77,7 +78,7 @@ public sealed class BoltTests
     [Fact]
     public void Damaged_structure_neither_crashes_nor_hangs_the_reader()
     {
-        // Three leaves, their branch on page 6, and the root.
+        // The file has three leaf pages, their branch on page 6, and the root.
         using var file = FileOf(new BoltWriter([new("b", Entries(9, 1000))]));
         var (was, complaints) = (new byte[1], new HashSet<string>());
 

@@ -257,7 +257,7 @@ public sealed class CrashingFileSystem : IFileSystem
 /// <summary>A write that no sync has followed.</summary>
 public sealed record UnsyncedWrite(long Offset, byte[] Bytes);
 
-/// <summary>Bytes as they are read, and as they were when last synced.</summary>
+/// <summary>An in-memory file with its current content and its content at the last sync.</summary>
 public sealed class MemoryFile
 {
     private readonly List<UnsyncedWrite> _unsynced = [];

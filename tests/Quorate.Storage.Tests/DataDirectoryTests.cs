@@ -84,7 +84,7 @@ public sealed class DataDirectoryTests
     [InlineData("segments")]
     [InlineData("all")]
     [InlineData("zeros")]
-    public void A_log_that_is_gone_is_damage(string what)
+    public void Missing_log_is_reported_as_damage(string what)
     {
         Create().Dispose();
         var first = Assert.Single(_disk.Paths, path => path.EndsWith(".wal", StringComparison.Ordinal));
@@ -134,7 +134,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Newer_format_is_rejected_as_such_and_a_flipped_byte_in_both_copies_is_damage()
+    public void Byte_flipped_in_both_identity_copies_is_reported_as_damage_or_as_a_newer_format()
     {
         Create().Dispose();
         var whole = _disk.Content("data/identity");

@@ -202,7 +202,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Reset_leaves_nothing_of_recoveries_and_of_what_they_kept()
+    public void Reset_deletes_all_files_left_by_earlier_recoveries()
     {
         var disk = MakeOld();
         Take(disk, Step.Recover);
@@ -290,7 +290,7 @@ public sealed class DirectoryStepTests
         }
     }
 
-    // Both copies of its only frame.
+    // Damages both copies of the log's only frame.
     private static void DamageLog(CrashingFileSystem disk)
     {
         for (var offset = 512; offset < Options.SegmentBytes; offset += 512)

@@ -58,7 +58,7 @@ public sealed class EntryRecordTests
     [Fact]
     public void Checksum_matches_the_standard_crc32c()
     {
-        // RFC 3720, B.4: 32 zeros, 32 ones, and the digits of the check value.
+        // Test vectors: 32 bytes of 0x00 and of 0xFF (RFC 3720, B.4), and the standard CRC check string.
         Assert.Equal(0x8A9136AAu, Crc32C.Of(new byte[32]));
         Assert.Equal(0x62A8AB43u, Crc32C.Of(Enumerable.Repeat((byte)0xFF, 32).ToArray()));
         Assert.Equal(0xE3069283u, Crc32C.Of("123456789"u8));

@@ -21,7 +21,7 @@ public sealed class LogArenaTests
     }
 
     [Fact]
-    public void Replaced_tail_is_gone_and_its_memory_stays_until_its_write_is_durable()
+    public void Truncated_records_are_not_found_but_their_memory_stays_valid_for_the_pending_write()
     {
         Fill(1, 2, term: 1);
         _arena.HandedToDisk(new WriteId(1), Range(1, 2));
@@ -57,7 +57,7 @@ public sealed class LogArenaTests
     }
 
     [Fact]
-    public void Chunk_with_records_that_were_not_handed_out_stays()
+    public void Chunk_is_kept_while_it_has_records_that_were_not_submitted_to_disk()
     {
         Fill(1, 6, term: 1);
         _arena.HandedToDisk(new WriteId(1), Range(1, 1));
@@ -126,7 +126,7 @@ public sealed class LogArenaTests
     }
 
     [Fact]
-    public void Records_enter_in_order()
+    public void Reserving_a_record_out_of_order_throws()
     {
         Fill(1, 2, term: 1);
 

@@ -36,7 +36,7 @@ public sealed class MemoryFileSystemTests
     }
 
     [Fact]
-    public void File_reads_what_a_plain_array_reads()
+    public void File_content_matches_a_plain_array_model()
     {
         _files.CreateDirectory("d");
         using var file = _files.Create("d/f");

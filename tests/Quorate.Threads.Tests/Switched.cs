@@ -112,7 +112,7 @@ internal static class Volatile
         return at;
     }
 
-    // One thread runs at a time.
+    // No real memory barrier is needed, because only one thread runs at a time.
     public static void ReadBarrier() => Schedule.Point();
 
     public static void Write<T>(ref T at, T value)

@@ -17,7 +17,7 @@ internal static class FreePorts
     private static readonly HashSet<int> Foreign =
         [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port)];
 
-    // A block belongs to the process that listens at its first port.
+    // A process claims a block of ports by listening on the block's first port.
     private static readonly List<Socket> Claims = [];
     private static int _next;
     private static int _end;

@@ -25,7 +25,8 @@ internal sealed class MemoryRot(string key, bool inHeader) : IChangeSink
             view.ReadChanges(view.CompactRevision.Value, rot, out _);
             Assert.True(rot._hasStruck, $"{key} is not there");
 
-            // A value from a segment file was only a copy.
+            // If the value was read from a segment file, only a temporary copy was corrupted. Corrupt the header
+            // instead.
             if (!inHeader && view.Stats.Segments > 0 && ValueOf(view, key) == before)
             {
                 Strike(view, key, inHeader: true);

@@ -20,7 +20,10 @@ internal sealed record StoredFixture(
     public static StoredFixture Read(string name) => JsonSerializer.Deserialize<StoredFixture>(
         File.ReadAllBytes(Path.Combine(Folder, $"{name}.json")), JsonSerializerOptions.Web)!;
 
-    /// <summary>The files of a fixture by their relative paths. The bytes are valid until the next file.</summary>
+    /// <summary>
+    /// Enumerates a fixture's files with their relative paths. Each file's bytes are valid only until the next file is
+    /// read.
+    /// </summary>
     public static IEnumerable<(string Path, ReadOnlyMemory<byte> Bytes)> Files(string name)
     {
         using var unzipped = new GZipStream(

@@ -31,7 +31,7 @@ public sealed class PromisesTests
     }
 
     [Fact]
-    public void Only_messages_that_wait_for_fsync_report_durability_whether_encoded_or_not()
+    public void Only_messages_sent_after_fsync_promise_durability_and_encoding_preserves_the_promise()
     {
         foreach (var message in Samples.Plain)
         {

@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>One of every message, with numbers that are all different.</summary>
+/// <summary>A sample of every peer message type. The numbers in its fields differ from each other.</summary>
 internal static class Samples
 {
     public static readonly NodeId Self = new(1);
@@ -47,7 +47,7 @@ internal static class Samples
         return record;
     }
 
-    /// <summary>Three entries after 40@4. The last is a configuration.</summary>
+    /// <summary>Three entries that follow index 40 of term 4. The last is a configuration entry.</summary>
     public static IReadOnlyList<ReadOnlyMemory<byte>> Records { get; } =
     [
         Record(8, 41, EntryKind.Noop, []),

@@ -11,7 +11,7 @@ public sealed class UnknownFrameTests
     [Theory]
     [InlineData(99, 0, "kind 99, UnknownKind")]
     [InlineData(24, 7, "group 7, UnknownGroup")]
-    public void Frame_of_a_newer_version_is_answered_and_the_link_stays(byte kind, uint group, string words)
+    public void Frame_of_a_newer_version_gets_a_response_and_the_link_stays_open(byte kind, uint group, string words)
     {
         var (one, two) = Linked();
         var connection = _network.Connections.Single(pair => pair.Dialer.Remote == two.Url);
@@ -32,7 +32,7 @@ public sealed class UnknownFrameTests
     }
 
     [Fact]
-    public void Frame_for_an_unknown_group_is_answered_whatever_its_sender_and_receiver()
+    public void Frame_for_an_unknown_group_is_rejected_and_the_link_stays_open()
     {
         var (one, two) = Linked();
         var connection = _network.Connections.Single(pair => pair.Dialer.Remote == two.Url);
@@ -58,7 +58,7 @@ public sealed class UnknownFrameTests
     }
 
     [Fact]
-    public void Unknown_kind_before_the_handshake_is_through_ends_the_connection()
+    public void Unknown_frame_kind_during_the_handshake_closes_the_connection()
     {
         var one = new HubMember(_network, 1);
         var dialer = new Stranger();
@@ -73,7 +73,7 @@ public sealed class UnknownFrameTests
     }
 
     [Fact]
-    public void Frames_of_two_groups_come_to_two_sinks_over_one_link()
+    public void Two_groups_share_one_link_and_each_receives_only_its_own_frames()
     {
         var (one, two) = Linked();
         var (first, second) = (new HubMember(_network, 8), new HubMember(_network, 9));

@@ -20,16 +20,16 @@ internal sealed class LeftDirectory(int number)
     public DirectoryIdentity Identity { get; init; } =
         new(Cluster, new NodeId((ulong)number), DirectoryOf(number), $"n{number}");
 
-    /// <summary>The highest index that it knows to be committed.</summary>
+    /// <summary>The highest index that this member knows to be committed.</summary>
     public ulong Commit { get; init; }
 
-    /// <summary>The newest term that it has seen; at least that of its last entry.</summary>
+    /// <summary>The member's current term, which is at least the term of its last entry.</summary>
     public ulong Term { get; init; }
 
     /// <summary>The snapshot's last index. The log starts after it.</summary>
     public int SnapshotAt { get; init; }
 
-    /// <summary>The members whose directory ids it has recorded.</summary>
+    /// <summary>The peers whose directory ids this member has recorded.</summary>
     public IReadOnlyList<PeerNote> Met { get; init; } = [];
 
     /// <summary>
@@ -72,7 +72,7 @@ internal sealed class LeftDirectory(int number)
         return this;
     }
 
-    /// <summary>Adds an entry that only a newer program knows.</summary>
+    /// <summary>Adds an entry that only a newer release can decode.</summary>
     public LeftDirectory FromTheFuture(ulong term)
     {
         _entries.Add((term, EntryKind.Command, [255, 255, 255]));

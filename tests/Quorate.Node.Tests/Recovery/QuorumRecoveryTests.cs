@@ -151,7 +151,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void Log_of_a_newer_program_is_rejected_and_stays_as_it_was()
+    public void Log_of_a_newer_release_is_rejected_and_left_unchanged()
     {
         var files = new MemoryFileSystem();
         var left = new LeftDirectory(1).Puts(2).FromTheFuture(2).On(files);
@@ -164,7 +164,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void What_was_recovered_can_be_recovered_again()
+    public void Recovered_directory_can_be_recovered_again()
     {
         var files = new MemoryFileSystem();
         var left = new LeftDirectory(1).Puts(2, 2).On(files);

@@ -31,7 +31,8 @@ public sealed class RecoveryPlanTests
         Assert.Equal("n2", Judge(new LeftDirectory(2).Puts(2), new LeftDirectory(1).Puts(2)).Name);
     }
 
-    // Figure 3.7 of the thesis: a leader of term 3 wrote alone, then others committed entry 2 of term 2 in term 4.
+    // As in figure 3.7 of the Raft thesis: the leader of term 3 appended an entry at index 2 but never replicated it.
+    // In term 4, the other members committed an older entry, from term 2, at that index.
     [Fact]
     public void Newer_log_that_lacks_a_committed_entry_is_rejected()
     {
@@ -72,7 +73,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Snapshot_beyond_the_log_takes_its_place()
+    public void Snapshot_that_is_ahead_of_the_log_replaces_the_log()
     {
         var left = new LeftDirectory(1) { SnapshotAt = 4 }.Puts(2, 2, 2).On(_files);
         var old = new LeftDirectory(2).Puts(2).On(_files);
@@ -120,7 +121,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Majority_of_the_voters_loses_nothing()
+    public void Plan_has_a_majority_if_two_of_three_voters_are_surveyed()
     {
         var plan = Judge(new LeftDirectory(1) { Commit = 2 }.Puts(2), new LeftDirectory(3).Puts(2));
 
@@ -142,7 +143,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Wiped_directory_with_the_old_ids_does_not_count()
+    public void Wiped_directory_with_the_old_ids_does_not_count_toward_a_majority()
     {
         var own = new LeftDirectory(1)
         {
@@ -199,7 +200,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Own_directory_that_has_not_caught_up_since_it_lost_its_log_does_not_count()
+    public void Own_directory_that_lost_its_log_does_not_count_toward_a_majority_until_it_catches_up()
     {
         var own = new LeftDirectory(1) { LastHeld = new EntryId(new Term(2), new LogIndex(9)) }.Puts(2, 2);
 
@@ -234,7 +235,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Directories_that_lack_what_a_majority_acknowledged_are_older_copies()
+    public void Majority_of_directories_that_lack_a_committed_entry_are_reported_as_possible_old_copies()
     {
         var own = new LeftDirectory(1) { Commit = 3 }.Puts(2, 2);
 
@@ -245,7 +246,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Directory_of_a_later_term_without_the_committed_entry_does_not_count()
+    public void Directory_that_lacks_a_committed_entry_does_not_count_toward_a_majority_despite_a_later_term()
     {
         var committed = new LeftDirectory(2) { Commit = 2, Term = 4 }.Puts(2);
 

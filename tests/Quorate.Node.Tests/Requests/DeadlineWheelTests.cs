@@ -35,7 +35,7 @@ public sealed class DeadlineWheelTests
     }
 
     [Fact]
-    public void A_long_pause_misses_nothing()
+    public void No_deadline_is_missed_after_a_long_pause()
     {
         for (var tick = 1; tick <= 3000; tick += 7)
         {

@@ -88,7 +88,7 @@ public sealed class PendingReadsTests
     }
 
     [Fact]
-    public void A_read_that_was_not_applied_in_time_is_not_confirmed_and_names_its_index()
+    public void A_read_that_times_out_waiting_for_apply_is_unconfirmed_and_reports_its_read_index()
     {
         var waiter = new Waiter();
         _reads.Confirmed(Begin([new ReadRequest(100, waiter)]), new LogIndex(7), _completions);

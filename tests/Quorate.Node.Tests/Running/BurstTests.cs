@@ -24,7 +24,7 @@ public sealed class BurstTests
     }
 
     [Fact]
-    public void Requests_of_one_burst_share_a_turn()
+    public void Requests_of_one_burst_are_handled_in_a_single_run_of_the_pump()
     {
         var (posted, turns) = (0, new List<int>());
         var pump = new SharedPump("test", _ => Turn(), fault => throw fault);

@@ -99,7 +99,7 @@ public sealed class NodeStarterTests
     }
 
     [Fact]
-    public void Default_name_yields_to_the_name_in_the_directory()
+    public void Stored_name_overrides_the_default_name()
     {
         Open(new Start());
 

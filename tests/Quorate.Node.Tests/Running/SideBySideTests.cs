@@ -6,7 +6,7 @@ public sealed class SideBySideTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public void Both_run_at_once()
+    public void Both_actions_run_concurrently()
     {
         using var both = new Barrier(2);
 
@@ -14,7 +14,7 @@ public sealed class SideBySideTests
     }
 
     [Fact]
-    public void Fault_of_the_second_is_thrown_to_the_caller() =>
+    public void Exception_of_the_second_action_is_thrown_to_the_caller() =>
         Assert.Throws<FormatException>(() => SideBySide.Run(() => { }, () => throw new FormatException()));
 
     [Fact]

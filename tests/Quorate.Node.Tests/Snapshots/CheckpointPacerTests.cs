@@ -9,7 +9,7 @@ public sealed class CheckpointPacerTests
     [InlineData(1, 8, 10)]
     [InlineData(5, 14, 17)]
     [InlineData(14, 31, 33)]
-    public void A_checkpoint_is_written_as_fast_as_the_load_requires(int loadMiBPerSecond, int least, int most)
+    public void Checkpoint_write_rate_follows_the_rate_of_incoming_writes(int loadMiBPerSecond, int least, int most)
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "data", InitialCluster = [] };
         var (pacer, unflushed, written) = (new CheckpointPacer(options, 16 * MiB), 16L * MiB, 0L);

@@ -15,7 +15,7 @@ public sealed class SnapshotReceiverTests
     private readonly Acks _acks = new();
 
     [Fact]
-    public void Snapshot_of_a_later_feature_level_is_rejected_before_the_core_hears_of_it()
+    public void Snapshot_of_a_later_feature_level_is_rejected_before_it_reaches_the_Raft_core()
     {
         var files = new MemoryFileSystem();
         using var directory = NewDirectory(files);

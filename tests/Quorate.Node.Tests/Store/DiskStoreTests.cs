@@ -25,7 +25,7 @@ public sealed class DiskStoreTests
     }
 
     [Fact]
-    public void Disk_space_returns_after_a_compaction_but_not_while_a_view_needs_it()
+    public void Disk_space_is_freed_after_a_compaction_but_not_while_a_view_needs_it()
     {
         using var cluster = Start(1);
         var node = cluster.Leader;

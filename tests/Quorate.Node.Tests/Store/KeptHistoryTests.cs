@@ -4,7 +4,7 @@ using static Quorate.Node.Tests.Store.StoreSteps;
 
 namespace Quorate.Node.Tests.Store;
 
-/// <summary>Members with a compacted version of key 3 that only a policy keeps.</summary>
+/// <summary>In these tests, key 3 has a version below the compact revision that a retention policy keeps.</summary>
 public sealed class KeptHistoryTests
 {
     [Fact]
@@ -44,7 +44,7 @@ public sealed class KeptHistoryTests
         Run(cluster, PutOf(3));
         var oneVersion = node.Host.Status.StateBytes;
 
-        // The flag and the stamp of docs/format/stamps.md, without an author.
+        // Adds the stamp flag (8) and a timestamp without an author to the encoded put; see docs/format/stamps.md.
         var put = CommandCodec.ToBytes(PutOf(3));
         var time = BitConverter.GetBytes(cluster.Clock.GetUtcNow().ToUnixTimeMilliseconds() << 20);
         node.Propose([.. put[..2], 8, .. time, .. put[3..]]);

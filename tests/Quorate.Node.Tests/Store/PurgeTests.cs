@@ -4,7 +4,7 @@ using static Quorate.Node.Tests.Store.StoreSteps;
 
 namespace Quorate.Node.Tests.Store;
 
-/// <summary>A purged value leaves every file of every member.</summary>
+/// <summary>A purged value is erased from every file of every member.</summary>
 public sealed class PurgeTests
 {
     private static readonly byte[] Secret = [.. "correct horse"u8];
@@ -29,7 +29,7 @@ public sealed class PurgeTests
     }
 
     [Fact]
-    public void A_value_that_is_already_compacted_is_erased_once()
+    public void Purging_a_compacted_value_erases_it_and_a_restart_does_not_repeat_the_work()
     {
         using var cluster = StartWithSecret(members: 1);
         using var log = new LineLogger();

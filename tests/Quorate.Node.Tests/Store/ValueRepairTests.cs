@@ -30,7 +30,7 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
-    public void Apply_waits_in_the_middle_of_a_batch_and_of_a_transaction()
+    public void Apply_can_wait_for_a_repair_in_the_middle_of_a_batch_and_of_a_transaction()
     {
         using var cluster = Filled(3);
         var (leader, victim) = (cluster.Leader, cluster.Follower);
@@ -148,7 +148,7 @@ public sealed class ValueRepairTests
     [Theory]
     [InlineData(0x10, false)]
     [InlineData(0xFF, true)]
-    public void A_lone_member_survives_a_damaged_index_beside_a_lost_value(byte bits, bool isRunning)
+    public void A_lone_member_keeps_its_other_keys_if_both_an_index_and_a_value_are_damaged(byte bits, bool isRunning)
     {
         using var cluster = Filled(1);
         var node = cluster.Leader;
@@ -199,7 +199,7 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
-    public void A_repaired_value_is_saved_soon_however_often_its_rewrite_has_failed()
+    public void A_repaired_value_is_saved_promptly_even_after_repeated_write_failures()
     {
         using var cluster = Filled(3);
         var disk = new FullDisk();

@@ -13,7 +13,7 @@ public sealed class Format1CommandTests
     [InlineData(5L, 5L)]
     [InlineData(-7L, -1L)]
     [InlineData(long.MinValue, -1L)]
-    public void Compaction_keeps_its_meaning(long stored, long? expected)
+    public void Compact_command_keeps_its_meaning_after_conversion(long stored, long? expected)
     {
         var converted = Format1Command.Convert([1, 4, .. BitConverter.GetBytes(stored)]);
 

@@ -70,7 +70,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Too_little_free_space_is_reported_and_the_space_is_given_back()
+    public void Migration_without_enough_free_space_fails_and_leaves_the_directory_unchanged()
     {
         var old = Load(Faults, "trimmed");
         var disk = old.Copy();
@@ -113,7 +113,7 @@ public sealed class MigrationTests
     [InlineData("installed")]
     [InlineData("uncommitted")]
     [InlineData("truncated")]
-    public void Survey_changes_nothing_and_sees_what_the_migration_keeps(string name)
+    public void Survey_is_read_only_and_gives_the_same_result_before_and_after_migration(string name)
     {
         var old = Load(Faults, name);
         var disk = old.Copy();
@@ -181,7 +181,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Damaged_snapshot_is_dropped_only_if_the_rest_covers_it()
+    public void Damaged_snapshot_is_dropped_only_if_the_remaining_files_hold_its_data()
     {
         var old = Load(Faults, "trimmed");
         var snapshots = old.Paths.Where(path => path.EndsWith(".snap", StringComparison.Ordinal)).ToList();
@@ -221,7 +221,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Member_that_was_removed_before_a_snapshot_is_dropped_from_it()
+    public void Migrated_snapshot_omits_members_that_were_already_removed()
     {
         var files = StoredContent.Load(new MemoryFileSystem(), "4a9c240-cluster", "n1");
         using var directory = DataDirectory.Open(files, "/data/n1");
@@ -274,7 +274,9 @@ public sealed class MigrationTests
         return $"{survey.HardState} last={survey.Last} committed={survey.Committed} {survey.Config} {peers}";
     }
 
-    /// <summary>Where each copy of each frame is, oldest first; not the old frames in recycled segments.</summary>
+    /// <summary>
+    /// Returns the position of each copy of each WAL frame, oldest first. Skips stale frames in recycled segments.
+    /// </summary>
     private static List<(string Segment, int Offset)> Frames(CrashingFileSystem disk) =>
     [
         .. from path in disk.Paths

@@ -11,7 +11,7 @@ internal static class StoredContent
 {
     public static readonly WalOptions Log = new() { SegmentBytes = 16 * 1024, SegmentsAhead = 1 };
 
-    /// <summary>Copies the directories of a fixture to <c>/data</c>, or only one of them.</summary>
+    /// <summary>Copies a fixture's data directories to <c>/data</c>: the named one, or all if none is named.</summary>
     public static T Load<T>(T files, string fixture, string? directory = null)
         where T : IFileSystem
     {
@@ -64,7 +64,7 @@ internal static class StoredContent
         return BytesOf(machine);
     }
 
-    /// <summary>A state as the bytes of a snapshot.</summary>
+    /// <summary>Serializes a state machine as a snapshot.</summary>
     public static byte[] BytesOf(StateMachine machine)
     {
         using var snapshot = machine.BeginSnapshot();

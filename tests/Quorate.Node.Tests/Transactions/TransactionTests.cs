@@ -31,7 +31,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Commit_that_is_repeated_at_a_member_that_knows_it_only_from_a_snapshot_is_applied_once()
+    public void Retried_commit_is_applied_once_even_at_a_member_that_caught_up_from_a_snapshot()
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 5);
         var leader = UntilReady(cluster);
@@ -96,7 +96,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Conflict_history_is_bounded_and_loses_no_count()
+    public void Conflict_report_limits_its_details_but_counts_every_conflict()
     {
         var book = new ConflictBook();
         for (var i = 0; i < 1500; i++)

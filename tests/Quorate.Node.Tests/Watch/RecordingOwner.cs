@@ -5,7 +5,7 @@ namespace Quorate.Node.Tests;
 /// <summary>Records what its watchers receive.</summary>
 internal sealed class RecordingOwner : IWatchOwner
 {
-    /// <summary>How many more batches it accepts.</summary>
+    /// <summary>How many more event batches this owner accepts.</summary>
     public int Credit { get; set; } = int.MaxValue;
 
     /// <summary>Called for each batch that is offered.</summary>

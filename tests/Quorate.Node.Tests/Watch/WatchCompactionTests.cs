@@ -53,7 +53,7 @@ public sealed class WatchCompactionTests : IDisposable
     }
 
     [Fact]
-    public void Watcher_that_the_burst_itself_has_slowed_down_receives_everything()
+    public void Briefly_stalled_watcher_receives_all_events_despite_a_compaction()
     {
         _owner.Credit = 0;
         WriteAndCompactDuringPause();

@@ -60,7 +60,7 @@ public sealed class WatchCrowdTests : IDisposable
     }
 
     [Fact]
-    public void Watchers_of_a_full_stream_are_not_read_again_until_it_is_their_turn()
+    public void Events_are_not_offered_again_to_every_watcher_of_a_full_stream()
     {
         const int Watchers = 1000;
         var owner = new RecordingOwner { Credit = 10 };
@@ -124,7 +124,7 @@ public sealed class WatchCrowdTests : IDisposable
     [InlineData(2, 2000)]
     [InlineData(3, 8000)]
     [InlineData(4, 1 << 20)]
-    public void Every_watcher_receives_exactly_its_events_by_whichever_path(int seed, int stepBytes)
+    public void Every_watcher_receives_exactly_its_events_however_the_hub_reads_them(int seed, int stepBytes)
     {
         _hub = new WatchHub(_machine.OpenView, stepBytes);
         var random = new Random(seed);

@@ -56,7 +56,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Watcher_may_begin_in_the_past_and_then_continues_with_the_others()
+    public void Watcher_from_a_past_revision_receives_the_history_and_then_new_events()
     {
         Put("a", "1");
         Put("a", "2");
@@ -118,7 +118,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Watcher_of_compacted_history_gets_the_oldest_available_revision()
+    public void Watcher_at_a_compacted_revision_is_notified_of_the_oldest_available_revision()
     {
         Put("a", "1");
         Put("a", "2");
@@ -133,7 +133,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Slow_watcher_is_told_when_compaction_passes_it()
+    public void Slow_watcher_is_notified_when_its_unread_events_are_compacted()
     {
         Watch("a");
         _owner.HasRoom = false;
@@ -192,7 +192,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Large_history_comes_in_pieces_and_each_change_once()
+    public void Large_history_is_delivered_in_batches_without_duplicates()
     {
         var value = new string('x', 1000);
         for (var i = 0; i < 3000; i++)

@@ -19,7 +19,7 @@ public sealed class WatchRoomTests
 
     // One watcher finds the buffer full, the client reads part of it, and then a second watcher checks.
     [Fact]
-    public void Later_check_does_not_clear_the_full_state()
+    public void Checking_a_partly_drained_buffer_does_not_clear_its_full_state()
     {
         _room.Take(6);
         _room.Take(6);
@@ -40,7 +40,7 @@ public sealed class WatchRoomTests
     }
 
     [Fact]
-    public void Under_memory_pressure_the_buffer_is_full_at_a_sixteenth_until_half_of_that_is_read()
+    public void Memory_pressure_lowers_the_full_and_resume_thresholds_to_a_sixteenth()
     {
         var room = new WatchRoom(max: 160);
         room.Take(10);

@@ -283,7 +283,7 @@ internal sealed partial class FuzzRun
             return;
         }
 
-        // Mostly in order, sometimes not.
+        // Usually picks the oldest message, and sometimes a random one to reorder them.
         var at = _random.Chance(70) ? 0 : _random.Below(_network.Count);
         var message = _network[at];
         if (!_random.Chance(8))

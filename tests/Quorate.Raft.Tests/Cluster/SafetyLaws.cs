@@ -27,7 +27,8 @@ internal sealed class SafetyLaws
         Assert.Equal(metadata.Last, _committed[(int)metadata.Last.Index.Value].Id);
 
     /// <summary>
-    /// Checks an accepted change: one at a time, on a committed configuration, after an entry of the leader's term.
+    /// Checks that a leader accepts a membership change only after the previous configuration and an entry of its own
+    /// term are committed, so that changes happen one at a time.
     /// </summary>
     public void OnChange(RaftCore core, ConfigOutcome outcome)
     {

@@ -138,7 +138,7 @@ internal sealed class Solo
         return this;
     }
 
-    /// <summary>Leads, with its no-op durable and committed by n2.</summary>
+    /// <summary>Makes n1 the leader, and commits its durable no-op with an acknowledgement from n2.</summary>
     public Solo LeadAndCommit()
     {
         Lead().Persist().Step(Accepted(N2, Status.HardState.Term.Value, Status.Last.Index.Value));

@@ -19,7 +19,7 @@ internal sealed class TestDisk
 
     public int PendingCount => _pending.Count;
 
-    /// <summary>The last entry it had when it lost its log.</summary>
+    /// <summary>The member's last entry at the time when it lost its log.</summary>
     public EntryId LastHeld { get; private set; }
 
     public void Format(HardState hardState, IReadOnlyList<EntryHeader> entries, IReadOnlyList<ConfigEntry> configs)
@@ -49,7 +49,7 @@ internal sealed class TestDisk
         LogWrite write, EntryHeader[] entries, ConfigEntry[] configs, Message[] held, SnapshotMetadata? tables) =>
         _pending.Enqueue(new PendingWrite(write, entries, configs, held, tables));
 
-    /// <summary>These messages also wait for the newest write in flight.</summary>
+    /// <summary>Holds these messages until the newest pending write is durable.</summary>
     public void HoldAlso(IReadOnlyList<Message> held)
     {
         var writes = _pending.ToArray();

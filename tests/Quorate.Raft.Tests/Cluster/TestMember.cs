@@ -39,7 +39,7 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
 
     public int ApplyCount => _toApply.Count;
 
-    /// <summary>Writes that are durable and that the core has not been told of.</summary>
+    /// <summary>The number of writes that are durable but not yet reported to the Raft core.</summary>
     public int SyncedCount => _synced.Count;
 
     public void Start()
@@ -101,7 +101,7 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
         Turn();
     }
 
-    /// <summary>Makes the oldest write durable, sends what was held for it, and tells the core.</summary>
+    /// <summary>Makes the oldest write durable, sends the messages that waited for it, and notifies the core.</summary>
     public void Persist()
     {
         Sync();
@@ -109,7 +109,8 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
     }
 
     /// <summary>
-    /// The log thread has synced the oldest write and sends what was held; the core does not know yet.
+    /// Syncs the oldest write and sends the messages that waited for it, as the log thread does. It does not notify the
+    /// core.
     /// </summary>
     public void Sync()
     {

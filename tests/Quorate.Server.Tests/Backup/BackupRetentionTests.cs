@@ -31,7 +31,8 @@ public sealed class BackupRetentionTests : IAsyncLifetime
 
     public Task DisposeAsync() => Task.CompletedTask;
 
-    // The model records which writes each backup holds. Member and cluster ids never change, as in a repeated restore.
+    // The model records which writes each backup holds. Member and cluster ids never change, as when the same restore
+    // is run several times.
     [Fact]
     public void No_backed_up_write_is_lost_through_elections_failures_restores_and_rollbacks()
     {

@@ -97,7 +97,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rollback_is_backed_up_at_once_and_only_the_partial_file_is_deleted()
+    public async Task Rolled_back_node_backs_up_at_once_and_keeps_the_earlier_backup_but_not_a_partial_file()
     {
         _node.Backup = _node.Backup with { Interval = TimeSpan.FromDays(1), Keep = 1, Gzip = true };
         await _node.StartAsync();

@@ -6,7 +6,10 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Tests.ColdReads;
 
-/// <summary>A read that would block an I/O thread or the node loop fails, and a request repeats it elsewhere.</summary>
+/// <summary>
+/// A read fails if it would block an I/O thread or the node loop. The request then retries the read on a thread that
+/// may block.
+/// </summary>
 public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture<ColdCluster.OfOne>
 {
     [Fact]
@@ -19,7 +22,7 @@ public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture
     }
 
     [Fact]
-    public async Task Read_that_turns_out_to_be_cold_runs_only_when_the_scheduler_runs_it()
+    public async Task Read_that_unexpectedly_needs_the_disk_is_deferred_to_the_scheduler()
     {
         var scheduler = new ManualScheduler();
         var values = new ValueReads(scheduler, TimeProvider.System, NullLogger.Instance);
@@ -49,7 +52,7 @@ public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture
     }
 
     [Fact]
-    public async Task Cold_read_counts_as_unsent_while_it_waits_for_the_disk()
+    public async Task Cold_read_counts_toward_the_send_backlog_while_it_waits_for_the_disk()
     {
         using var memory = new MemoryReservation(new MemoryAccount(new MemoryBudget(1 << 30)));
         var (scheduler, unsent) = (new ManualScheduler(), new SendBacklog(memory.Account));
@@ -66,7 +69,7 @@ public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture
         Assert.Equal(0, unsent.Bytes);
     }
 
-    /// <summary>Turns the check on for every node of this test project.</summary>
+    /// <summary>Makes blocking reads on I/O threads and in loops fail, for every node of this test project.</summary>
     [ModuleInitializer]
     internal static void EnableCheck() => BlockingReads.IsStrict = true;
 

@@ -51,7 +51,7 @@ public abstract class ColdCluster : IAsyncLifetime
 
         await Eventually.HoldsAsync(async () =>
         {
-            // Entries that change nothing, until a checkpoint is due.
+            // Appends log entries that change nothing, until they trigger a checkpoint.
             await Kv.DeleteRangeAsync(new() { Key = Bytes("absent") });
             using var view = Node.Server.Member.OpenView();
             return view.Stats is { Segments: > 0, UnflushedBytes: 0 };

@@ -21,14 +21,14 @@ public sealed class PassingDamageTests : IAsyncLifetime
     [Fact]
     public async Task Read_waits_for_the_repair()
     {
-        // Only the repairer's own read succeeds.
+        // Disk reads for clients fail, but the background read that repairs the value succeeds.
         _cluster.Disk.Fails = true;
 
         Assert.Equal(ValueReaders.ValueOf("get"), await ValueReaders.ReadAsync(_cluster, "get"));
     }
 
     [Fact]
-    public async Task Backup_omits_only_the_history_up_to_a_damaged_version_that_was_overwritten()
+    public async Task Backup_with_a_damaged_old_version_is_compacted_to_the_revision_that_overwrote_it()
     {
         var overwritten = (await _cluster.Kv.PutAsync(new() { Key = Bytes("page/07") })).Header.Revision;
         await _cluster.Kv.PutAsync(new() { Key = Bytes("page/08") });

@@ -72,7 +72,7 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task Deleted_key_that_a_policy_keeps_is_found_with_its_authors_after_a_compaction()
+    public async Task Retained_history_of_a_deleted_key_is_searchable_and_has_authors_after_a_compaction()
     {
         var user = await node.AddUserAsync("trash");
         await new Protocol.V1.Policies.PoliciesClient(node.Channel).SetAsync(

@@ -4,7 +4,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Dashboard;
 
-/// <summary>Which pages may write; see "Browsers" in SECURITY.md.</summary>
+/// <summary>Tests which web pages may send write requests; see "Browsers" in SECURITY.md.</summary>
 public sealed class BrowserRequestsTests
 {
     private const string Browser = "User-Agent: Mozilla/5.0|Accept-Language: en";

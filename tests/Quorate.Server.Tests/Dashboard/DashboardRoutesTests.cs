@@ -14,7 +14,7 @@ public sealed class DashboardRoutesTests
     [InlineData("/ui/lib/dom.js", "text/javascript; charset=utf-8")]
     [InlineData("/ui/styles/tokens.css", "text/css; charset=utf-8")]
     [InlineData("/ui/logo.svg", "image/svg+xml")]
-    public async Task A_file_has_its_type_and_a_strict_policy_and_is_revalidated(string path, string type)
+    public async Task Static_file_has_a_content_type_a_strict_security_policy_and_an_etag(string path, string type)
     {
         await using var api = await ApiUnderTest.StartAsync();
 

@@ -62,7 +62,7 @@ public sealed class KeyPagingTests
     }
 
     [Fact]
-    public void Scans_and_counts_stop_at_their_limit_also_among_deleted_keys()
+    public void Deleted_keys_count_toward_the_work_limit_of_scans_and_counts()
     {
         using var store = new StoreDriver();
         Fill(store, "k", 5000);
@@ -99,7 +99,7 @@ public sealed class KeyPagingTests
     [InlineData(4, "6 5 -4")]
     [InlineData(5, "6 5")]
     [InlineData(7, "6")]
-    public void History_crosses_deletes_and_ends_at_the_compaction(long compact, string expected)
+    public void Key_history_continues_past_deletes_back_to_the_compact_revision(long compact, string expected)
     {
         using var store = new StoreDriver();
         store.Put("k", "a");

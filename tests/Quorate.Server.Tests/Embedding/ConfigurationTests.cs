@@ -32,7 +32,7 @@ public sealed class ConfigurationTests
     [Theory]
     [InlineData("{}", true)]
     [InlineData("""{ "History": { "Period": "1h" } }""", false)]
-    public void Member_knows_whether_its_retention_was_given(string json, bool isDefault) =>
+    public void Member_options_record_whether_history_retention_is_the_default(string json, bool isDefault) =>
         Assert.Equal(isDefault, Bind(json).ToMemberOptions(Root).HasDefaultHistory);
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class ConfigurationTests
     [InlineData(""" "InitialCluster": "default=http://a:1", "Join": { "Targets": "b:1" } """, "used together")]
     [InlineData(""" "max-txn-ops": 5 """, "Did you mean Limits:TxnOperations?")]
     [InlineData(""" "Backup": { "Interval": "1ms" } """, "Backup:Interval must be from 1s")]
-    public void A_bad_setting_is_named(string json, string expected) =>
+    public void Error_names_the_invalid_setting(string json, string expected) =>
         Assert.Contains(expected, Assert.Throws<OptionsValidationException>(() => Bind($"{{{json}}}")).Message);
 
     [Theory]
@@ -114,7 +114,7 @@ public sealed class ConfigurationTests
     [InlineData(""" "Web": { "?": 1 } """, typeof(WebAccess))]
     [InlineData(""" "Auth": { "?": 1 } """, typeof(AuthOptions))]
     [InlineData(""" "Auth": { "Jwt": { "?": 1 } } """, typeof(JwtOptions))]
-    public void Every_option_has_a_key(string json, Type options)
+    public void Every_option_has_a_configuration_key(string json, Type options)
     {
         var keys = Assert.Throws<OptionsValidationException>(() => Bind($"{{{json}}}")).Message.Split(' ', ',', '.');
 

@@ -176,7 +176,7 @@ public sealed class LifetimeTests
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
-    // Reaches no peer. Once it is broken, it throws inside the node loop.
+    // A transport that never connects to a peer. Once a test breaks it, it throws inside the node loop.
     private sealed class BreakingTransport : IPeerTransport
     {
         private volatile bool _isBroken;

@@ -29,7 +29,7 @@ public sealed class ListOptionTests
     }
 
     [Fact]
-    public void A_list_that_is_not_configured_keeps_a_default_that_a_later_binding_replaces()
+    public void Unconfigured_list_keeps_its_default_until_a_later_binding_replaces_it()
     {
         var options = new ConfigurationBuilder().AddCommandLine(["KeysMax=5", "Web:HasGateway=false"]).Build()
             .Get<ServerOptions>()!;

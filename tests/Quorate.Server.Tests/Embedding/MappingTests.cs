@@ -78,7 +78,7 @@ public sealed class MappingTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task At_the_root_the_host_keeps_its_own_routes_and_gRPC_works(bool hasProcessControl)
+    public async Task Mapping_at_the_root_path_keeps_the_host_routes_and_serves_gRPC(bool hasProcessControl)
     {
         await using var host = await EmbeddedHost.StartAsync(
             app =>

@@ -6,9 +6,10 @@ namespace Quorate.Server.Tests.Grpc;
 
 public sealed class CountedMessagesTests
 {
-    // Otherwise other reads take the same memory while the piece is being copied, and the budget is exceeded.
+    // If the reservation were released earlier, other reads could reserve that memory while the response piece is still
+    // being copied, which would exceed the budget.
     [Fact]
-    public async Task Piece_of_a_range_stays_charged_until_the_transport_has_it()
+    public async Task Memory_of_a_range_piece_stays_reserved_until_the_transport_has_copied_it()
     {
         var budget = new MemoryBudget(MemoryBudget.MinBytes);
         using var account = new MemoryAccount(budget);

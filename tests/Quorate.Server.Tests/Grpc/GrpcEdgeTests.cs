@@ -204,7 +204,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Member_that_has_not_applied_the_read_index_reports_that()
+    public async Task Timeout_waiting_for_apply_has_a_specific_error_for_lease_reads_but_not_for_ranges()
     {
         _api.Member.ReadIndex = static () => new ReadOutcome(Confirmed: false, Refused: null, new LogIndex(50));
 

@@ -132,7 +132,7 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Fact]
     public async Task Error_message_of_the_grpc_package_that_quotes_a_header_is_bounded()
     {
-        // A header whose value has 127 + 64 * 128 bytes.
+        // The bytes 0x7f, 0x80, 64 encode the length of the header's value: 127 + 64 * 128 = 8319.
         byte[] encoding = [.. Header("grpc-encoding", "")[..^1], 0x7f, 0x80, 64, .. Enumerable.Repeat((byte)'e', 8319)];
         using var wire = await ConnectAsync(node.Node.ClientUrl);
 
@@ -142,7 +142,7 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Every_code_of_every_method_is_counted_from_zero()
+    public async Task Metrics_list_every_status_code_of_an_unused_method_as_zero()
     {
         var page = (await node.Node.GetAsync("/metrics")).Text.Split('\n');
 

@@ -73,7 +73,7 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Abandoned_call_leaves_the_key_to_its_retry()
+    public async Task Abandoned_lock_call_does_not_delete_the_key_that_its_retry_uses()
     {
         var held = await node.Lock.LockAsync(new LockRequest { Name = Bytes("retried"), Lease = await GrantAsync() });
         var request = new LockRequest { Name = Bytes("retried"), Lease = await GrantAsync() };
@@ -120,7 +120,7 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Waiter_whose_key_is_created_again_behind_others_does_not_get_the_lock()
+    public async Task Waiter_whose_key_is_deleted_and_recreated_does_not_get_the_lock()
     {
         var held = await node.Lock.LockAsync(new LockRequest { Name = Bytes("again"), Lease = await GrantAsync() });
         var request = new LockRequest { Name = Bytes("again"), Lease = await GrantAsync() };

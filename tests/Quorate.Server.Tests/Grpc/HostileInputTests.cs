@@ -220,7 +220,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
             answer = (await wire.ReadAsync())!.Value;
         }
 
-        // ENHANCE_YOUR_CALM. After REFUSED_STREAM a client would write again.
+        // The reset code must be ENHANCE_YOUR_CALM (0x0B), because REFUSED_STREAM would make a client repeat the write.
         Assert.Equal((Reset, "0000000B"), (answer.Type, Convert.ToHexString(answer.Payload)));
         Assert.InRange(calls, SendBacklog.BytesMax >> 20, UnreadCalls);
         await AssertOthersAreServedAsync();
@@ -241,7 +241,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         await AskAndReadAsync(wire, stream, new RangeRequest { Key = Bytes("small") });
 
-        // ENHANCE_YOUR_CALM.
+        // HTTP/2 error code 11 is ENHANCE_YOUR_CALM.
         Assert.Equal([0, 0, 0, 11], (await wire.NextAsync(Reset)).Payload);
         Assert.Equal(0, await wire.StatusOfAsync(stream));
     }

@@ -74,7 +74,7 @@ public sealed partial class Http2Wire : IDisposable
         return frame;
     }
 
-    /// <summary>A message with its length in front, as gRPC has it.</summary>
+    /// <summary>Adds the gRPC length prefix to a message.</summary>
     public static byte[] Message(ReadOnlySpan<byte> bytes)
     {
         var message = new byte[5 + bytes.Length];
@@ -89,11 +89,11 @@ public sealed partial class Http2Wire : IDisposable
         await _stream.WriteAsync(bytes, _patience.Token);
     }
 
-    /// <summary>Sends the same call on each of the first streams.</summary>
+    /// <summary>Sends the same gRPC call several times, on streams 1, 3, 5 and so on.</summary>
     public Task CallAsync(string method, byte[] request, int times) =>
         RepeatAsync(HeadersOf(method), Message(request), times);
 
-    /// <summary>Sends the same request on each of the first streams.</summary>
+    /// <summary>Sends the same request several times, on streams 1, 3, 5 and so on.</summary>
     public async Task RepeatAsync(byte[] headers, byte[] body, int times)
     {
         for (var stream = 1; stream < 2 * times; stream += 2)

@@ -181,7 +181,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Compacted_history_is_gone_and_the_compacted_revision_is_not()
+    public async Task Compaction_removes_older_revisions_but_keeps_the_compact_revision()
     {
         // Use a separate node, because other tests read old revisions.
         var own = new GrpcNode();
@@ -256,7 +256,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Theory]
     [InlineData("PUT /key/slow HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nConnection: close\r\n\r\nx", "HTTP/1.1 200")]
     [InlineData("PRI * HTTP/1", "invalid HTTP/2 connection preface")]
-    public async Task First_bytes_may_come_one_by_one(string sent, string answer)
+    public async Task Protocol_is_detected_even_if_the_first_bytes_arrive_one_by_one(string sent, string answer)
     {
         await node.Node.Server.Ready;
         var url = new Uri(node.Node.ClientUrl);

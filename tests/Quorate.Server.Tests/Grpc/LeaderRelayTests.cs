@@ -9,7 +9,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>A follower whose disk is full, and its leader.</summary>
+/// <summary>Tests how a follower whose disk is full relays calls to its leader.</summary>
 public sealed class LeaderRelayTests : IAsyncLifetime
 {
     private static readonly PutRequest Put = new() { Key = Bytes("a") };
@@ -88,7 +88,7 @@ public sealed class LeaderRelayTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Client_url_that_cannot_be_dialed_leaves_the_error_of_the_follower()
+    public async Task Follower_returns_its_own_error_if_the_leader_url_cannot_be_dialed()
     {
         _full.Member.Status = _full.Member.Status with
         {

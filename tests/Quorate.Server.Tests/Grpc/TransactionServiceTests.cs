@@ -67,7 +67,7 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
     }
 
     [Fact]
-    public async Task Pin_is_listed_and_refuses_a_compaction_until_it_is_released()
+    public async Task Pinned_revision_is_listed_and_blocks_compaction_until_it_is_released()
     {
         var pinned = (await _client.PinAsync(new PinRequest { TransactionId = 6, Label = "backup" })).Revision;
         var compaction = new CompactionRequest { Revision = await node.PutAsync("pin/a", "1") };

@@ -7,7 +7,9 @@ using Quorate.Server.Api.Grpc.Marshalling;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>The codecs of puts and transactions either agree with protobuf, or leave a request to it.</summary>
+/// <summary>
+/// The custom codecs for puts and transactions must give the same result as the protobuf library, or fall back to it.
+/// </summary>
 public sealed class WriteCodecTests
 {
     private const int Rounds = 20_000;
@@ -113,7 +115,7 @@ public sealed class WriteCodecTests
 
     private byte[] Number(int number, long value) => [.. Varint(number << 3), .. Varint(value)];
 
-    // Sometimes it is padded, even beyond the limit of ten bytes.
+    // Encodes a varint. Sometimes it adds padding, even beyond protobuf's limit of ten bytes.
     private byte[] Varint(long value)
     {
         List<byte> bytes = [];

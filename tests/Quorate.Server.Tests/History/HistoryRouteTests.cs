@@ -6,7 +6,10 @@ using Quorate.Raft;
 
 namespace Quorate.Server.Tests.Http;
 
-/// <summary>The history routes over a real store, where other commands can come between a plan and its apply.</summary>
+/// <summary>
+/// Tests the history routes on a real store. Other commands can be applied after an edit is planned and before it is
+/// applied.
+/// </summary>
 public sealed class HistoryRouteTests : IAsyncLifetime
 {
     private const string Move = "/move?source=a/&destination=b/&prefix";
@@ -44,7 +47,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Compaction_between_plan_and_apply_does_not_fail_a_preview()
+    public async Task Previewed_move_succeeds_despite_a_compaction_just_before_it_is_applied()
     {
         _beforeApply.Enqueue(() => Member.Apply(new CompactCommand(Member.Execute(Put("z")).Revision.Value)));
 
@@ -54,7 +57,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lease_that_ends_before_apply_is_skipped_and_a_retry_is_still_recognized()
+    public async Task Revert_skips_a_key_whose_lease_was_just_revoked_and_its_retry_is_deduplicated()
     {
         Member.Apply(new DeleteRangeCommand("a"u8.ToArray(), "b"u8.ToArray()));
         _beforeApply.Enqueue(() => Member.Apply(new LeaseRevokeCommand(7)));
@@ -69,7 +72,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Retry_returns_the_result_of_a_delayed_attempt_with_another_plan()
+    public async Task Retry_returns_the_result_of_the_first_attempt_if_that_is_applied_late()
     {
         var apply = Member.Propose;
         Member.Propose = static () => ProposeOutcome.Unknown();

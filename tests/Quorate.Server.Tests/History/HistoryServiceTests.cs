@@ -44,7 +44,7 @@ public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<Secure
     }
 
     [Fact]
-    public async Task Revision_that_is_partly_hidden_or_partly_kept_is_undone_only_with_a_prefix()
+    public async Task Undoing_a_revision_needs_a_prefix_if_some_of_its_keys_are_forbidden_or_compacted()
     {
         var bob = await node.AddUserAsync("bob");
         await KeepAsync("bob/");

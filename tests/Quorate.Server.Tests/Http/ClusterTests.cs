@@ -337,7 +337,7 @@ public sealed class ClusterTests
 
     private static MemberChange.Add Add(string name, bool learner) => new(name, [N2], learner);
 
-    // Lists are compared by what they hold.
+    // Formats a change as text, so that assertions compare its lists by content.
     private static string Words(MemberChange change) => change switch
     {
         MemberChange.Add add => $"add {add.Name} {string.Join(' ', add.PeerUrls)} {add.StaysLearner}",

@@ -134,7 +134,7 @@ public sealed class EdgeTests
     [InlineData("/key/a%2F%2fb", "a//b")]
     [InlineData("/key/a%2520", "a%20")]
     [InlineData("http://h/key/a%2Fb", "a/b")]
-    public async Task Keys_come_through_as_they_were_sent(string target, string key)
+    public async Task Keys_are_passed_on_unchanged(string target, string key)
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Store(System.Text.Encoding.UTF8.GetBytes(key), "1"u8.ToArray());
@@ -206,7 +206,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task One_connection_serves_many_requests_and_then_a_refusal()
+    public async Task Invalid_request_is_explained_after_valid_ones_on_the_same_connection()
     {
         await using var api = await ApiUnderTest.StartAsync();
         const string Good = "GET /key/a HTTP/1.1\r\nHost: h\r\n\r\n";

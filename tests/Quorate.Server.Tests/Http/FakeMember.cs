@@ -15,7 +15,7 @@ internal sealed class FakeMember : IHostedMember, IDisposable
     private readonly Lock _applying = new();
     private bool _actsLikeAStore;
 
-    /// <summary>Its entries from the first on, applied or not.</summary>
+    /// <summary>All log entries of the member, including those that are not applied yet.</summary>
     public List<CommittedEntry> Log { get; } = [];
 
     public List<Command> Proposed { get; } = [];
@@ -163,7 +163,7 @@ internal sealed class FakeMember : IHostedMember, IDisposable
         Watches.Signal = () => Task.Run(() => Watches.Pump(int.MaxValue));
     }
 
-    /// <summary>Applies a command as if it had been committed, and returns its result. Any thread.</summary>
+    /// <summary>Applies a command as if it had been committed, and returns its result. Thread-safe.</summary>
     public ApplyResult Execute(Command command, CommandHead head = default)
     {
         lock (_applying)
@@ -189,10 +189,10 @@ internal sealed class FakeMember : IHostedMember, IDisposable
     public void Append(Command command, ulong term = 3) => Log.Add(new CommittedEntry(
         new(term, (ulong)Log.Count + 1), CommittedKind.Command, CommandCodec.ToBytes(command), WantsResult: false));
 
-    /// <summary>All of the log is committed.</summary>
+    /// <summary>Applies all remaining log entries as if they had been committed.</summary>
     public void ApplyLog() => _machine.ApplyBatch([.. Log.Skip((int)_machine.Applied.Index)], new ResultSink());
 
-    /// <summary>What a member has published about itself.</summary>
+    /// <summary>Builds a member table in which one member has published its name and client URL.</summary>
     public static MemberTable Publishing(ulong member, string name, string clientUrl)
     {
         using var machine = new StateMachine(new StateMachineOptions());
@@ -242,7 +242,7 @@ internal sealed class FakeMember : IHostedMember, IDisposable
         NoSpace = noSpace,
     };
 
-    /// <summary>The other member of the same cluster, which follows.</summary>
+    /// <summary>Returns the status of the cluster's other member, which is a follower.</summary>
     public static MemberStatus StatusOfOther()
     {
         var status = StatusOf(Self);

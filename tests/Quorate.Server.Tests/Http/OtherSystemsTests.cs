@@ -12,7 +12,7 @@ public sealed class OtherSystemsTests
     [Theory]
     [InlineData("GET", "/set?key=a%20b&value=1+2", "")]
     [InlineData("POST", "/set", "key=a+b&value=1%202")]
-    public async Task Set_writes_what_it_is_given(string method, string target, string form)
+    public async Task Set_stores_the_key_and_value_from_the_query_or_form(string method, string target, string form)
     {
         await using var api = await ApiUnderTest.StartAsync();
         var body = form.Length > 0 ? new StringContent(form, Encoding.UTF8, "application/x-www-form-urlencoded") : null;
@@ -112,7 +112,8 @@ public sealed class OtherSystemsTests
     [Fact]
     public async Task Shutdown_stops_the_others_first_and_reports_those_that_were_down()
     {
-        // An ephemeral port could belong to another test's node by the time of the second request.
+        // Use a reserved port. After this node stops, another test's node could take over an ephemeral port and receive
+        // the second shutdown request.
         await using var other = await ApiUnderTest.StartAsync(
             new ServerOptions { ListenClientUrls = [$"http://{FreePorts.TakeAddress()}"] });
         await using var api = await LeaderBesideAsync(other);
@@ -253,7 +254,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Partly_failed_setup_is_not_reported_as_not_done()
+    public async Task Partly_failed_setup_reports_an_unknown_outcome()
     {
         await using var other = await ApiUnderTest.StartAsync();
         other.Member.Status = FakeMember.StatusOf(leader: 0) with { NodeState = NodeState.Unconfigured };

@@ -26,7 +26,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Missing_key_is_named()
+    public async Task Error_names_the_missing_key()
     {
         await using var api = await StartAsync("a", []);
 
@@ -167,7 +167,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Status_keeps_the_shape_that_callers_know()
+    public async Task Status_response_keeps_its_json_format()
     {
         await using var api = await ApiUnderTest.StartAsync();
 

@@ -110,7 +110,7 @@ public sealed class TransactionTests(GrpcNode node) : IClassFixture<GrpcNode>
         string? idLine, dataLine;
         do
         {
-            // On a machine that stalls, ids without data may come between.
+            // On a slow machine, the stream may first send events that have an id but no data. Skip those.
             (idLine, dataLine) = (await events.ReadLineAsync(limit.Token), await events.ReadLineAsync(limit.Token));
         }
         while (changes is not null && dataLine == "");

@@ -81,7 +81,7 @@ public sealed class ConnectionTests : IDisposable
         Assert.Equal("1,1", (await NextHeldAsync()).Request.Headers["a"].ToString());
     }
 
-    // As clients of etcd 3.4 send it.
+    // Clients of etcd 3.4 send a full URL in the :authority header.
     [Fact]
     public async Task Url_in_place_of_a_host_is_accepted()
     {
@@ -165,7 +165,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Streams_that_are_reset_count_until_their_handlers_return()
+    public async Task Reset_streams_count_toward_the_stream_limit_until_their_handlers_return()
     {
         _limits = new ClientLimits { ConcurrentStreams = 100 };
         using var wire = await OpenAsync();
@@ -299,7 +299,7 @@ public sealed class ConnectionTests : IDisposable
     private static byte[] Post(int stream, string path) =>
         Frame(Headers, EndHeaders, stream, PlainHeadersOf("POST", path));
 
-    // Padding, a priority, a continuation, a frame of an unknown type, trailers.
+    // Builds a request that uses padding, a priority, a continuation, a frame of an unknown type and trailers.
     private static byte[] Elaborate() =>
     [
         .. Frame(Headers, 0x28, 1, [1, 0, 0, 0, 0, 16, .. PlainHeadersOf("POST", "/echo")[..5], 0]),

@@ -6,7 +6,7 @@ public sealed class HeaderCodingTests
 {
     private readonly HeaderDecoder _decoder = new();
 
-    // RFC 7541, C.4.
+    // The header blocks are the examples in RFC 7541, appendix C.4.
     [Fact]
     public void Later_blocks_refer_to_earlier_ones()
     {
@@ -20,7 +20,7 @@ public sealed class HeaderCodingTests
     }
 
     [Fact]
-    public void Oldest_field_leaves_a_full_table()
+    public void Oldest_field_is_evicted_from_a_full_table()
     {
         // A dynamic table of 68 bytes holds two of these three fields.
         Assert.Equal("a=1 b=2 c=3", Read("3f25" + "4001610131" + "4001620132" + "4001630133"));

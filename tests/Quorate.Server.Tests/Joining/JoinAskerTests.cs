@@ -95,7 +95,7 @@ public sealed class JoinAskerTests : IDisposable
     }
 
     [Fact]
-    public async Task Member_without_a_leader_sends_its_address_until_it_has_one()
+    public async Task Member_keeps_sending_its_address_until_it_has_a_leader()
     {
         const string Answer = "{\"message\":\"no leader\",\"retryable\":true}";
         _member.Status = FakeMember.StatusOf(leader: 0) with { Name = "n1" };

@@ -63,7 +63,8 @@ public sealed class CountingTests
                 var (isApplied, isUnknown) = (random.Next(4) > 0, random.Next(4) == 0);
                 if (isUnknown)
                 {
-                    // The grant is applied after its call has ended and a sweep has run, or never.
+                    // Simulates a grant with an unknown outcome. If it is applied at all, its call has already ended
+                    // and a sweep has run.
                     counts.SweepAll();
                     counts.End(user, id, TimeSpan.FromMilliseconds(5));
                     _clock.Ms++;
@@ -133,7 +134,7 @@ public sealed class CountingTests
     }
 
     [Fact]
-    public void Window_shows_a_steady_rate_and_then_forgets_it()
+    public void Load_tracker_reports_a_steady_rate_and_drops_it_after_an_idle_period()
     {
         var (tracker, caller) = (new LoadTracker(_clock), CallerOf("k"));
 
@@ -171,7 +172,7 @@ public sealed class CountingTests
         return caller;
     }
 
-    // Its timers never fire.
+    // A manual clock whose timers never fire.
     private sealed class Clock : TimeProvider
     {
         public long Ms { get; set; }

@@ -56,7 +56,7 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Releases_renewals_and_policy_changes_work_above_the_rate()
+    public async Task Deletes_unlocks_renewals_and_policy_changes_are_exempt_from_the_rate_limit()
     {
         var user = await LimitAsync(new() { User = "tidy", MaxRequestsPerSecond = 1 });
         await node.Auth.UserGrantRoleAsync(new() { User = "tidy", Role = "root" }, node.Root);

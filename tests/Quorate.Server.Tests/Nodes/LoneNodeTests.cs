@@ -32,7 +32,7 @@ public sealed class LoneNodeTests
     }
 
     [Fact]
-    public async Task Port_in_use_is_named_and_leaves_nothing_behind()
+    public async Task Startup_on_a_port_in_use_reports_the_port_and_releases_its_resources()
     {
         using var directory = new TempDirectory();
         await using var first = RunningNode.Cluster(Path.Combine(directory.Path, "a"), "n1")[0];

@@ -249,7 +249,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
         await Eventually.HoldsAsync(async () => (await full.GetAsync("/key/a")).Status == HttpStatusCode.NotFound);
     }
 
-    // On new connections, as a client that arrives during the overload.
+    // Uses new connections, like a client that arrives during the overload.
     private async Task AssertOthersAreServedAsync()
     {
         using var channel = GrpcChannel.ForAddress(node.Node.ClientUrl);
@@ -264,7 +264,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
         Assert.Contains("\"true\"", await http.GetStringAsync($"{node.Node.ClientUrl}/health"));
     }
 
-    /// <summary>The node, with values of 1 MiB that together exceed what one response may take.</summary>
+    /// <summary>A node that stores 1 MiB values whose total size exceeds the memory limit of one response.</summary>
     public sealed class SmallNode : IAsyncLifetime
     {
         private readonly TempDirectory _directory = new();
@@ -298,7 +298,9 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
             }
         }
 
-        /// <summary>Waits until the budget holds no more than a few open connections take.</summary>
+        /// <summary>
+        /// Waits until less than 1 MiB of the budget is in use, which allows for a few open connections.
+        /// </summary>
         public Task WaitUntilIdleAsync() => Eventually.HoldsAsync(
             () => Task.FromResult(Node.Server.Services.Memory is { Used: >= 0 and < 1 << 20, Waiting: 0 }));
 

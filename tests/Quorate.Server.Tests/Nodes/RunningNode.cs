@@ -19,12 +19,14 @@ internal sealed class RunningNode(
     /// <summary>The compatibility mode of the HTTP API.</summary>
     public Compat Compat { get; init; }
 
-    /// <summary>Its limits. The budget is fixed, so that no test depends on the machine's memory.</summary>
+    /// <summary>
+    /// The node's client limits. The memory budget is fixed, so that no test depends on the machine's memory.
+    /// </summary>
     public ClientLimits Limits { get; set; } = new() { MemoryBudgetBytes = 8L << 30 };
 
     public int ConnectionsMax { get; set; } = new ServerOptions().ConnectionsMax;
 
-    /// <summary>Where it logs to.</summary>
+    /// <summary>The node's logger factory.</summary>
     public ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
 
     /// <summary>The store's quota; null for none.</summary>
@@ -40,7 +42,7 @@ internal sealed class RunningNode(
 
     public TimeSpan ScrubRest { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The time limit of a request that names none; null for the default.</summary>
+    /// <summary>The timeout for requests that do not specify one; null for the default.</summary>
     public TimeSpan? RequestTimeout { get; set; }
 
     public AuthOptions Auth { get; set; } = new() { BcryptCost = 4 };
@@ -104,8 +106,8 @@ internal sealed class RunningNode(
         await Task.WhenAll(nodes.Select(static node => node.StartAsync()));
         await Eventually.HoldsAsync(async () =>
         {
-            // Peers that are still bootstrapping drop a pre-vote. A candidate must not start again, or it would discard
-            // the votes that wait for an fsync.
+            // Retry the election, because peers that are still bootstrapping drop pre-vote requests. Do not retry while
+            // the node is a candidate: a new election would discard the votes that are waiting for an fsync.
             var first = nodes[0].Server.Member;
             if (first.Raft.Role is not (Raft.RaftRole.Candidate or Raft.RaftRole.Leader))
             {

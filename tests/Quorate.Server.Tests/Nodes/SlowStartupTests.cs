@@ -27,7 +27,7 @@ public sealed class SlowStartupTests : IDisposable
     {
         var starting = await StartAsync();
 
-        // Like curl and the kubelet, it offers both versions over TLS.
+        // Like curl and the kubelet, this client offers both HTTP/1.1 and HTTP/2 over TLS.
         using var http = new HttpClient(_ca.Handler()) { DefaultRequestVersion = HttpVersion.Version20 };
         using var channel = GrpcChannel.ForAddress(Tls, new GrpcChannelOptions { HttpHandler = _ca.Handler() });
         using var call = new Maintenance.MaintenanceClient(channel).StatusAsync(new StatusRequest());
@@ -74,7 +74,7 @@ public sealed class SlowStartupTests : IDisposable
     }
 
     [Fact]
-    public async Task Log_follows_both_phases_on_a_timer()
+    public async Task Progress_of_loading_and_replaying_is_logged_periodically()
     {
         await using var api = await Http.ApiUnderTest.StartAsync();
         var (log, timer) = (new LineLog(), new ManualTimer());

@@ -162,7 +162,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     [Fact]
     public async Task Shutdown_with_a_node_down_stops_the_others_gracefully()
     {
-        // The leader may wait this long to hand over to a member that is stopping too.
+        // The leader may spend one election timeout trying to transfer leadership to a member that is also stopping.
         _electionTimeout = TimeSpan.FromSeconds(1);
         var (first, second, third) = await JoinedAsync(Compat.None);
         await third.StopAsync();

@@ -133,7 +133,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
         return response!;
     }
 
-    // The other two must keep committing while it is down.
+    // The other two members must keep committing while this member is down.
     private async Task RestartAsync(TlsMember member)
     {
         await member.DisposeAsync();

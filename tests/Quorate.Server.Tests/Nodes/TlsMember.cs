@@ -22,7 +22,7 @@ internal sealed class TlsMember(string name, string directory) : IAsyncDisposabl
 
     public IReadOnlyList<string> PeerUrls { get; set; } = [];
 
-    /// <summary>Peer URLs that it listens on without advertising them.</summary>
+    /// <summary>Peer URLs that the node listens on without advertising them.</summary>
     public IReadOnlyList<string> ExtraPeerUrls { get; set; } = [];
 
     public TlsOptions ClientTls { get; set; } = new();
@@ -74,7 +74,7 @@ internal sealed class TlsMember(string name, string directory) : IAsyncDisposabl
             meters: null,
             CancellationToken.None);
 
-    /// <summary>Stops it. It may be started again.</summary>
+    /// <summary>Stops the node, which can be started again later.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _server, null) is { } server)

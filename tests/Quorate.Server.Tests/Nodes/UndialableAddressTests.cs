@@ -120,7 +120,8 @@ public sealed class UndialableAddressTests : IDisposable
         await node.StartAsync();
         var cluster = new Cluster.ClusterClient(node.Server.CallInvoker);
 
-        // Members are dialed in rounds, so the second connection here follows a dial of each bad URL.
+        // The node dials all members in each round. So when the second connection arrives here, the node has tried
+        // every bad URL.
         (await last.AcceptSocketAsync().WaitAsync(TcpParts.Patience)).Dispose();
         (await last.AcceptSocketAsync().WaitAsync(TcpParts.Patience)).Dispose();
         Assert.False(node.Server.Stopped.IsCompleted, $"{node.Server.Stopped.Exception}");

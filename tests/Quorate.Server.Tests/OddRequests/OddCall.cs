@@ -13,13 +13,13 @@ internal sealed record OddTarget(string Name, int Weight, Func<OddValues, OddCal
 /// <param name="SendAsync">Sends it to a node and waits for its end.</param>
 internal sealed record OddCall(Func<string> Describe, Func<OddNode, Task<OddResult>> SendAsync)
 {
-    /// <summary>How long a call is kept open that by contract waits for others: a watch, a lock, an election.</summary>
+    /// <summary>How long to keep a blocking call (a watch, lock or election) open.</summary>
     public static readonly TimeSpan OpenTime = TimeSpan.FromMilliseconds(40);
 }
 
 /// <summary>How a call ended.</summary>
 /// <param name="Succeeded">Whether the node accepted it.</param>
-/// <param name="Fault">Why the result is one that no request may get, or null.</param>
+/// <param name="Fault">Describes why the result indicates a bug; null if it is acceptable.</param>
 internal readonly record struct OddResult(bool Succeeded, string? Fault = null)
 {
     // etcd returns these with the code UNKNOWN, and its clients match the text.

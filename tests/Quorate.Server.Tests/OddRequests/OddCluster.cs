@@ -64,7 +64,9 @@ internal sealed class OddCluster : IAsyncDisposable
         AssertNoFault();
     }
 
-    /// <summary>Every member has the same state, and so does a state machine loaded from a snapshot of each.</summary>
+    /// <summary>
+    /// Asserts that all members have the same state, and that loading a snapshot of each member reproduces it.
+    /// </summary>
     public async Task AssertEqualStatesAsync()
     {
         (StateImage Live, StateImage Rebuilt)?[] images = [];

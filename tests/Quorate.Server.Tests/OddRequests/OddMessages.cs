@@ -42,7 +42,8 @@ internal static class OddMessages
         return message;
     }
 
-    // One missing key in a list rejects the whole request.
+    // The probability that a field is set. Keys are almost always set, because a single missing key in a list makes the
+    // node reject the whole request.
     private static double ChanceOf(FieldDescriptor field, double present, int depth) =>
         field.FieldType == FieldType.Message ? 0.8
         : field.Name == "key" && (depth != 1 || field.ContainingType.Name != "LeaderKey") ? 0.95

@@ -10,7 +10,7 @@ using Quorate.Server.Tests.Peer;
 
 namespace Quorate.Server.Tests.OddRequests;
 
-/// <summary>Faults that <see cref="OddRequestTests"/> have found, each without a seed.</summary>
+/// <summary>Regression tests for bugs that <see cref="OddRequestTests"/> found. They do not depend on a seed.</summary>
 public sealed class OddRequestRegressionTests
 {
     [Fact]

@@ -6,7 +6,10 @@ using Quorate.Server.Api.Http;
 
 namespace Quorate.Server.Tests.OddRequests;
 
-/// <summary>Every method of every route of the HTTP API as a target. A route without inputs here fails.</summary>
+/// <summary>
+/// Generates odd requests for every route and method of the HTTP API. The test fails if this class defines no inputs
+/// for a route.
+/// </summary>
 internal sealed class OddRoutes(OddValues values)
 {
     private const int Weight = 4;
@@ -27,8 +30,8 @@ internal sealed class OddRoutes(OddValues values)
         let weight = method is "HEAD" or "OPTIONS" ? 1 : route.Name is "txn" or "range" ? 5 * Weight : Weight
         select new OddTarget($"{method} {route.Path}", weight, values => new OddRoutes(values).Draw(route, method));
 
-    // A corruption alarm, which Maintenance.Alarm can raise, is the one documented reason for a 500. A response to
-    // HEAD has no body to show that, but an exception behind it is logged.
+    // A 500 is a bug unless its body reports a corruption alarm, which Maintenance.Alarm can raise. A response to HEAD
+    // has no body, so its 500 is accepted here; if an exception caused it, the node's log shows that.
     private static OddResult ResultOf(HttpStatusCode status, string body) => new(
         Succeeded: status < HttpStatusCode.MultipleChoices,
         status == HttpStatusCode.InternalServerError && body.Length > 0 && !body.Contains("\"code\":\"corrupt\"")

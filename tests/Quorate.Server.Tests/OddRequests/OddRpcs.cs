@@ -11,7 +11,9 @@ using Quorate.Server.Api.Grpc.Gateway;
 
 namespace Quorate.Server.Tests.OddRequests;
 
-/// <summary>Every RPC as a target: over a socket or in process, and as JSON through the gateway.</summary>
+/// <summary>
+/// Generates odd requests for every RPC. They are sent over a socket, in process, or as JSON through the gateway.
+/// </summary>
 internal static class OddRpcs
 {
     // These end only when the client closes them, or when another client releases the lock.
@@ -83,7 +85,8 @@ internal static class OddRpcs
             }
             else
             {
-                // The responses carry the status, also when it is the reason that a write fails.
+                // Ignore errors from sending. If the server has failed the call, reading the responses throws its
+                // status.
                 using var call = invoker.AsyncDuplexStreamingCall(method, null, options);
                 await WriteAsync(call.RequestStream, requests).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 await call.ResponseStream.ReadAllAsync().CountAsync();

@@ -33,7 +33,10 @@ internal sealed class OddValues(int seed, MemberStatus status, OddAddresses addr
 
     private readonly Random _random = new(seed);
 
-    /// <summary>Whether running members may be named. Removing or stopping one is correct, but ends the test.</summary>
+    /// <summary>
+    /// Whether requests may refer to running members. Such a request could legitimately remove or stop a member, which
+    /// would end the test.
+    /// </summary>
     public bool NamesRunningMembers { get; set; } = true;
 
     /// <summary>Whether keys and values may be too long for a URL or a small JSON body.</summary>

@@ -51,7 +51,7 @@ public sealed class PeerTlsTests : IDisposable
             stalled.Add(await TcpParts.ConnectAsync(server));
         }
 
-        // The limit is reached once the oldest has been closed.
+        // The server closes the oldest connection when it reaches its handshake limit, so wait for that.
         await TcpParts.WhenEndedAsync(stalled[0]);
         client.Dial(UrlOf(server), new Recorder());
 

@@ -39,7 +39,7 @@ internal sealed class Recorder : IPeerConnectionHandler
         _closed.SetResult((refused, why));
     }
 
-    /// <summary>Waits for so many bytes.</summary>
+    /// <summary>Waits until the given number of bytes has arrived.</summary>
     public async Task<byte[]> ReadAsync(int count)
     {
         using var patience = new CancellationTokenSource(TcpParts.Patience);

@@ -206,7 +206,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Port_in_use_is_named()
+    public async Task Error_names_the_port_that_is_in_use()
     {
         await using var transport = TcpParts.Bind();
         transport.Listen(static _ => null);

@@ -15,7 +15,8 @@ namespace Quorate.Server.Tests.Permissions;
 
 /// <summary>
 /// Calls every RPC and route in the server's own tables, anonymously and as a user without permissions. A call must be
-/// denied unless it is listed here, so a new one has to declare its access and to be added here if it is not for root.
+/// denied unless it is listed here, so a new call must declare its access level. If it is open to users other than
+/// root, it must also be listed here.
 /// </summary>
 public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
@@ -47,7 +48,7 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
     private static readonly LeaderKey Leader =
         new() { Name = Name, Key = Key, Rev = 2, Lease = SecuredNode.SecretLease };
 
-    // Valid requests for what only root may access. Other RPCs get an empty request.
+    // Valid requests for keys and leases that only root may access. Other RPCs get an empty request.
     private static readonly IMessage[] Requests =
     [
         new RangeRequest { Key = Key }, new PutRequest { Key = Key }, new DeleteRangeRequest { Key = Key },
@@ -187,7 +188,7 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
                 return await responses.ResponseStream.MoveNext() ? Ok : "no response";
             }
 
-            // The response carries the status, also when that is why the write fails.
+            // Ignore errors from sending. If the server has failed the call, reading the response throws its status.
             using var call = invoker.AsyncDuplexStreamingCall(method, null, options);
             await WriteAsync(call.RequestStream, request).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return !await call.ResponseStream.MoveNext() ? "no response"

@@ -2,7 +2,9 @@ using System.Net;
 
 namespace Quorate.Server.Tests.Permissions;
 
-/// <summary>A forwarded request is the original caller's, and never the forwarding member's.</summary>
+/// <summary>
+/// A forwarded request runs with the identity of the original caller, never that of the forwarding member.
+/// </summary>
 public sealed class ForwardedCallerTests
 {
     private static readonly VerifiedCertificate Member = new("root", IsPeer: true) { IsMember = true };

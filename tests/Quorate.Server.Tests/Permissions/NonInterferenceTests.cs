@@ -158,7 +158,10 @@ public sealed class NonInterferenceTests : IAsyncLifetime
                 .LockAsync(new() { Name = Bytes($"them/lock{number}"), Lease = 100 + number }, _them);
         }
 
-        /// <summary>Writes differently in each cluster, restores the user's keys, and returns the revision.</summary>
+        /// <summary>
+        /// Makes the other users' writes, which differ between the two clusters. Then restores the tested user's keys
+        /// and returns the revision.
+        /// </summary>
         public async Task<long> RunOtherUsersAsync(TenantRequests random, int round)
         {
             var id = random.Pick(1UL, 2UL, 3UL, 4UL);

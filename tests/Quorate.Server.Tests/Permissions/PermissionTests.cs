@@ -18,7 +18,7 @@ public sealed class PermissionTests(SecuredNode node) : IClassFixture<SecuredNod
     private const string Denied = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
 
     [Fact]
-    public async Task User_works_within_its_prefix_and_not_a_byte_beyond()
+    public async Task User_can_access_only_keys_within_its_prefix()
     {
         var user = await node.AddUserAsync("app");
         var own = new RangeRequest { Key = Bytes("app/"), RangeEnd = Bytes("app0") };
@@ -126,7 +126,7 @@ public sealed class PermissionTests(SecuredNode node) : IClassFixture<SecuredNod
     [InlineData(SecuredNode.Password, null, HttpStatusCode.OK)]
     [InlineData("wrong", null, HttpStatusCode.Unauthorized)]
     [InlineData(SecuredNode.Password, "cross-site", HttpStatusCode.Unauthorized)]
-    public async Task Basic_credentials_count_unless_another_site_made_the_browser_send_them(
+    public async Task Basic_credentials_are_accepted_except_in_cross_site_browser_requests(
         string password, string? site, HttpStatusCode expected)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/key/secret/key");

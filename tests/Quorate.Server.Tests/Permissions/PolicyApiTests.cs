@@ -94,7 +94,7 @@ public sealed class PolicyApiTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Write_beyond_both_its_limit_and_the_quota_raises_no_alarm()
+    public async Task Write_that_exceeds_both_a_prefix_limit_and_the_store_quota_raises_no_alarm()
     {
         using var directory = new TempDirectory();
         await using var small = RunningNode.Cluster(directory.Path, "n1")[0];

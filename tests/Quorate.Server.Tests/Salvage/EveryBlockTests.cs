@@ -19,7 +19,7 @@ public sealed class EveryBlockTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void One_flipped_bit_costs_at_most_the_value_that_it_is_in(int seed)
+    public void One_flipped_bit_loses_at_most_the_value_that_contains_it(int seed)
     {
         var random = new Random(seed);
         var truth = Fill(random, seed);
@@ -76,7 +76,8 @@ public sealed class EveryBlockTests
             }
             else
             {
-                // Only the loss of an index, a root or log entries may leave keys unnamed.
+                // The report may omit the names of lost keys only if an index, a checkpoint root or log entries were
+                // lost.
                 Assert.Contains(Path.GetExtension(one.block.Path), (string[])[".seg", ".snap", ".wal"]);
                 Assert.True(
                     one.fault is not ("zeros" or "noise")

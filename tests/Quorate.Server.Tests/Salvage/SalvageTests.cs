@@ -7,7 +7,7 @@ using static Quorate.Server.Tests.Salvage.StoppedNode;
 
 namespace Quorate.Server.Tests.Salvage;
 
-/// <summary>Exactly what each kind of damage costs.</summary>
+/// <summary>Tests exactly which data is lost with each kind of damage.</summary>
 public sealed class SalvageTests
 {
     private readonly MemoryFileSystem _files = new();
@@ -58,7 +58,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void Entry_that_a_lost_frame_has_replaced_is_not_applied()
+    public void Overwritten_log_entry_is_not_applied_even_if_its_replacement_is_lost()
     {
         _node.WriteUncommitted(Put("a", "uncommitted")).Write(Put("a", "precious")).Write(Put("b", "1")).Stop();
 
@@ -91,7 +91,7 @@ public sealed class SalvageTests
     [Theory]
     [InlineData(false, "d=1", "a b c")]
     [InlineData(true, "a=1 d=1", "b c")]
-    public void Damaged_index_makes_older_keys_uncertain_unless_a_compaction_has_confirmed_them(
+    public void Damaged_index_makes_older_keys_uncertain_unless_a_compaction_ran_later(
         bool compacts, string kept, string uncertain)
     {
         _node.Write(Put("a", "1")).Checkpoint();

@@ -59,7 +59,7 @@ internal sealed class StoppedNode : IApplySink
     }
 
     /// <summary>Takes a checkpoint.</summary>
-    /// <param name="isOnlyCopy">Whether to delete the older checkpoints, and the log before it.</param>
+    /// <param name="isOnlyCopy">Whether to delete all checkpoints and log segments older than this checkpoint.</param>
     public StoppedNode Checkpoint(bool isOnlyCopy = true)
     {
         // The log is trimmed by whole segments.

@@ -28,7 +28,7 @@ public sealed class AdminGuardTests
     }
 
     [Fact]
-    public async Task Follower_that_lags_learns_of_auth_before_it_removes_a_member()
+    public async Task Lagging_follower_catches_up_and_enforces_auth_before_removing_a_member()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = FakeMember.StatusOf(leader: FakeMember.Other);

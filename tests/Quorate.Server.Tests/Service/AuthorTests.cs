@@ -22,7 +22,8 @@ public sealed class AuthorTests
         var began = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         await node.StartAsync();
 
-        // The first write waits at most a second for the feature level, measured on the clock of its deadline.
+        // The first write waits up to a second for the feature level to rise. Its deadline uses the paused clock, so
+        // that this wait cannot time out.
         var (caller, limit) = (new Caller(new Credentials(IPAddress.Loopback)), TimeSpan.FromMinutes(1));
         var first = node.Server.Services.Kv.WriteAsync(
             new PutCommand("first"u8.ToArray(), default), new(Deadline.After(clock, limit), caller) { Wait = limit });
@@ -78,7 +79,7 @@ public sealed class AuthorTests
     [InlineData(Hour, true, false, 2)]
     [InlineData(Hour, false, false, -1)]
     [InlineData(1000, true, true, -1)]
-    public void Leader_corrects_stamps_after_a_jump_but_not_after_an_idle_period(
+    public void Leader_corrects_timestamps_after_a_clock_jump_but_not_after_an_idle_period(
         long stepMs, bool mayPropose, bool isSoleVoter, int expectedTick)
     {
         using var machine = new StateMachine(new StateMachineOptions());

@@ -62,7 +62,7 @@ public sealed class IsolationLevelTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Only_quorum_confirmations_bound_staleness()
+    public async Task Bounded_staleness_needs_a_recent_quorum_confirmation()
     {
         Assert.NotNull((await BeginAsync(IsolationLevel.BoundedStaleness, HourMs)).Refused);
         _hasMajority = true;

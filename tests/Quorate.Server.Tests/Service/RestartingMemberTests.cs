@@ -60,7 +60,7 @@ public sealed class RestartingMemberTests
         Assert.Equal(["stop"], api.Member.Asked);
     }
 
-    // The state may be from before auth was enabled.
+    // Until replay ends, the state may predate the enabling of auth, so serving it could bypass permission checks.
     [Fact]
     public async Task Member_serves_only_probes_until_it_has_replayed_its_log()
     {

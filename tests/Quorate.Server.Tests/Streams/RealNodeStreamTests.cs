@@ -40,7 +40,8 @@ public sealed class RealNodeStreamTests
         }
     }
 
-    // A failed disk takes the same path. The host program keeps the node's ports open until it stops the node.
+    // This also covers disk failures, which the node handles in the same way. The host program keeps the node's ports
+    // open until it stops the node.
     [Fact]
     public async Task Failed_node_ends_its_calls()
     {

@@ -5,7 +5,9 @@ using static Quorate.Server.Tests.Tls.CustomCertificate;
 
 namespace Quorate.Server.Tests.Tls;
 
-/// <summary>Certificate paths, signature algorithms and revocation lists, with the outcomes that Go has.</summary>
+/// <summary>
+/// Certificate paths, signature algorithms and revocation lists, which must be accepted or rejected as in Go.
+/// </summary>
 public sealed class ChainTests : IDisposable
 {
     private readonly TestCertificates _files = new();
@@ -44,7 +46,7 @@ public sealed class ChainTests : IDisposable
     }
 
     [Fact]
-    public void Path_length_constraint_applies_to_every_candidate()
+    public void Chain_that_exceeds_the_path_length_constraint_is_rejected()
     {
         var root = Create("CN=short", null, X509BasicConstraintsExtension.CreateForCertificateAuthority(0));
         var middle = Create(_middle, root, Ca);
@@ -53,7 +55,7 @@ public sealed class ChainTests : IDisposable
     }
 
     [Fact]
-    public void Search_ends_although_the_intermediates_can_be_ordered_in_any_way()
+    public void Chain_search_terminates_with_many_intermediates_of_the_same_name()
     {
         var loop = Enumerable.Range(0, 20).Select(_ => Create(_middle, null, Ca)).ToArray();
 

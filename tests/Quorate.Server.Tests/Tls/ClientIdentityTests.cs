@@ -46,7 +46,7 @@ public sealed class ClientIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Client_certificate_from_a_shared_CA_is_no_peer()
+    public async Task Client_certificate_from_a_shared_CA_is_not_treated_as_a_peer()
     {
         var shared = ClientPort;
         Task<string> Identify(TestCertificate certificate) => IdentifyAsync(shared, shared, certificate);

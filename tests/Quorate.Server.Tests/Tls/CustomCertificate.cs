@@ -11,7 +11,7 @@ internal sealed record CustomCertificate(X509Certificate2 Certificate, ECDsa Key
 
     public string Pem => Certificate.ExportCertificatePem() + "\n";
 
-    /// <summary>Creates one that is valid for 127.0.0.1. Without an issuer it is self-signed.</summary>
+    /// <summary>Creates a certificate that is valid for 127.0.0.1. Without an issuer it is self-signed.</summary>
     public static CustomCertificate Create(
         string subject, CustomCertificate? issuer, X509Extension? extension = null, ECDsa? key = null, int days = 30,
         bool sha1 = false, byte[]? serial = null)

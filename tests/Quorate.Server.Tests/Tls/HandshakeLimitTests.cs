@@ -35,7 +35,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public async Task Stalled_handshake_gives_way_to_a_new_one()
+    public async Task Stalled_handshake_is_evicted_for_a_new_one_at_the_limit()
     {
         var end = new TlsEnd(TlsEnd.Options(_ca.Node()), TlsEnd.Patient with { StartedMax = 1 });
         var (server, client) = await TlsEnd.PairAsync();
@@ -64,7 +64,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public void Among_equal_addresses_the_oldest_handshake_is_evicted()
+    public void Oldest_handshake_is_evicted_if_all_addresses_have_equally_many()
     {
         var pending = new PendingHandshakes(max: 2);
 
@@ -75,7 +75,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public async Task Addresses_take_turns()
+    public async Task Handshakes_are_scheduled_round_robin_by_client_address()
     {
         var threads = new HandshakeThreads("test", count: 1);
         var order = new List<string>();

@@ -30,7 +30,7 @@ public sealed class MemberIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_an_identity_seen_at_a_peer_URL_may_name_another_user()
+    public async Task Only_a_certificate_identity_seen_at_a_peer_URL_may_forward_requests_for_a_user()
     {
         var (shop, member) = (_ca.Node("shop"), _ca.Node("n2"));
         Assert.Null(await ForwardedUserAsync(member));
@@ -81,7 +81,7 @@ public sealed class MemberIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Wildcard_matches_any_PTR_record()
+    public async Task Wildcard_name_is_checked_against_all_PTR_records()
     {
         using var dns = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         var asking = PeerNames.QueryAsync([new((IPEndPoint)dns.Client.LocalEndPoint!)], IPAddress.Loopback, default);

@@ -7,7 +7,7 @@ namespace Quorate.Server.Tests.Tls;
 /// <summary>One end of peer connections: a context and its log.</summary>
 internal sealed class TlsEnd
 {
-    /// <summary>A slow machine must not cause a timeout.</summary>
+    /// <summary>Limits with a long timeout, so that handshakes do not time out on a slow machine.</summary>
     public static readonly HandshakeLimits Patient = new() { Timeout = TimeSpan.FromMinutes(2) };
 
     public TlsEnd(TlsOptions options, HandshakeLimits? limits = null, SelfSignedCertificate? selfSigned = null)

@@ -22,7 +22,7 @@ public sealed class VerificationTests : IDisposable
     [InlineData("not_allowed", "(CN) \"stranger\" is not allowed by --peer-cert-allowed-cn")]
     public async Task Bad_certificate_is_rejected_and_explained_on_either_side(string reason, string expected)
     {
-        // Its name is that of the trusted CA, but its key is not.
+        // This CA has the same name as the trusted CA, but a different key.
         using var namesake = new TestCertificates();
         var now = DateTimeOffset.UtcNow;
         var certificate = reason switch
@@ -49,7 +49,7 @@ public sealed class VerificationTests : IDisposable
     }
 
     [Fact]
-    public async Task Trusted_CA_alone_requires_a_client_certificate()
+    public async Task Setting_a_trusted_CA_makes_client_certificates_required()
     {
         var anonymous = new TlsEnd(TlsEnd.Options(null, _ca));
 
@@ -60,7 +60,7 @@ public sealed class VerificationTests : IDisposable
     }
 
     [Fact]
-    public async Task Chains_verify_on_both_sides_and_a_revoked_intermediate_does_not()
+    public async Task Chains_are_accepted_on_both_sides_unless_an_intermediate_is_revoked()
     {
         var intermediate = _ca.Intermediate();
         var options = TlsEnd.Options(intermediate.Intermediate("Second level").Node(), _ca);

@@ -45,7 +45,7 @@ public sealed class AuthServiceTests(GrpcNode node) : IClassFixture<GrpcNode>, I
     }
 
     [Fact]
-    public async Task Hashed_password_replaces_a_password()
+    public async Task Password_hash_is_accepted_in_place_of_a_password()
     {
         await _auth.UserAddAsync(new() { Name = "hashed", HashedPassword = Encode(HashOfEtcd) }, _root);
         await _auth.UserAddAsync(new() { Name = "changed", Password = "old" }, _root);

@@ -235,7 +235,7 @@ public sealed class AuthenticatorTests : IDisposable
     }
 
     [Fact]
-    public async Task Jwt_with_a_revision_that_does_not_exist_needs_one_catch_up()
+    public async Task Jwt_with_a_future_auth_revision_makes_the_member_catch_up_only_once()
     {
         UseJwts();
         var token = await _jwt.IssueAsync("root", 1_000_000);

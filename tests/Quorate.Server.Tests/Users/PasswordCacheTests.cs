@@ -8,7 +8,7 @@ public sealed class PasswordCacheTests
     private readonly ManualClock _clock = new();
 
     [Fact]
-    public async Task Abandoned_guess_sends_the_next_attempt_of_its_source_through_the_queue()
+    public async Task Cancelled_wrong_guess_briefly_disables_the_cache_for_its_source_address()
     {
         var checker = new PasswordChecker(cost: 4, TimeSpan.FromMinutes(10), _clock);
         var hash = (await checker.HashAsync(source: null, "u", "right", default)).Value;

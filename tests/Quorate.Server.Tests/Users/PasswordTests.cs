@@ -8,7 +8,7 @@ public sealed class PasswordTests
     private readonly PasswordChecker _checker = new(cost: 4, TimeSpan.FromMinutes(10), TimeProvider.System);
 
     [Fact]
-    public async Task Hash_has_the_format_of_etcd_and_covers_72_bytes()
+    public async Task Hash_has_the_etcd_format_and_uses_the_first_72_bytes_of_the_password()
     {
         var password = new string('\u00e4', 36);
 
@@ -55,13 +55,14 @@ public sealed class PasswordTests
     }
 
     [Fact]
-    public async Task Work_of_a_caller_who_has_gone_is_dropped()
+    public async Task Queued_work_is_dropped_when_its_caller_cancels()
     {
         using var release = new ManualResetEventSlim();
         using var gone = new CancellationTokenSource();
         var hasRun = false;
 
-        // Occupy all hashing threads. There are fewer of them than this, and one user's work starts in order.
+        // Occupy all hashing threads, of which there are fewer than processors. One user's work starts in order, so the
+        // next item stays queued.
         var busy = Enumerable.Range(0, Environment.ProcessorCount)
             .Select(_ => RunAsync(release.Wait, CancellationToken.None)).ToArray();
         var dropped = RunAsync(() => hasRun = true, gone.Token);
@@ -77,7 +78,7 @@ public sealed class PasswordTests
     }
 
     [Fact]
-    public void Queue_alternates_between_sources_and_between_the_users_of_one()
+    public void Queue_alternates_between_sources_and_between_users_of_the_same_source()
     {
         var queue = new FairQueue<string>(capacity: 10);
         foreach (var item in (string[])["ax1", "ax2", "ax3", "ay1", "bx1", "bx2"])

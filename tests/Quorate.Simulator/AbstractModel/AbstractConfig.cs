@@ -27,7 +27,9 @@ internal static class AbstractConfig
             && node.Commit > 0 && node.Log.TermAt(node.Commit) == node.Term;
     }
 
-    /// <summary>Thesis 3.6.2, counted by the configuration in force.</summary>
+    /// <summary>
+    /// Whether the entry is from the leader's term and a quorum of the latest configuration holds it (thesis 3.6.2).
+    /// </summary>
     public static bool MayCommit(AbstractBounds bounds, in AbstractNode leader, int index, int holders) =>
         leader.Log.TermAt(index) == leader.Term && IsQuorum(bounds, leader.Log, holders);
 
@@ -40,7 +42,8 @@ internal static class AbstractConfig
     }
 
     /// <summary>
-    /// Whether a quorum holds the committed log. A later configuration may have committed its last entries.
+    /// Whether a quorum holds the committed log. During a membership change a quorum of the new configuration is
+    /// enough, because it may have committed the last entries.
     /// </summary>
     public static bool IsKept(AbstractBounds bounds, AbstractLog committed, int holders) =>
         IsQuorum(bounds, committed, holders) || (Changes(committed) > 0 && IsNewQuorum(holders));

@@ -9,8 +9,8 @@ internal static class AbstractLaws
         ref readonly var node = ref state.Nodes[id - 1];
         var earlier = state.LeaderOf(node.Term);
         Demand(earlier == 0 || earlier == id, state, $"two leaders of term {node.Term}");
-        // A node may win an old term late. It may lack what newer terms committed, but it cannot commit anything any
-        // more.
+        // A node may win an election after a newer term has begun. It can no longer commit anything, so it needs only
+        // the entries that were committed in earlier terms.
         var earlierTerms = state.Committed;
         while (earlierTerms.LastTerm >= node.Term)
         {

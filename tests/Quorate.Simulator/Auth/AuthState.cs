@@ -4,7 +4,7 @@ namespace Quorate.Simulator;
 
 /// <summary>The model of <see cref="AuthChecker"/> at one log index.</summary>
 /// <param name="IsEnabled">Whether authentication is enabled.</param>
-/// <param name="ChangedAt">The index of the last change to this, to a user or to a role.</param>
+/// <param name="ChangedAt">The log index of the last change to the enabled flag, a user or a role.</param>
 /// <param name="Users">The revision of each user's password, and its key prefixes. Root has the empty prefix.</param>
 /// <param name="Values">The store.</param>
 internal sealed record AuthState(

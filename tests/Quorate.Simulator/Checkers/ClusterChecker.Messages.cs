@@ -60,7 +60,8 @@ internal sealed partial class ClusterChecker
         Message.SnapshotResponse { Wanted: false } answer =>
             disk.HardState.Term >= answer.Term && (disk.Holds(answer.Last) || !Leads(answer.To, answer.Term)),
 
-        // A rejection depends on a term, vote or log that must be durable. So must a leader's term.
+        // A rejection depends on the sender's term, vote or log, which must be durable first. A leader's term must also
+        // be durable before it sends a heartbeat.
         Message.VoteResponse or Message.PreVoteResponse or Message.AppendResponse or Message.SnapshotResponse
             or Message.HeartbeatRequest => disk.HardState.Term >= message.Term,
         Message.HeartbeatResponse or Message.PreVoteRequest => true,

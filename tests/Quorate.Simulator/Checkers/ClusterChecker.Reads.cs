@@ -20,11 +20,12 @@ internal sealed partial class ClusterChecker
         var term = core.HardState.Term;
         if (before.HardState.Term != term)
         {
-            // The event does not say in which of the two terms the round was confirmed.
+            // Skip the check: the term has changed, and the event does not show whether the read round was confirmed in
+            // the old term or the new one.
             return;
         }
 
-        // Any configuration that was in force during this turn may have confirmed it.
+        // The quorum may come from any configuration that was in force during this iteration of the node loop.
         for (var upTo = core.Log.LastIndex; ;)
         {
             var (index, config) = _configs.At(core.Log, _committed, upTo);

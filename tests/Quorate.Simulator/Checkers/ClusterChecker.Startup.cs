@@ -5,10 +5,11 @@ namespace Quorate.Simulator;
 /// <content>What a node recovers at startup, compared with what its disk held.</content>
 internal sealed partial class ClusterChecker
 {
-    // What a node recovered but could not make durable on a full disk. It is durable once the next write begins.
+    // For each node, the log that it recovered at startup but could not sync because its disk was full. That log is
+    // durable once the node's next write begins.
     private readonly DurableLog?[] _unconfirmed = new DurableLog?[machines];
 
-    /// <summary>A process has started from what its disk held.</summary>
+    /// <summary>Checks the state that a process has recovered from its disk at startup.</summary>
     /// <param name="node">The machine.</param>
     /// <param name="core">What it has recovered.</param>
     /// <param name="isFirst">Whether its directory is new.</param>

@@ -59,7 +59,10 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
     /// <summary>The configuration of the highest committed index.</summary>
     public ClusterConfig CommittedConfig => _configs.At(_committed, _committed.Last).Config;
 
-    /// <summary>Whether any committed configuration has included the node, even if only as announced.</summary>
+    /// <summary>
+    /// Whether any committed configuration has included the node, even as a member that was registered but had not
+    /// started.
+    /// </summary>
     public bool WasMember(NodeId id) => _members.Contains(id.Value);
 
     /// <summary>Whether the node was a member, but is not in the latest committed configuration.</summary>
@@ -95,7 +98,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
     public bool IsWhole(int node) =>
         !_lostDisks.TryGetValue(_idOf[node].Value, out var lost) || _disks[node].Last >= lost.Last;
 
-    /// <summary>A write was handed to a disk.</summary>
+    /// <summary>Called when a node submits a write to its disk.</summary>
     public void WriteBegins(int node, DurableFrame frame)
     {
         _underWay[node] = frame;
@@ -126,7 +129,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
-    /// <summary>The disk of a node has synced the write that was under way.</summary>
+    /// <summary>Called when a node's disk has synced the pending write.</summary>
     public void WriteEnds(int node)
     {
         _disks[node].Apply(_underWay[node]!);
@@ -403,7 +406,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         Demand(IsHeldByQuorum(shadow.Log, last), "Commit",
             $"node {node} commits {last}, which no quorum of {_configs.At(shadow.Log, shadow.Log.Last).Config} holds");
 
-        // The only voter needs no election to know that its durable entries stay. LeaderCompleteness checks that.
+        // A sole voter may commit its durable entries without an election, because no other node can overwrite them.
+        // The LeaderCompleteness check verifies that they are kept.
         var isSoleVoter = _configs.At(shadow.Log, shadow.Log.Last) is var (at, config) && at <= Committed
             && config is { IsJoint: false, Voters: [var only] } && only == core.Self;
         Demand(isSoleVoter || TermLed(shadow, core) == last.Term.Value, "Commit",

@@ -70,7 +70,8 @@ internal sealed class DurableLog
     /// </summary>
     public bool IsSameAs(HardState hardState, RaftLog log)
     {
-        // The snapshot became durable, and the process ended before its marker was in the log. Its term may be new.
+        // The process stopped after a received snapshot became durable, but before the log recorded the install. The
+        // recovered term may then be the snapshot's newer term.
         if (log.Last == log.Before && log.Before.Index > LastIndex)
         {
             return hardState == HardState
@@ -94,8 +95,9 @@ internal sealed class DurableLog
     }
 
     /// <summary>
-    /// Whether a member has restarted without its log, but with a bound on what it held. It votes for no candidate that
-    /// lacks entries which it acknowledged, so those still count; see docs/raft/lost-log.md.
+    /// Whether a member has restarted without its log, but knows an upper bound on its lost entries. It never votes for
+    /// a candidate that lacks entries it had acknowledged, so those acknowledgements still count toward a quorum; see
+    /// docs/raft/lost-log.md.
     /// </summary>
     public bool IsLostBy(RaftCore core) =>
         core.Log.Last == EntryId.Zero && core.HardState.Term > HardState.Term && core.LastHeld >= Last

@@ -10,6 +10,6 @@ internal sealed class LeaderClock(EventQueue events, long allowanceUs)
 
     public long Now => _countedUs + Math.Min(events.Now - _seenUs, allowanceUs);
 
-    /// <summary>A leader has ticked.</summary>
+    /// <summary>Called on each tick of a leader.</summary>
     public void LeaderRuns() => (_countedUs, _seenUs) = (Now, events.Now);
 }

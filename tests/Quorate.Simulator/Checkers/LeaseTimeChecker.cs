@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Checks leases against the time with a leader. No early expiry: an outage does not count against a lease. Prompt
-/// expiry: once the faults are over, a lease expires within half a second of its TTL.
+/// Checks lease expiry against the time during which the cluster had a leader. An outage must not count toward a
+/// lease's TTL. Once the faults are over, a lease must expire within half a second of its TTL.
 /// </summary>
 internal sealed class LeaseTimeChecker(EventQueue events, HistoryChecker history)
 {
@@ -13,13 +13,14 @@ internal sealed class LeaseTimeChecker(EventQueue events, HistoryChecker history
     private const double SlowestClock = 0.95;
     private const long LateUs = 500_000;
 
-    // Members notice an outage late, most of all one that resumes and finds old heartbeats in its sockets.
+    // Upper and lower bounds on the time with a leader. The upper bound includes 1.5 s of each outage, because members
+    // notice an outage late, especially one that resumes and finds old heartbeats in its sockets.
     private readonly LeaderClock _atMost = new(events, allowanceUs: 1_500_000);
     private readonly LeaderClock _atLeast = new(events, allowanceUs: 20_000);
     private readonly Dictionary<ulong, (long AtMost, long AtLeast)> _renewed = [];
     private long _calmSinceUs;
 
-    /// <summary>A leader has ticked.</summary>
+    /// <summary>Called on each tick of a leader.</summary>
     public void LeaderRuns()
     {
         _atMost.LeaderRuns();
@@ -43,10 +44,15 @@ internal sealed class LeaseTimeChecker(EventQueue events, HistoryChecker history
         }
     }
 
-    /// <summary>The faults are over. Older leases are counted from now.</summary>
+    /// <summary>
+    /// Called when the faults end. The expiry deadline of existing leases is counted from this moment.
+    /// </summary>
     public void BeginCalm() => _calmSinceUs = _atLeast.Now;
 
-    /// <summary>No lease is overdue by more than half a second, plus what disturbances have cost.</summary>
+    /// <summary>
+    /// Checks that no lease is overdue by more than half a second, plus the given allowance for restarts and leadership
+    /// transfers.
+    /// </summary>
     public void DemandPrompt(long disturbedUs)
     {
         foreach (var lease in history.Model.Leases)

@@ -13,7 +13,7 @@ internal sealed class RebuildChecker(SimCluster cluster, SimRandom random)
 {
     private const long MeanPauseUs = 10_000_000;
 
-    /// <summary>In a seed with odd requests, checks random machines while faults strike.</summary>
+    /// <summary>In a seed with odd requests, starts checking random machines during the fault phase.</summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.OddRequest))
@@ -29,7 +29,7 @@ internal sealed class RebuildChecker(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Checks one of some machines, if it is running.</summary>
+    /// <summary>Picks one of the given machines, and checks it if it is running.</summary>
     public void CheckOneOf(IReadOnlyList<SimNode> nodes)
     {
         if (random.Pick(nodes) is { IsUp: true, Member.Machine: { Board.Current.IsUnloaded: false } machine } node

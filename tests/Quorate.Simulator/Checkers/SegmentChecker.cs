@@ -53,7 +53,8 @@ internal sealed class SegmentChecker(SimCluster cluster)
         var held = probe.Segments.Select(static segment => segment.Info.Id).ToList();
         var listed = roots.List().Select(root => ListSegments(node, roots, root.Last)).ToList();
 
-        // An older root may have lost its segments while it could not be read.
+        // Only the newest checkpoint root must have all its segments. Those of an older root may have been deleted
+        // while that root was unreadable.
         var missing = held.Union(listed.FirstOrDefault([])).Except(files).ToList();
         var leaked = files.Except(held).Except(listed.SelectMany(static ids => ids)).ToList();
         return missing.Count > 0 ? $"has lost the segments {string.Join(", ", missing)}"

@@ -10,7 +10,8 @@ namespace Quorate.Simulator;
 /// </summary>
 internal sealed class SilentStreamChecker : IWatchOwner
 {
-    // In election timeouts. Each is the documented limit plus time for pumps that the seed withholds.
+    // These limits are in election timeouts. Each is the documented limit plus an allowance for simulated scheduling
+    // delays.
     private const int LeaderlessMax = 3 + 2;
     private const int IsolatedMax = 2 + 3 + 4;
     private const int UnservedMax = 8;
@@ -39,7 +40,7 @@ internal sealed class SilentStreamChecker : IWatchOwner
 
     private int ElectionTicks => _cluster.Plan.ElectionTicks;
 
-    /// <summary>The process has ticked.</summary>
+    /// <summary>Called on each tick of the process.</summary>
     /// <param name="heardPeer">Whether bytes from any other machine have arrived since its last tick.</param>
     public void Tick(bool heardPeer)
     {
@@ -114,7 +115,8 @@ internal sealed class SilentStreamChecker : IWatchOwner
         Demand(!isCutOff || HasEnded(_streamWithLeader), "is cut off and keeps a stream with hasleader open");
     }
 
-    // The watcher gets events, or else a progress notification. Seeds without watch clients leave the hub idle.
+    // Checks that the watcher receives events or progress notifications. Seeds without watch clients skip this check,
+    // so that their watch hub stays idle.
     private void CheckWatcher()
     {
         if (_cluster.Plan.WatchClients == 0 || HasEnded(_stream))

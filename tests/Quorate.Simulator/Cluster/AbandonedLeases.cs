@@ -12,7 +12,7 @@ internal sealed class AbandonedLeases(SimCluster cluster, SimRandom random) : IP
 {
     private const long LeaderUs = 2_000_000;
 
-    // One more lease, whose age is known exactly. No client draws its id.
+    // The id of an extra lease whose age this check knows exactly. No client uses this id.
     private const long ProbeId = 1L << 40;
     private const long ProbeSeconds = 8;
     private const long RestartAfterUs = 5_000_000;
@@ -22,7 +22,7 @@ internal sealed class AbandonedLeases(SimCluster cluster, SimRandom random) : IP
     private const long TransferCostUs = 100_000;
     private const long RestartCostUs = 1_500_000;
 
-    // Bounds the wait if no leader runs; the checker sets the limit while one does.
+    // Limits the wait for expiry if there is no leader. With a leader, the lease time checker enforces its own limit.
     private const long LateSeconds = 4;
     private const double SlowestClock = 0.95;
     private bool _movesLeaders;

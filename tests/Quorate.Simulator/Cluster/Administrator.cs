@@ -256,7 +256,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
             return;
         }
 
-        // The checked cluster's only member must not be added to another cluster, which is possible while it is empty.
+        // If the checked cluster has a single member, never pick that machine: while it has no data, it would agree to
+        // join the other cluster.
         var other = cluster.Nodes[random.Between(Math.Min(1, cluster.Plan.Voters - 1), cluster.Nodes.Count - 1)];
         if (other != machine && (cluster.Plan.Voters > 1 || other.Number > 0))
         {

@@ -16,8 +16,8 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
     private const long LookUs = 100_000;
     private const uint Stain = 1 << 30;
 
-    // The alarms that each node has applied since the last corruption. One may be disarmed while its report is in
-    // flight.
+    // The alarms that each node has applied since the last corruption. They are remembered because a node may disarm an
+    // alarm while its report of that alarm is still in flight.
     private readonly HashSet<(SimNode By, Alarm Alarm)> _named = [];
     private SimNode? _victim;
     private bool _isFound;

@@ -176,7 +176,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
         else
         {
-            // Some hold their root while checkpoints replace its segments, or a snapshot replaces the whole state.
+            // Some readers keep their root pinned for long, so that a checkpoint can replace its segments, or a
+            // snapshot the whole state, before they read.
             call.Node.Later(random.Below(random.Chance(0.1) ? 500_000 : delayUs + 1), () => Read(call, reader));
         }
     });

@@ -41,7 +41,8 @@ internal sealed class SimCluster : IDisposable
         Network = new SimNetwork(Events, _random.Fork("network"), Table);
         Operations = new OperationBook(Plan, Table);
 
-        // The lease clock counts the first three heartbeats of a pause, and at least 0.2 s.
+        // When all machines are paused, leases still age by up to three heartbeat intervals or 0.2 s, whichever is
+        // longer.
         _awake = new AwakeClock(Events, Math.Max(30_000L * Plan.HeartbeatTicks, 200_000));
         Checker = new ClusterChecker(Plan.Machines, Plan.ElectionTicks, History)
         {
@@ -294,7 +295,7 @@ internal sealed class SimCluster : IDisposable
         member.Core.CommittedConfig.Index <= LogIndex.Min(member.Core.Commit, member.Core.Status().Persisted)
         && member.Core.CommittedConfig.Config.Equals(Checker.CommittedConfig);
 
-    /// <summary>A leader has appended a change of the members.</summary>
+    /// <summary>Called when a leader has appended a membership change.</summary>
     public void LeaderChangesMembers(SimNode leader) => _faults.LeaderChangesMembers(leader);
 
     /// <summary>Called after one of a node's loops has run.</summary>
@@ -306,7 +307,7 @@ internal sealed class SimCluster : IDisposable
         History.Judge();
     }
 
-    /// <summary>A node has ticked.</summary>
+    /// <summary>Called on each tick of a node.</summary>
     public void Ticked(SimNode node) => _clients.ForEach(client => client.DemandAnswer(node));
 
     /// <summary>Called when a machine starts or stops running.</summary>
@@ -328,7 +329,7 @@ internal sealed class SimCluster : IDisposable
         _faults.NodeEnded(node);
     }
 
-    /// <summary>Recovery has run: everything it read must be on the disk by now, not only in the page cache.</summary>
+    /// <summary>Checks that everything that recovery has read is on disk, and not only in the page cache.</summary>
     public void DemandSynced(SimNode node)
     {
         _options.Trace?.Invoke($"{Clock()} n{node.Number + 1} started: {node.Member?.Core.Status()}");
@@ -381,7 +382,7 @@ internal sealed class SimCluster : IDisposable
         var timeoutUs = Plan.ElectionTimeoutUs;
         if (Plan.Spares > 0)
         {
-            // A member that has not joined by then never will.
+            // Give pending joins ten election timeouts. A member that has not joined by then never will.
             RunFor(10 * timeoutUs);
             RunUntil(
                 () => _administrator.HasMendedAll(core), 20 * timeoutUs * (1 + Plan.Machines),

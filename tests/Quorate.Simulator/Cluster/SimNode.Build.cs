@@ -8,7 +8,7 @@ internal sealed partial class SimNode
 {
     private string WordsOfOldBuild => $"this node supports only level {_cluster.Checker.Features.OldLevel}";
 
-    /// <summary>Whether it starts, or has started, the build of the next feature level.</summary>
+    /// <summary>Whether the machine has the build that supports the next feature level.</summary>
     public bool IsNextBuild { get; private set; }
 
     // Whether another build has been installed but not started yet.

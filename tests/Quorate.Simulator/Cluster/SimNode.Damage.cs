@@ -13,22 +13,22 @@ internal sealed partial class SimNode
     // The original content of a lost hard state slot.
     private (SimInode File, int At, byte[] Content)? _lostSlot;
 
-    // A sector of its disk has rotted, or its log is lost.
+    // Whether a sector of this machine's disk was corrupted, or its log was lost.
     private bool _isDamaged;
 
-    /// <summary>Whether a segment that it may still read has rotted.</summary>
+    /// <summary>Whether a segment that the node may still read has been corrupted.</summary>
     public bool HasRottedSegment => _isDamaged
         && SimFileSystem.Normal(new StoreProbe(Member!).Store.Snapshots.Location) + "/" is var folder
         && Disk.RottedFiles().Any(path => SimDisk.IsSegment(path) && path.StartsWith(folder, StringComparison.Ordinal));
 
-    /// <summary>Whether this file has rotted. It may have been deleted since.</summary>
+    /// <summary>Whether this file has been corrupted. It may have been deleted since.</summary>
     public bool HasRotted(string path) => _rotted.Contains(SimFileSystem.Normal(path));
 
-    /// <summary>Whether a finding names a segment that has rotted.</summary>
+    /// <summary>Whether a damage report names a segment that the simulator has corrupted.</summary>
     public bool IsRottedSegmentIn(string finding) =>
         _rotted.Any(path => SimDisk.IsSegment(path) && finding.Contains(path, StringComparison.Ordinal));
 
-    /// <summary>Whether it has yet to find or repair damage to its segments.</summary>
+    /// <summary>Whether the node has yet to find or repair damage to its segments.</summary>
     public bool HasDamagedSegments() => _rotted.Any(SimDisk.IsSegment)
         && (!IsUp || Member!.Corruption is not null || (HasRottedSegment && StoreRot.MayBeDamaged(Disk, Member)));
 
@@ -87,7 +87,7 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>A file on its disk has just been damaged.</summary>
+    /// <summary>Records that a file on this machine's disk has just been damaged.</summary>
     public void NoteRot(FaultKind kind)
     {
         _cluster.Table.Count(kind);
@@ -106,7 +106,8 @@ internal sealed partial class SimNode
         _cluster.Table.Count(FaultKind.SlotLost);
     }
 
-    // Later segments prove that something is missing.
+    // Returns null if the oldest WAL segment is still in use, because its loss is detectable only if a later segment
+    // exists.
     private SimInode? FindOldestSegment(string inUse)
     {
         var folder = SimDisk.Parent(inUse);

@@ -14,25 +14,25 @@ internal sealed partial class SimNode
     /// <summary>The peer URL.</summary>
     public string Url { get; private set; }
 
-    /// <summary>Whether its disk holds a data directory.</summary>
+    /// <summary>Whether the machine's disk holds a data directory.</summary>
     public bool HasDirectory => Disk.Exists("/data/identity");
 
-    /// <summary>Whether it belongs to a separate cluster, which the checkers ignore.</summary>
+    /// <summary>Whether the machine belongs to a separate cluster, which the checkers ignore.</summary>
     public bool IsForeign { get; private set; }
 
-    /// <summary>Whether it lost its disk and restarted with its original flags.</summary>
+    /// <summary>Whether the machine lost its disk and restarted with its original flags.</summary>
     public bool IsWiped { get; private set; }
 
-    /// <summary>Whether it runs on an older copy of its disk, and so must not take part in Raft.</summary>
+    /// <summary>Whether the machine runs on an older copy of its disk, and so must not take part in Raft.</summary>
     public bool IsBack => _ownDisk is not null;
 
-    /// <summary>Whether it runs and belongs to no cluster.</summary>
+    /// <summary>Whether the node is running and belongs to no cluster.</summary>
     public bool IsFree => IsUp && Member!.NodeState == NodeState.Unconfigured;
 
-    // The checkers follow one cluster.
+    // Null if the machine is in a separate cluster or runs on an old copy of its disk. The checkers ignore it then.
     private ClusterChecker? Watched => IsForeign || IsBack ? null : _cluster.Checker;
 
-    // Its own disk, while an older copy of it is in use.
+    // The machine's original disk, kept while it runs on an older copy.
     private SimDisk? _ownDisk;
 
     // Its member ID before the disk was lost.
@@ -40,7 +40,7 @@ internal sealed partial class SimNode
 
     private bool _hasBegunRepair;
 
-    // Writes that its own cluster has acknowledged.
+    // The number of writes that this machine's separate cluster has acknowledged.
     private int _ownWrites;
 
     /// <summary>Stops the process and resets its data directory, like <c>quorate reset</c>.</summary>
@@ -120,7 +120,7 @@ internal sealed partial class SimNode
         _cluster.Id = Begins == Beginning.Listed && _cluster.Id == UInt128.Zero ? cluster : _cluster.Id;
         IsForeign = cluster != UInt128.Zero && cluster != _cluster.Id;
 
-        // Once it is added under a new ID, it is an ordinary member.
+        // A wiped machine becomes an ordinary member again once it is added under a new ID.
         IsWiped &= cluster == UInt128.Zero || member.Self == _lostSelf;
         if (IsForeign && member.Core.Last.Index == LogIndex.Zero.Next)
         {

@@ -4,12 +4,12 @@ using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
-/// <content>Its disk store: reads that may fail, and the faults that aim at the store's phases.</content>
+/// <content>Reads from the node's disk store, and faults injected during specific store phases.</content>
 internal sealed partial class SimNode
 {
     private const double MigrationChance = 0.25;
 
-    // Null during startup, and while a client or the log disk runs.
+    // The host loop that is running now. Null during startup, and while a client or the log disk runs.
     private Pump? _runningPump;
     private bool _isStarting;
     private bool _isMigrating;
@@ -46,7 +46,7 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>A read may fail only for an I/O error, or in a file that has rotted.</summary>
+    /// <summary>Checks that a failed read was caused by an I/O error or a corrupted file.</summary>
     public void ReadFailed(Exception fault)
     {
         if (!DiskFaults.HasCaused(fault) && !(fault is DamageException damage && HasRotted(damage.Path)))
@@ -57,7 +57,7 @@ internal sealed partial class SimNode
         _cluster.Table.Count(FaultKind.ValueUnreadable);
     }
 
-    /// <summary>Runs a checker's reads, which meet neither faults nor crash points.</summary>
+    /// <summary>Runs a checker's reads with fault and crash injection turned off.</summary>
     public T Inspect<T>(Func<T> read)
     {
         var life = Process!;

@@ -91,7 +91,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
 
     public long Now => _cluster.Events.Now;
 
-    /// <summary>How often a process was started on it.</summary>
+    /// <summary>How many times a process was started on this machine.</summary>
     public int Lives => _lives;
 
     /// <summary>The number of ticks delivered, excluding those missed during a pause.</summary>
@@ -398,7 +398,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         Later(DrawPumpDelay() + diskUs, () => RunPump(pump));
     }
 
-    // A watcher on a disk that is always slow falls ever further behind, and a compaction then rightly cancels it.
+    // Reads for watchers must not always be slow. Otherwise a watcher would fall further and further behind, until a
+    // compaction legitimately cancelled it.
     private int DrawWatchReadDelay()
     {
         var compacts = _cluster.Plan.Has(FaultKind.Compaction) || _cluster.Plan.Has(FaultKind.OwnCompaction);

@@ -89,7 +89,7 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
         _unsynced.RemoveRange(0, last + 1);
     }
 
-    /// <summary>The machine loses its power: unsynced writes and names are kept, dropped or torn.</summary>
+    /// <summary>Simulates a power failure: unsynced writes and directory entries are kept, dropped or torn.</summary>
     public void LosePower()
     {
         var kept = strict ? 0 : random.Below(_unsynced.Count + 1);
@@ -180,7 +180,7 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
         }
     }
 
-    // A file in a directory whose own name was lost is lost with it.
+    // Removes the files whose parent directory was lost.
     private void DropOrphans()
     {
         foreach (var path in _durableNames.Keys.ToArray())

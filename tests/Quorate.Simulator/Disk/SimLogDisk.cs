@@ -32,11 +32,11 @@ internal sealed class SimLogDisk(
             Complete();
         }
 
-        // Its completion may have queued another write, which a stopped log thread would not start.
+        // Completing the write may have queued another one. Drop it, because a stopped log thread would not start it.
         _outstanding = null;
     }
 
-    /// <summary>The process was killed in the middle of a write: some of its calls may have been made.</summary>
+    /// <summary>Simulates a kill in the middle of a write, when only some of its system calls may have run.</summary>
     public void CrashDuringWrite()
     {
         if (_outstanding is not { } write || !process.IsAlive)
@@ -122,6 +122,6 @@ internal interface ISimLogDiskOwner
     /// <summary>Called when a write is submitted.</summary>
     void WriteBegins(DiskWrite write);
 
-    /// <summary>The disk has synced this write; the node does not know yet.</summary>
+    /// <summary>Called when the disk has synced this write, before the node is notified.</summary>
     void WriteIsDurable(DiskWrite write);
 }

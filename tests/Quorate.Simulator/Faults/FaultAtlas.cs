@@ -27,7 +27,7 @@ internal sealed class FaultAtlas(SimCluster cluster)
     }
 
     // A member that cannot tell how long its lost log was assumes the worst, and does not campaign before it has an
-    // entry of a later term. A second loss until then may need an operator; see docs/raft/lost-log.md.
+    // entry of a later term. A second data loss before then may need an operator; see docs/raft/lost-log.md.
     private bool IsMended(SimNode node) =>
         node.IsUp && node.Lives > _livesThen && cluster.Checker.IsWhole(node.Number) && !node.HasRottedSegment
         && cluster.Checker.DiskOf(node.Number).Last >= node.Member!.Core.LastHeld;

@@ -80,7 +80,8 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
             isBeside[machine] = random.Chance(0.3) || machine == leader.Number;
         }
 
-        // After the leader's turn, so that what it sends in this turn is held by the cut link.
+        // Cut the links right after the leader's current iteration, so that the messages it has just sent are held
+        // back.
         After(0, () => cluster.Network.SetCuts((from, to) => isBeside[from] != isBeside[to]));
         After((long)((1 + (random.Fraction() * 5)) * Plan.ElectionTimeoutUs), Mend);
     }
@@ -123,7 +124,7 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         faults.QueueBytesMax = Plan.Has(FaultKind.SendQueueFull) ? random.Between(500, 20_000) : faults.QueueBytesMax;
         if (Plan.Has(FaultKind.MessageDelayed))
         {
-            // Up to a third of an election timeout: with more there would never be a leader.
+            // The mean delay is at most a third of an election timeout. Longer delays would prevent any election.
             faults.DelayMeanUs = random.Between(1000L, Math.Max(1100L, Math.Min(100_000L, Plan.ElectionTimeoutUs / 6)));
             faults.DelayMinUs = random.Below((int)Math.Min(30_000L, Plan.ElectionTimeoutUs / 10));
         }

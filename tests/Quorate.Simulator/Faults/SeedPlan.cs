@@ -114,7 +114,7 @@ internal sealed class SeedPlan
     /// <summary>The duration of the fault phase.</summary>
     public long FaultUs { get; }
 
-    /// <summary>Whether a power failure drops every name that was not synced.</summary>
+    /// <summary>Whether a power failure drops every directory entry that was not synced.</summary>
     public bool IsDiskStrict { get; }
 
     /// <summary>Whether the cluster may elect its first leader before faults begin.</summary>
@@ -142,7 +142,8 @@ internal sealed class SeedPlan
         var drawn = new HashSet<FaultKind>();
         foreach (var kind in Enum.GetValues<FaultKind>())
         {
-            // The draw is made for every kind, so that a workload that forces one does not shift the others.
+            // Draw a random number for every fault kind, so that a workload that forces one kind does not change the
+            // draws for the others.
             var isDrawn = random.Chance(0.5) && !FaultTable.IsAskedFor(kind);
             if (isDrawn ? !workload.Never.Contains(kind) : workload.Always.Contains(kind))
             {

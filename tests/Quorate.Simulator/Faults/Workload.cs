@@ -42,7 +42,9 @@ internal sealed class Workload
     /// <summary>How many clients use history and policies. If there are any, no other clients run.</summary>
     public int HistoryClients { get; init; }
 
-    /// <summary>The feature level before the upgrade. From the latest, machines upgrade to a made-up one.</summary>
+    /// <summary>
+    /// The feature level before the upgrade. If it is the latest real level, machines upgrade to a test-only level.
+    /// </summary>
     public uint UpgradesFrom { get; init; } = FeatureLevels.Latest;
 
     /// <summary>The duration of the fault phase.</summary>
@@ -60,11 +62,15 @@ internal sealed class Workload
     /// <summary>The size of each disk. If it is set, the seed runs <see cref="SpaceExhaustion"/>.</summary>
     public long? DiskBytes { get; init; }
 
-    /// <summary>Defaults to an election timeout, so that more outcomes are known and can be checked.</summary>
+    /// <summary>
+    /// How long a forwarded proposal waits for the old leader's rejection after a leader change. Defaults to an
+    /// election timeout, so that more outcomes are known and can be checked.
+    /// </summary>
     public int? ForwardGraceTicks { get; init; }
 
     /// <summary>
-    /// If false, followers pick from all election timeouts, including the staggered ones, and collide more often.
+    /// Whether each follower picks its election timeout from its own part of the range. If false, all pick from the
+    /// whole range, so their elections collide more often.
     /// </summary>
     public bool StaggersElections { get; init; }
 

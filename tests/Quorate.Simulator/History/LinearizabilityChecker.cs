@@ -62,7 +62,8 @@ public static class LinearizabilityChecker
         return true;
     }
 
-    // An operation that is invoked after this response cannot take effect before it.
+    // Returns the earliest response time among the operations that are not linearized yet. An operation invoked after
+    // that time cannot be linearized next.
     private static long FirstReturn(RegisterOperation[] history, ulong done)
     {
         var first = long.MaxValue;
@@ -78,6 +79,6 @@ public static class LinearizabilityChecker
     }
 }
 
-/// <summary>One operation on one key. <see cref="Value"/> null: the key is deleted, or was seen to be absent.</summary>
+/// <summary>One operation on one key. A null <see cref="Value"/> means a delete, or a read that found no key.</summary>
 public sealed record RegisterOperation(
     long Invoked, long Returned, bool IsWrite, string? Value, OperationOutcome Outcome = OperationOutcome.Done);

@@ -186,6 +186,6 @@ internal sealed partial class ModelStore
 /// <param name="IsRejected">Whether the store rejected the command.</param>
 /// <param name="Succeeded">Whether the conditions of a transaction held.</param>
 /// <param name="Ended">The lease that it ended; none if its id is 0.</param>
-/// <param name="NotRenewed">Of a batch of renewals: the ids without a lease.</param>
+/// <param name="NotRenewed">For a batch of renewals, the ids of the leases that do not exist.</param>
 internal readonly record struct ModelAnswer(
     long Revision, long Deleted, bool IsRejected, bool Succeeded, Lease Ended, long[]? NotRenewed = null);

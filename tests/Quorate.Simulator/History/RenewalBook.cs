@@ -10,7 +10,7 @@ internal sealed class RenewalBook
     private readonly SortedDictionary<ulong, List<long>> _unnamed = [];
     private readonly Dictionary<long, int> _unknown = [];
 
-    /// <summary>An entry of renewals is committed.</summary>
+    /// <summary>Records a committed entry that renews these leases.</summary>
     public void Committed(ulong index, IEnumerable<long> leases) => _unnamed.Add(index, [.. leases]);
 
     /// <summary>

@@ -86,7 +86,7 @@ internal sealed class LockCall(
         }
     });
 
-    // Continues as a separate event, and only at the member that was asked.
+    // Runs the callback as a separate simulator event, and only while the member that got the request still runs.
     private sealed class Waiter(SimNode node, Action<ApplyResult?> then) : IProposalWaiter, IReadWaiter
     {
         private readonly Member _member = node.Member!;

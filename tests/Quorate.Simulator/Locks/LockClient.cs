@@ -7,7 +7,7 @@ internal sealed class LockClient(SimCluster cluster, LockClients all, int number
 {
     private long _attempt;
 
-    /// <summary>How often it has held the lock.</summary>
+    /// <summary>How many times this client has acquired the lock.</summary>
     public int Acquisitions { get; private set; }
 
     public void Acquire()

@@ -36,7 +36,7 @@ internal sealed class LockClients
         !_isFinished && (_healed ?? _cluster.WatchedNodes) is { Count: > 0 } nodes
         && random.Pick(nodes) is { IsUp: true, IsForeign: false, Member: not null } node ? node : null;
 
-    /// <summary>A client was told that it holds the lock.</summary>
+    /// <summary>Called when a client is notified that it holds the lock.</summary>
     public void Acquired(int client, LockTicket ticket)
     {
         _cluster.Trace($"client {client} holds the lock with fencing token {ticket.Created}");
@@ -57,7 +57,7 @@ internal sealed class LockClients
     /// <summary>The holder has left its critical section.</summary>
     public void Releasing() => _holder = null;
 
-    /// <summary>In a healed cluster, every client acquires the lock again.</summary>
+    /// <summary>Checks that every client acquires the lock again once the cluster is healed.</summary>
     public void RequireProgress(IReadOnlyList<SimNode> core)
     {
         _healed = core;

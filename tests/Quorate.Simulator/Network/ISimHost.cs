@@ -20,7 +20,7 @@ internal interface ISimHost
     /// <summary>Runs an action in the given process, and handles any crash.</summary>
     void Enter(SimProcess life, Action action);
 
-    /// <summary>Bytes of another machine are about to be handed to the process.</summary>
+    /// <summary>Called just before data from another machine is delivered to the process.</summary>
     void Hears(int host);
 
     /// <summary>Called with the body of each frame that the node sends.</summary>

@@ -9,7 +9,7 @@ internal sealed class NetworkFaults
     /// <summary>Chance that a frame arrives a second time, later.</summary>
     public double DuplicateChance { get; set; }
 
-    /// <summary>Chance that a frame takes a delay of its own and is overtaken.</summary>
+    /// <summary>Chance that a frame gets a separate delay, so that later frames overtake it.</summary>
     public double ReorderChance { get; set; }
 
     public long DelayMinUs { get; set; } = 100;

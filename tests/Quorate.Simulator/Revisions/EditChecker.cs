@@ -7,7 +7,8 @@ using static Quorate.Simulator.RevisionChecker;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Checks a revert, copy or move against the revision just before its own, however old the view was that planned it.
+/// Checks a revert, copy or move against the state just before it was applied, even if it was planned from an older
+/// view.
 /// </summary>
 internal static class EditChecker
 {
@@ -19,7 +20,8 @@ internal static class EditChecker
         Require(!result.Skipped.Any(kv => state.Leases.Contains(kv.Lease)), $"{what} skips a key with a live lease");
         foreach (var (key, content) in ComputeTargets(state, before, edit, what))
         {
-            // Leases can end between revisions, so only a write shows exactly which ones existed.
+            // Leases can end between revisions. So the model knows which leases existed only if the edit wrote a
+            // revision; otherwise, use the skipped keys that the result reports.
             var hasEnded = content is { Lease: not 0 } && (isWritten
                 ? !state[result.Revision].Leases.Contains(content.Lease)
                 : result.Skipped.Any(kv => Text(kv.Key) == key));
@@ -39,7 +41,9 @@ internal static class EditChecker
         }
     }
 
-    /// <summary>If no key has changed since the request was sent, the state must explain the error.</summary>
+    /// <summary>
+    /// Checks that the model's state justifies an edit's error, unless keys have changed since the request was sent.
+    /// </summary>
     public static void CheckRejection(RevisionState state, KeyEdit edit, Failure error, long sentAt)
     {
         var (keys, now) = (KeysOf(edit).ToList(), state.Current);

@@ -31,8 +31,8 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
         Repeat(100_000 / count, Send);
         Repeat(5_000_000, () =>
         {
-            // If two clocks disagree, a member without stamps picks the earlier one. So jump back only once all have
-            // stamps.
+            // If two clocks disagree, a member that has no revision timestamps yet trusts the earlier clock. So set a
+            // clock back only once all members have timestamps.
             var sign = cluster.Nodes.TrueForAll(HasStamps) ? random.Pick([1, -1]) : 1;
             SetClockError(TimeSpan.FromDays(_clockError == TimeSpan.Zero ? sign * random.Between(3, 400) : 0));
         });
@@ -41,7 +41,9 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
     public void OnStarted(SimNode node, NodeHost host) => _servers[node.Number] = new SimServer(
         node, host, cluster.OptionsOf(node.Number), random.Fork($"threads {node.Number} {node.Lives}"));
 
-    /// <summary>Once all clocks are right, a write at any member gets the real time, whatever came before.</summary>
+    /// <summary>
+    /// Checks that once all clocks are correct again, a write at any member is stamped with the real time.
+    /// </summary>
     public void RequireRecovery(IReadOnlyList<SimNode> members)
     {
         SetClockError(TimeSpan.Zero);
@@ -173,7 +175,7 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
     {
         var timeout = TimeSpan.FromMicroseconds(random.Between(2, 6) * cluster.Plan.ElectionTimeoutUs);
 
-        // For any other address, the admin guard would resolve the names of the members.
+        // Use a loopback address. For any other address, the admin guard would resolve the members' host names.
         var caller = new Caller(new Credentials(IPAddress.Parse($"127.0.0.{random.Between(1, 3)}"))) { User = user };
         return new CallOptions(Deadline.After(server.Executor.Time, timeout), caller) { Wait = timeout };
     }

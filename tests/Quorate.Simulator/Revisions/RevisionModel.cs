@@ -116,8 +116,8 @@ internal sealed class RevisionModel(FaultTable table)
         };
     }
 
-    // A compaction floor may rise to the start of the longest retention window that covers its key. After a clock jump
-    // it may lag behind.
+    // Updates the allowed range of each key's floor (the revision that it is compacted to). The floor may rise to the
+    // start of the longest retention window that covers the key, and may lag after a clock jump.
     private void Expire(long nowMs, bool isRequired)
     {
         _times = nowMs > 0 ? (Math.Min(_times.MinMs, nowMs), Math.Max(_times.MaxMs, nowMs)) : _times;

@@ -23,7 +23,10 @@ internal sealed record ModelRevision(
     }
 }
 
-/// <summary>The range in which a key's floor must lie, and the revision at its last purge.</summary>
+/// <summary>
+/// The range in which a key's floor (the revision that it is compacted to) must lie, and the revision at its last
+/// purge.
+/// </summary>
 internal readonly record struct FloorBounds(long Min, long Max, long PurgedAt);
 
 /// <summary>The state of <see cref="RevisionModel"/> at one log index. It never forgets a revision.</summary>

@@ -5,8 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A machine without faults, on which a real host runs at its default settings. Syncs, sending and applying take the
-/// times of a <see cref="Site"/>, and all else none.
+/// A machine without faults, on which a real host runs at its default settings. Syncs, sending and applying take as
+/// long as its <see cref="Site"/> specifies. Everything else takes no time.
 /// </summary>
 internal sealed class TimedMachine : ISimHost, ILogDisk
 {

@@ -6,7 +6,8 @@ namespace Quorate.Simulator;
 /// <summary>
 /// Checks what the service layer grants against the model. A write needs valid credentials at its own log index. A read
 /// must be both permitted and correct at one index that its member has applied. That index must not precede the
-/// member's join, any user change that it has ever applied or, for a linearizable read, the request.
+/// member's join, or any user change that the member has ever applied. For a linearizable read, it also must not
+/// precede the start of the request.
 /// </summary>
 internal sealed class AccessChecker
 {
@@ -23,7 +24,7 @@ internal sealed class AccessChecker
             Require(state.Allows(_writers[value], key), $"{_writers[value]} wrote {key} at {model.History.Count}");
     }
 
-    /// <summary>A member has started, for the first time or again.</summary>
+    /// <summary>Called when a member starts or restarts.</summary>
     public void OnStarted(SimNode node, Member member)
     {
         // A sole voter has no peer to catch up with.
@@ -31,7 +32,7 @@ internal sealed class AccessChecker
         _floors.TryAdd(identity, member.Raft.Config.Voters.Length == 1 ? 0 : Math.Max(1, _appliedAnywhere));
     }
 
-    /// <summary>A member has applied the log up to an index.</summary>
+    /// <summary>Called when a member has applied the log up to an index.</summary>
     public void OnApplied(SimNode node, ulong index)
     {
         var identity = _identities[node.Number];
@@ -52,7 +53,7 @@ internal sealed class AccessChecker
         ? ulong.MaxValue
         : Math.Max(_floors[_identities[server.Node.Number]], isLinearizable ? _appliedAnywhere : 0);
 
-    /// <summary>A read has succeeded.</summary>
+    /// <summary>Checks a successful read against the model.</summary>
     public void CheckRead(SimServer server, ulong floor, Func<AuthState, bool> explains, string what)
     {
         var index = floor;

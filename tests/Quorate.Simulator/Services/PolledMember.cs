@@ -4,7 +4,7 @@ using Quorate.Raft;
 
 namespace Quorate.Simulator;
 
-/// <summary>The real host, except that waits for its status poll in virtual time instead of using threads.</summary>
+/// <summary>Wraps the real host. Waiting for a status change polls in virtual time instead of using threads.</summary>
 internal sealed class PolledMember(IHostedMember host, TimeProvider time) : IHostedMember
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(10);

@@ -7,7 +7,10 @@ using static Quorate.Simulator.OperationBook;
 
 namespace Quorate.Simulator;
 
-/// <summary>One admitted read. Each method returns its error, or has the response checked.</summary>
+/// <summary>
+/// One read request that has passed admission. Each method returns the error if the read fails, and otherwise passes
+/// the response to the checker.
+/// </summary>
 /// <param name="checker">Checks the response.</param>
 /// <param name="server">Serves it.</param>
 /// <param name="login">The client's credentials.</param>

@@ -62,7 +62,8 @@ internal sealed class SimExecutor(SimNode node, SimRandom random) : Synchronizat
             SetSynchronizationContext(outer);
         }
 
-        // A crash during a disk read is stored in a task that nobody will await.
+        // Rethrow failures here. The exception of a simulated crash during a disk read would otherwise stay in a task
+        // that is never awaited.
         _fault?.Throw();
         if (!_process.IsAlive)
         {

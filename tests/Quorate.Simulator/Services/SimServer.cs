@@ -30,7 +30,10 @@ internal sealed class SimServer : INodeControl
 
     public ServiceLayer Services { get; }
 
-    /// <summary>The open watch. Only one, because sessions are rechecked in the order of a hash table.</summary>
+    /// <summary>
+    /// The open watch. There is at most one, because several sessions would be rechecked in hash table order, which is
+    /// not deterministic.
+    /// </summary>
     public WatchProbe? Watch { get; set; }
 
     public ulong Applied => Host.Member.Machine.Applied.Index;

@@ -16,7 +16,10 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     private const long RepairUs = 180_000_000;
 
     /// <summary>Injects damage while clients and other faults run, and leaves one copy of each version.</summary>
-    /// <remarks>A compaction could remove that copy before the others have applied an entry that reads it.</remarks>
+    /// <remarks>
+    /// Does nothing in seeds with compaction, which could remove the last intact copy before the other members have
+    /// applied an entry that reads it.
+    /// </remarks>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.SeveralDamaged) && !cluster.Plan.Has(FaultKind.Compaction))
@@ -44,7 +47,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
 
         cluster.RunUntil(() => cluster.Nodes.TrueForAll(TryCheckpoint), RepairUs, "checkpoint on every member");
 
-        // A cached value is a copy too, so only members without a cache keep running.
+        // A cached value would be an extra intact copy. So check the loss before the restart only if the members have
+        // no value cache.
         var keepsRunning = cluster.Plan.ValueCacheBytes == 0;
         var lost = StrikeAll(mayLoseIndex: keepsRunning);
         if (keepsRunning)
@@ -103,7 +107,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
             return $"reports {reported.Count()} values as lost, but {lost.Count} have no copy";
         }
 
-        // A file with a lost value is not rewritten, so the copies of its other values stay in memory.
+        // A segment with a lost value is not rewritten, so the repaired copies of its other values exist only in
+        // memory.
         var blocked = values.Where(value => lost.Contains(value.Id)).Select(static value => value.Segment).ToHashSet();
         var unrepaired = values.Find(value => !value.IsIntact && !lost.Contains(value.Id)
             && !(blocked.Contains(value.Segment) && known.Exists(one => one.Id == value.Id && one.Copy is not null)));
@@ -140,7 +145,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         cluster.Nodes[(int)(id.Revision / RevisionsPerKeeper % cluster.Nodes.Count)] is { IsUp: true } keeper
         && keeper != node && keeper.Member!.Machine.CurrentRevision.Value >= id.Revision;
 
-    // Apply reads only current values, and a random strike rarely hits one.
+    // Damages current values on purpose: apply reads only those, and random damage rarely hits one.
     private void StrikeCurrentValues(SimNode node)
     {
         var values = node.IsUp && random.Chance(0.5)
@@ -161,7 +166,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
             Strike(random.Pick(cluster.Nodes), mayLoseIndex, static _ => true);
         }
 
-        // Independent strikes rarely hit the same version, so these aim at all its copies, or all but one.
+        // Random damage rarely hits the same version on several members, so target all copies of a version, or all but
+        // one.
         var copies = cluster.Nodes.ConvertAll(ListValues);
         for (var left = copies[0].Count == 0 ? 0 : random.Below(5); left > 0; left--)
         {
@@ -183,8 +189,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         return [.. lost];
     }
 
-    // Startup can correct only one bit of an index, so an index is damaged only once, and is lost only on a running
-    // member.
+    // Damages a random segment. Startup can correct only one flipped bit in an index, so each index is damaged at most
+    // once, and is destroyed only on a member that keeps running.
     private void Strike(SimNode node, bool mayLoseIndex, Func<ValueId, bool> mayHit)
     {
         if (!node.IsUp || new StoreProbe(node.Member!).Segments is not [_, ..] segments)

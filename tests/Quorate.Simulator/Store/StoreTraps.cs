@@ -34,7 +34,7 @@ internal sealed class StoreTraps(SimCluster cluster, SimRandom random, Workload 
         Array.ForEach(Enum.GetValues<StorePhase>(), Arm);
     }
 
-    /// <summary>A machine is about to make a file system call in a phase.</summary>
+    /// <summary>Called before a machine makes a file system call during a store phase.</summary>
     public void BeforeCall(SimNode node, StorePhase phase)
     {
         ref var trap = ref _traps[(int)phase];
@@ -66,7 +66,8 @@ internal sealed class StoreTraps(SimCluster cluster, SimRandom random, Workload 
 
     private void Arm(StorePhase phase)
     {
-        // In units of the workload's time between faults. Rarer phases get shorter pauses.
+        // The pause before the trap is set again, in units of the workload's time between faults. Rarer phases get
+        // shorter pauses.
         var rest = phase switch { StorePhase.Migration => 0, StorePhase.Receive or StorePhase.Install => 5, _ => 25 };
         var restUs = random.Exponential(rest * workload.FaultEvery * cluster.Plan.ElectionTimeoutUs);
         _traps[(int)phase] = (cluster.Events.Now + restUs, random.Below(2 << random.Below(6)));

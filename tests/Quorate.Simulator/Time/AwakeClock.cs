@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Virtual time during which at least one machine ran. A suspension of all machines counts only for as long as a node's
-/// timer reports when it resumes.
+/// Virtual time during which at least one machine ran. If all machines are suspended, only the start of the suspension
+/// counts: as much time as a node's timer reports when it resumes.
 /// </summary>
 internal sealed class AwakeClock(EventQueue events, long toldAfterSuspendUs)
 {

@@ -7,7 +7,7 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Runs one transaction after another, each step at another machine. A commit is repeated under its request id until
-/// its outcome is known; after any other step that fails the transaction is abandoned, with its claim.
+/// its outcome is known; if any other step fails, the client abandons the transaction and its claim.
 /// </summary>
 internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random)
 {
@@ -125,7 +125,7 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
             _program.Decide(_txn);
             if (_txn.Writes)
             {
-                // A few transactions act as detached ones, and commit much later.
+                // A few transactions stay open for a long time before they commit, like detached transactions.
                 After(random.Exponential(random.Chance(0.03) ? 1_500_000 : 50_000), Commit);
                 return;
             }

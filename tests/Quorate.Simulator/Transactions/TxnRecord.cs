@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Quorate.Simulator;
 
-/// <summary>How a transaction ended. Clients repeat a commit under its request id until they know.</summary>
+/// <summary>How a transaction ended. Clients repeat a commit under its request id until its outcome is known.</summary>
 public enum TxnEnd
 {
     /// <summary>It wrote nothing: it only read, gave up, or its base was compacted.</summary>

@@ -50,7 +50,7 @@ public sealed class RealFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void Name_of_an_existing_directory_is_made_durable_too()
+    public void CreateDirectory_syncs_the_parent_even_if_the_directory_exists()
     {
         var synced = new List<string>();
         var files = new RealFileSystem(synced.Add);

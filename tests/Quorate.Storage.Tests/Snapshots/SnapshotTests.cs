@@ -37,7 +37,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Snapshot_is_there_after_a_crash_once_completed_and_never_before()
+    public void Snapshot_survives_a_crash_only_if_it_was_completed()
     {
         for (var calls = 0; ; calls++)
         {
@@ -126,7 +126,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Damaged_snapshots_stay_until_they_are_not_needed_and_then_only_the_last_two_are_kept()
+    public void Damaged_snapshots_stay_in_place_until_SetDamagedAside_which_keeps_the_newest_two()
     {
         for (ulong index = 1; index <= 4; index++)
         {

@@ -10,7 +10,7 @@ public sealed class SharedLogRecoveryTests
     private static readonly GroupId B = SharedLog.Other;
 
     [Fact]
-    public void Unsynced_frame_of_two_groups_is_there_whole_or_not_at_all_wherever_it_was_cut()
+    public void Unsynced_frame_of_two_groups_is_all_or_nothing_wherever_it_was_cut()
     {
         // A frame is written twice if a group's vote changes, and once otherwise.
         foreach (var vote in new[] { 0ul, 2ul })
@@ -23,7 +23,7 @@ public sealed class SharedLogRecoveryTests
     }
 
     [Fact]
-    public void Unsynced_frame_of_two_groups_is_there_whole_or_not_at_all_whichever_sectors_were_kept()
+    public void Unsynced_frame_of_two_groups_is_all_or_nothing_whichever_sectors_survive()
     {
         for (var kept = 0; kept < 16; kept++)
         {
@@ -67,7 +67,7 @@ public sealed class SharedLogRecoveryTests
     }
 
     [Fact]
-    public void Any_flipped_byte_of_an_earlier_frame_is_damage_to_both()
+    public void Any_flipped_byte_of_an_earlier_shared_frame_is_reported_as_damage()
     {
         var log = Started();
         var write = log.Begin(A, 1).Add(A, 2, 1).Begin(B, 1).Add(B, 2, 1).Write();
@@ -103,7 +103,7 @@ public sealed class SharedLogRecoveryTests
     }
 
     [Fact]
-    public void Losing_a_frame_of_two_groups_is_damage_once_a_slot_records_it()
+    public void Lost_shared_frame_is_reported_as_damage_once_it_is_recorded_as_durable()
     {
         var log = Started();
         var write = log.Begin(A, 1).Add(A, 2, 1).Begin(B, 2, vote: 3).Write();

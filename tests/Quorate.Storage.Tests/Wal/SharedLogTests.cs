@@ -10,7 +10,7 @@ public sealed class SharedLogTests
     private static readonly GroupId B = SharedLog.Other;
 
     [Fact]
-    public void One_frame_and_one_sync_carry_the_entries_of_both()
+    public void Entries_of_two_groups_share_one_frame_and_one_sync()
     {
         var log = new SharedLog();
         log.Begin(A, 1).Add(A, 1, 1).Begin(B, 5, vote: 2).Add(B, 1, 5).Add(B, 2, 5);

@@ -3,7 +3,8 @@ namespace Quorate.Storage.Tests;
 /// <summary>The WAL on a copy-on-write file system, where any write or sync can fail with ENOSPC.</summary>
 public sealed class WalFullDiskTests
 {
-    // Recovery syncs the directory, and then writes and syncs the second copy, the first copy and the slot.
+    // Each case fills the disk at a different call of recovery. Recovery syncs the directory, and then writes and syncs
+    // the last frame's second copy, its first copy and the hard state slot.
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -35,7 +36,8 @@ public sealed class WalFullDiskTests
         Assert.Equal(WalHarness.Id(2, 1), log.Reopen().Mark);
     }
 
-    // The slot may already name the frame, so a torn rewrite of the frame would look like damage.
+    // The hard state slot may already record the frame as durable, so a torn rewrite of the frame would look like
+    // damage.
     [Fact]
     public void Retry_after_a_failed_slot_write_leaves_the_frame_alone()
     {

@@ -11,7 +11,7 @@ public sealed class WalRecoveryTests
     private const string First = "data/wal/0000000000000001.wal";
 
     [Fact]
-    public void Unsynced_frame_is_there_whole_or_not_at_all_wherever_it_was_cut()
+    public void Unsynced_frame_is_all_or_nothing_wherever_it_was_cut()
     {
         // Cuts single-block and multi-block frames, written once or twice, at every 31st byte and near block
         // boundaries.
@@ -25,7 +25,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Unsynced_frame_is_there_whole_or_not_at_all_whichever_sectors_were_kept()
+    public void Unsynced_frame_is_all_or_nothing_whichever_sectors_survive()
     {
         foreach (var (payload, term) in new[] { (40, 2ul), (1300, 1ul), (1300, 2ul), (1500, 2ul) })
         {
@@ -107,7 +107,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Corrupt_last_frame_is_damage_once_a_slot_records_it()
+    public void Corrupt_last_frame_is_reported_as_damage_once_it_is_recorded_as_durable()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -123,7 +123,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Corrupt_last_frame_without_a_slot_is_treated_as_torn_and_reported()
+    public void Corrupt_last_frame_not_recorded_as_durable_is_reported_as_a_torn_write()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -268,7 +268,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Names_that_a_killed_process_left_unsynced_are_made_durable()
+    public void Directory_entries_that_a_killed_process_left_unsynced_are_made_durable()
     {
         for (var calls = 0; calls < 12; calls++)
         {
@@ -433,7 +433,6 @@ public sealed class WalRecoveryTests
             new EntryRange(new LogIndex(1), new LogIndex(1)), 1000, []));
     }
 
-    // A valid record at the wrong position.
     [Fact]
     public void Valid_record_at_the_wrong_position_is_reported_as_damage()
     {

@@ -169,7 +169,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Suffix_of_older_frames_is_dropped_if_the_batch_had_replaced_it()
+    public void Snapshot_install_does_not_bring_back_entries_truncated_in_the_same_batch()
     {
         var log = new WalHarness();
         log.Begin(term: 1).Add(1, 1).Add(2, 1).Add(3, 1).Add(4, 1).Add(5, 1).Write();
@@ -212,7 +212,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Commit_hint_of_a_seal_counts_and_a_later_frame_does_not_lower_it()
+    public void Commit_hint_saved_by_sealing_the_log_is_recovered_and_never_lowered()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -325,7 +325,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Seal_is_due_once_after_a_plain_frame()
+    public void Log_needs_sealing_once_after_a_frame_without_a_new_term_or_vote()
     {
         var log = new WalHarness();
         Assert.False(log.Wal.SealNeeded);

@@ -25,7 +25,7 @@ public sealed class WalTornSegmentTests
     }
 
     [Fact]
-    public void A_torn_frame_that_cannot_be_detected_in_a_recycled_segment_is_synced_too()
+    public void Recovery_also_syncs_an_undetectable_torn_frame_in_a_recycled_segment()
     {
         var log = new WalHarness(spares: 1);
         for (ulong index = 1; index < 20; index++)
