@@ -34,7 +34,12 @@ internal sealed class SendBacklog
     private const long ShareBytesMin = 64 << 10;
     private const int ShareDivisor = 16;
 
+    // The size of a response is often unknown until its values are read, so disk reads are also limited by number.
+    private const int DiskReadsMax = 16;
+
     private readonly WorkQueue _reads;
+    private int _diskReads;
+    private int _largeDiskReads;
     private long _whole;
     private long _streamed;
     private long _counted;
@@ -53,7 +58,8 @@ internal sealed class SendBacklog
     public long Bytes => Volatile.Read(ref _whole) + Volatile.Read(ref _streamed);
 
     /// <summary>Whether large reads must wait in <see cref="TurnAsync"/>, taking turns with other clients.</summary>
-    public bool AreMany => Bytes >= ManyBytes || IsOverShare || _isClosed;
+    public bool AreMany =>
+        Bytes >= ManyBytes || Volatile.Read(ref _diskReads) >= DiskReadsMax || IsOverShare || _isClosed;
 
     /// <summary>
     /// Whether streams should keep their queues short, so that many stalled streams fit in the backlog.
@@ -85,6 +91,17 @@ internal sealed class SendBacklog
         Resume();
     }
 
+    /// <summary>Records that a disk read has started (1) or ended (-1).</summary>
+    /// <param name="change">The change in the number of reads.</param>
+    /// <param name="isLarge">Whether it may be large. Small reads cannot keep large ones waiting.</param>
+    /// <param name="bytes">The size of its response, or 0 if that is unknown.</param>
+    public void CountDiskRead(int change, bool isLarge, long bytes)
+    {
+        Interlocked.Add(ref _diskReads, change);
+        Interlocked.Add(ref _largeDiskReads, isLarge ? change : 0);
+        Queue(bytes >= LargeBytes ? change * Math.Min(bytes, CountedBytesMax) : 0);
+    }
+
     /// <summary>Resumes waiting work if possible, since other connections may have released memory.</summary>
     public void Resume()
     {
@@ -111,7 +128,8 @@ internal sealed class SendBacklog
     /// </summary>
     public void Close() => _isClosed = true;
 
-    private bool IsCrowded => Volatile.Read(ref _whole) >= CrowdedBytes || IsOverShare || IsFull;
+    private bool IsCrowded => Volatile.Read(ref _whole) >= CrowdedBytes || IsOverShare || IsFull
+        || Volatile.Read(ref _largeDiskReads) >= DiskReadsMax;
 
     // Whether the backlog exceeds this connection's share of the free memory. Backpressure only slows a client that is
     // not reading, so it starts long before requests would be rejected.

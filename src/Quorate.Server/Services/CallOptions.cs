@@ -45,6 +45,9 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// <summary>Whether the read runs as <see cref="WorkKind.Read"/> or <see cref="WorkKind.Scan"/> work.</summary>
     public bool IsExpensive { get; init; }
 
+    /// <summary>Whether the read has waited for its turn because its response may be large.</summary>
+    public bool IsLarge { get; init; }
+
     /// <summary>Whether an earlier read of the same call has confirmed that this member is fresh enough.</summary>
     public bool IsConfirmed { get; init; }
 

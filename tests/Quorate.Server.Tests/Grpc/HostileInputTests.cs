@@ -5,6 +5,8 @@ using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Protocol;
 using Quorate.Server.Services;
+using Quorate.Server.Tests.ColdReads;
+using Quorate.Server.Tests.Nodes;
 using static Quorate.Server.Tests.Grpc.GrpcNode;
 using static Quorate.Server.Tests.Grpc.Http2Wire;
 
@@ -36,6 +38,8 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         { "compressed in an unknown way", [1, .. Message(Small)[1..]], "snappy", StatusCode.Unimplemented },
         { "a bomb", Bomb(), "gzip", StatusCode.ResourceExhausted },
     };
+
+    public static TheoryData<string> Reads => ["Txn", "RangeStream", "Watch", "HTTP API", "gateway"];
 
     [Theory]
     [MemberData(nameof(Messages))]
@@ -172,26 +176,11 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
     // If all responses were built at once, the last ones would be dropped.
     [Theory]
-    [InlineData("Txn")]
-    [InlineData("RangeStream")]
-    [InlineData("Watch")]
-    [InlineData("HTTP API")]
-    [InlineData("gateway")]
+    [MemberData(nameof(Reads))]
     [Trait("Tier", "System")]
     public async Task Reads_of_every_kind_and_api_wait_for_a_stalled_reader(string way)
     {
-        var revision = await node.PutAsync("unread", new string('x', 1 << 20));
-        var range = new RangeRequest { Key = Bytes("unread") };
-        var txn = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
-        var watch = new WatchRequest { CreateRequest = new() { Key = range.Key, StartRevision = revision } };
-        var (headers, body) = way switch
-        {
-            "Txn" => (HeadersOf("/etcdserverpb.KV/Txn"), Message(txn.ToByteArray())),
-            "RangeStream" => (HeadersOf("/etcdserverpb.KV/RangeStream"), Message(range.ToByteArray())),
-            "Watch" => (HeadersOf("/etcdserverpb.Watch/Watch"), Message(watch.ToByteArray())),
-            "HTTP API" => (PlainHeadersOf("GET", "/key/unread"), []),
-            _ => (PlainHeadersOf("POST", "/v3/kv/range"), Encoding.UTF8.GetBytes(range.ToString())),
-        };
+        var (headers, body) = RequestOf(way, await node.PutAsync("unread", new string('x', 1 << 20)));
         using var wire = await ConnectAsync(node.Node.ClientUrl, window: 0);
 
         await wire.RepeatAsync(headers, body, UnreadCalls);
@@ -200,6 +189,42 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         await Task.Delay(TimeSpan.FromSeconds(1));
         await AssertOthersAreServedAsync();
         await AssertAllComeOnceReadAsync(wire);
+    }
+
+    [Theory]
+    [MemberData(nameof(Reads))]
+    [Trait("Tier", "System")]
+    public async Task Reads_that_queue_for_a_slow_disk_also_wait_for_a_stalled_reader(string way)
+    {
+        var (slow, disk) = (new GrpcNode(), new SlowDisk());
+        (slow.Node.Files, slow.Node.SnapshotCount) = (disk, 10);
+        await slow.InitializeAsync();
+        try
+        {
+            var (headers, body) = RequestOf(way, await slow.PutAsync("unread", new string('x', 1 << 20)));
+            await Eventually.HoldsAsync(async () =>
+            {
+                await slow.Kv.DeleteRangeAsync(new() { Key = Bytes("absent") });
+                using var view = slow.Node.Server.Member.OpenView();
+                return view.Stats.UnflushedBytes == 0;
+            });
+            using var wire = await ConnectAsync(slow.Node.ClientUrl, window: 0);
+            disk.Hold();
+
+            await wire.RepeatAsync(headers, body, UnreadCalls);
+
+            // Without backpressure, all reads would start during the first delay and finish during the second.
+            await Eventually.HoldsAsync(() => Task.FromResult(disk.Blocked > 0));
+            await Task.Delay(TimeSpan.FromSeconds(1));
+            disk.Release();
+            await Task.Delay(TimeSpan.FromSeconds(4));
+            await AssertAllComeOnceReadAsync(wire);
+        }
+        finally
+        {
+            disk.Release();
+            await slow.DisposeAsync();
+        }
     }
 
     [Fact]
@@ -258,6 +283,21 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         await AskAndReadAsync(wire, stream: 10_003, range);
         Assert.Equal(0, await wire.StatusOfAsync(10_003));
+    }
+
+    private static (byte[] Headers, byte[] Body) RequestOf(string way, long revision)
+    {
+        var range = new RangeRequest { Key = Bytes("unread") };
+        var txn = new TxnRequest { Success = { new RequestOp { RequestRange = range } } };
+        var watch = new WatchRequest { CreateRequest = new() { Key = range.Key, StartRevision = revision } };
+        return way switch
+        {
+            "Txn" => (HeadersOf("/etcdserverpb.KV/Txn"), Message(txn.ToByteArray())),
+            "RangeStream" => (HeadersOf("/etcdserverpb.KV/RangeStream"), Message(range.ToByteArray())),
+            "Watch" => (HeadersOf("/etcdserverpb.Watch/Watch"), Message(watch.ToByteArray())),
+            "HTTP API" => (PlainHeadersOf("GET", "/key/unread"), []),
+            _ => (PlainHeadersOf("POST", "/v3/kv/range"), Encoding.UTF8.GetBytes(range.ToString())),
+        };
     }
 
     private static async Task AssertAllComeOnceReadAsync(Http2Wire wire)

@@ -77,7 +77,7 @@ internal sealed class ReadPipeline(
             else if (!hasTurn && CloseIfQueued<TRead, T>(read, view, ref options))
             {
                 error = await WaitForTurnAsync(options);
-                hasTurn = true;
+                (hasTurn, options) = (true, options with { IsLarge = true });
             }
             else
             {

@@ -134,9 +134,8 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         TState state, Func<TState, Outcome<T>> read, CallOptions options)
     {
         // Count the response in the send backlog now, or all reads of a connection would start before the first ends.
-        var expected = Math.Min(options.Memory?.Bytes ?? 0, SendBacklog.CountedBytesMax);
-        var backlog = expected >= SendBacklog.LargeBytes ? options.Unsent : null;
-        backlog?.Queue(expected);
+        var expected = options.Memory?.Bytes ?? 0;
+        options.Unsent?.CountDiskRead(1, options.IsLarge, expected);
         try
         {
             var kind = options.IsExpensive ? WorkKind.Scan : WorkKind.Lookup;
@@ -155,7 +154,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         }
         finally
         {
-            backlog?.Queue(-expected);
+            options.Unsent?.CountDiskRead(-1, options.IsLarge, expected);
         }
     }
 
