@@ -22,7 +22,7 @@ public sealed partial class CliLayersTests
     private static readonly string[] CompositionRoot = ["Program.cs", "QuorateCommand.cs"];
 
     [Fact]
-    public void Only_the_composition_root_is_outside_the_folders() => Assert.Equal(
+    public void Every_source_file_is_in_a_layer_folder_except_the_composition_root() => Assert.Equal(
         CompositionRoot.Concat(Layers.Keys).Order(),
         Repository.FilesUnder(".cs", Project).Select(FolderOf).Distinct().Order());
 

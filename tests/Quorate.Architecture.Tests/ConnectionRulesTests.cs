@@ -34,7 +34,7 @@ public sealed partial class ConnectionRulesTests
     [InlineData("if (uri.Scheme == Uri.UriSchemeHttps)")]
     [InlineData("if (url.StartsWith(\"https://\"))")]
     [InlineData("return $\"http://{host}:{port}\";")]
-    public void The_rules_recognize_a_violation(string line) =>
+    public void Rule_patterns_match_code_that_creates_a_connection_or_checks_a_url_scheme(string line) =>
         Assert.True(Connection().IsMatch(line) || Scheme().IsMatch(line));
 
     [GeneratedRegex(

@@ -44,7 +44,7 @@ public sealed class DependencyArrowsTests
     [Theory]
     [InlineData("Quorate.Raft")]
     [InlineData("Quorate.Mvcc")]
-    public void The_pure_projects_reference_nothing(string name)
+    public void Projects_listed_as_dependency_free_reference_no_project_package_or_framework(string name)
     {
         var project = new ProjectFile($"src/{name}/{name}.csproj");
 

@@ -87,7 +87,7 @@ public sealed partial class DocumentsTests
 
     // The Raft thesis and the Raft paper number their sections differently.
     [Fact]
-    public void Section_references_name_the_thesis_or_the_paper()
+    public void Every_cited_section_number_names_the_document_that_it_refers_to()
     {
         Finding.AssertNone(Finding.InLines(
             [.. Documents, .. Repository.FilesUnder(".cs", "src", "tests", "bench", "eng")],
@@ -104,7 +104,7 @@ public sealed partial class DocumentsTests
     }
 
     [Fact]
-    public void Decisions_are_numbered_without_gaps()
+    public void Architecture_decision_records_are_numbered_without_gaps()
     {
         var numbers = Repository.FilesUnder(".md", "docs/adr")
             .Select(file => int.Parse(Path.GetFileName(file)[..4]))

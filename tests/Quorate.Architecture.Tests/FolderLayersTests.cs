@@ -27,7 +27,7 @@ public sealed class FolderLayersTests
     [InlineData("int Of(Car car) => car.Engine;")]
     [InlineData("Car Make() => new(Engine: 1) { Engine = 2 };")]
     [InlineData("enum Kind { Wheel, Engine }")]
-    public void Comments_strings_and_members_of_the_same_name_do_not_count(string member) =>
+    public void A_type_name_in_a_comment_string_or_member_name_is_not_a_layer_violation(string member) =>
         Assert.Empty(Check("Low", member));
 
     [Fact]

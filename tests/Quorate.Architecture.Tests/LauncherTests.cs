@@ -77,7 +77,7 @@ public sealed class LauncherTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Without_dotnet_it_says_what_is_missing()
+    public async Task Launcher_reports_an_error_if_dotnet_is_not_in_the_path()
     {
         _room.RemoveDotnet();
         var run = await _room.StartAsync();
@@ -90,7 +90,7 @@ public sealed class LauncherTests : IDisposable
     [InlineData(null)]
     [InlineData("")]
     [InlineData("/nowhere")]
-    public async Task Without_a_home_directory_it_uses_the_checkout(string? home)
+    public async Task Launcher_uses_a_home_directory_in_the_checkout_if_the_user_has_none(string? home)
     {
         _room.Home = home;
         var run = await _room.StartAsync();
@@ -100,7 +100,7 @@ public sealed class LauncherTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task It_is_found_through_a_symbolic_link_from_anywhere()
+    public async Task Launcher_works_through_a_symbolic_link_from_another_directory()
     {
         var link = Path.Combine(_room.Folder, "somewhere");
         File.CreateSymbolicLink(link, "./quorate");

@@ -7,7 +7,7 @@ public sealed class ScriptsTests
     private static readonly string[] Standalone = ["eng/package.cs", "eng/verify.cs"];
 
     [Fact]
-    public void Each_script_only_calls_the_check_with_the_same_name()
+    public void Each_eng_script_only_runs_the_Checks_command_of_the_same_name()
     {
         var commands = Repository.Read("eng/Quorate.Checks/Commands.cs");
         var scripts = Repository.FilesUnder(".cs", "eng").Where(file => file.Split('/').Length == 2);

@@ -56,16 +56,16 @@ public sealed class ServerLayersTests
     }
 
     [Fact]
-    public void Only_the_authenticator_creates_callers() => AssertNone(
+    public void Only_the_authenticator_creates_caller_identities() => AssertNone(
         @"\bnew Caller\b|\bCaller\??( \w+(\(.*\))?| \w+ { get; })? =>? new\(|\b[cC]aller with\b",
         AllBut("Auth/Authenticator.cs", "Auth/Caller.cs"));
 
     [Fact]
-    public void No_api_handler_uses_the_node_identity_as_its_caller() =>
+    public void No_api_handler_runs_a_request_under_the_identity_of_the_node() =>
         AssertNone(@"\bCaller\.Node\b", Repository.FilesUnder(".cs", $"{Server}/Api"));
 
     [Fact]
-    public void No_api_handler_accesses_the_member_its_views_or_its_watch_hub_directly() => AssertNone(
+    public void No_api_handler_bypasses_the_service_layer_to_access_node_state() => AssertNone(
         @"\b(IHostedMember|NodeHost|ReadView|WatchHub|ViewAsync|ViewFromAsync)\b",
         Repository.FilesUnder(".cs", $"{Server}/Api"));
 

@@ -78,7 +78,7 @@ public sealed class SourceRulesTests
     }
 
     [Fact]
-    public void Files_have_no_generic_names()
+    public void No_file_name_has_a_generic_suffix_such_as_Helper_or_Manager()
     {
         var cupboard = new Regex("(Helper|Helpers|Util|Utils|Manager|Base)$");
 

@@ -18,26 +18,26 @@ public sealed partial class WalksTests
             .Select(file => WalkPage.WithoutComments(Repository.Read(file))));
 
     [Fact]
-    public void Names_in_a_row_are_in_the_file_of_that_row()
+    public void Identifiers_in_a_walkthrough_step_exist_in_the_file_that_the_step_cites()
     {
         Finding.AssertNone(Walks.SelectMany(walk => walk.FindStrayNames()));
     }
 
     [Fact]
-    public void Names_in_the_text_are_somewhere_in_the_sources()
+    public void Identifiers_in_walkthrough_prose_exist_in_the_source_code()
     {
         Finding.AssertNone(Walks.SelectMany(walk => walk.FindUnknownNames(AllSources)));
     }
 
     [Fact]
-    public void Every_walk_has_consecutive_steps()
+    public void Walkthrough_steps_are_numbered_consecutively()
     {
         Assert.Equal(2, Walks.Count(walk => walk.Rows.Count > 0));
         Finding.AssertNone(Walks.SelectMany(walk => walk.FindMalformedSteps()));
     }
 
     [Fact]
-    public void Every_step_names_a_thread_that_exists()
+    public void Every_walkthrough_step_names_a_thread_that_exists()
     {
         Finding.AssertNone(Walks.SelectMany(walk => walk.FindUnknownThreads(AllSources)));
     }

@@ -91,7 +91,7 @@ public sealed class CallTests
     [InlineData("put", "KEY", "VALUE")]
     [InlineData("member add", "--peer-urls")]
     [InlineData("serve", "raftdb, hraftd and EASC style")]
-    public async Task Help_is_a_command_too(string command, params string[] words)
+    public async Task Help_command_prints_the_same_text_as_the_help_flag(string command, params string[] words)
     {
         var asked = await TestRun.OfAsync(["help", .. command.Split(' ')]);
         var usual = await TestRun.OfAsync([.. command.Split(' '), "--help"]);

@@ -22,7 +22,7 @@ public sealed class CompletionTests(RealNode node) : IClassFixture<RealNode>
         Assert.Equal(offered, string.Join(' ', await CompleteAsync(typed)));
 
     [Fact]
-    public async Task Unreachable_node_offers_no_keys() =>
+    public async Task Completion_offers_no_keys_if_the_node_is_unreachable() =>
         Assert.Empty(await CompleteAsync($"get --endpoints {FreePorts.TakeAddress()} "));
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class DurationTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("7d", 168)]
     [InlineData("1H30M", 1.5)]
     [InlineData("2", 2)]
-    public void Settings_accept_units_and_bare_numbers_keep_their_meaning(string text, double hours)
+    public void Duration_settings_accept_a_unit_and_use_their_default_unit_for_a_bare_number(string text, double hours)
     {
         var (settings, faults) = StartLineRun.Of(
             "--election-timeout 2s --heartbeat-interval 50", ("ETCD_AUTO_COMPACTION_RETENTION", text));

@@ -157,7 +157,7 @@ public sealed class ErrorJsonTests
     }
 
     [Fact]
-    public async Task Json_flag_after_the_end_of_options_is_a_key()
+    public async Task Json_flag_after_a_double_dash_does_not_enable_json_errors()
     {
         var run = await TestRun.OfAsync(["get", "--endpoints", FreePorts.TakeAddress(), "--", "--json"]);
 

@@ -18,7 +18,7 @@ public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
     public IdleCollectorTests() => _collector = new IdleCollector(() => _commit, this);
 
     [Fact]
-    public void An_idle_node_collects_once_until_the_heap_grows_again()
+    public void An_idle_node_collects_garbage_only_once_unless_the_heap_grows_again()
     {
         RunChecks(count: 4);
         Assert.Equal(0, _collections);
@@ -32,7 +32,7 @@ public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
     }
 
     [Fact]
-    public void A_node_that_commits_writes_does_not_collect()
+    public void Idle_garbage_collection_is_skipped_while_the_node_commits_writes()
     {
         RunChecks(count: 100, () => _commit = _commit.Next);
 
@@ -40,7 +40,7 @@ public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
     }
 
     [Fact]
-    public void A_node_that_is_busy_with_reads_does_not_collect()
+    public void Idle_garbage_collection_is_skipped_while_the_node_is_busy_with_reads()
     {
         RunChecks(count: 100, () => _heap.Allocated += 10 * MiB);
 
@@ -48,7 +48,7 @@ public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
     }
 
     [Fact]
-    public void A_heap_with_many_objects_is_left_alone()
+    public void An_idle_node_skips_garbage_collection_if_the_heap_has_many_objects()
     {
         _heap = (0, 500 * MiB, 200 * MiB);
 

@@ -30,7 +30,7 @@ public sealed class LogFormatTests
     }
 
     [Fact]
-    public void Json_carries_the_values_by_name()
+    public void Json_log_line_has_a_named_field_for_each_message_parameter()
     {
         KeyValuePair<string, object?>[] values = [new("Term", 3), new("{OriginalFormat}", "leads in term {Term}")];
         var formatter = new JsonLineFormatter(Options(withStacks: false), new FixedTime());

@@ -53,6 +53,6 @@ public sealed class PortOwnerTests
     [InlineData("0: 0100007F:1234 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 4242 1", null)]
     [InlineData("sl local_address rem_address st tx_queue rx_queue tr tm->when retrnsmt uid timeout inode", null)]
     [InlineData("", null)]
-    public void Only_listening_sockets_of_the_port_count(string line, string? inode) =>
+    public void Owner_lookup_matches_only_sockets_listening_on_the_given_port(string line, string? inode) =>
         Assert.Equal(inode, PortOwner.ListeningInode(line, port: 2379));
 }

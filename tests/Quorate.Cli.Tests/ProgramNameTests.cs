@@ -26,12 +26,12 @@ public sealed class ProgramNameTests : IDisposable
         Assert.Equal(typed, ProgramName.Of(typed, "/tmp/.net/", _clone));
 
     [Fact]
-    public void Installed_assembly_is_named_with_its_dotnet_host() => Assert.Equal(
+    public void Program_name_of_an_installed_dll_is_dotnet_followed_by_the_dll_path() => Assert.Equal(
         $"dotnet {ShellLine.Quoted(Path.Combine("/opt/quorate", "quorate.dll"))}",
         ProgramName.Of("dotnet", "/opt/quorate", _clone));
 
     [Fact]
-    public void Build_in_a_clone_is_named_by_its_launcher_script()
+    public void Program_name_in_a_git_clone_is_the_path_of_the_launcher_script()
     {
         var here = Path.Combine(".", Script);
         var above = Path.Combine("..", Script);
@@ -44,7 +44,7 @@ public sealed class ProgramNameTests : IDisposable
     }
 
     [Fact]
-    public void Build_outside_a_clone_uses_the_default_name()
+    public void Program_name_defaults_to_quorate_if_there_is_no_launcher_script()
     {
         File.Delete(Path.Combine(_clone, Script));
 
@@ -52,7 +52,7 @@ public sealed class ProgramNameTests : IDisposable
     }
 
     [Fact]
-    public async Task Advice_names_the_program_as_it_was_called()
+    public async Task Suggested_commands_use_the_program_name_that_the_user_typed()
     {
         var nobody = FreePorts.TakeAddress();
 

@@ -49,7 +49,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void Absurd_estimate_is_left_out()
+    public void Remaining_time_is_omitted_if_the_estimate_is_implausibly_long()
     {
         using var progress = new ProgressDisplay(Around(columns: null));
 

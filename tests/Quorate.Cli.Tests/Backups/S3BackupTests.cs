@@ -64,7 +64,7 @@ public sealed class S3BackupTests : IAsyncLifetime
     [Theory]
     [InlineData(Url)]
     [InlineData(Url + ".gz")]
-    public async Task Object_that_reads_back_damaged_is_deleted(string url)
+    public async Task Uploaded_backup_is_deleted_if_the_stored_copy_is_corrupt(string url)
     {
         await StartNodeAsync();
         _s3.DamagesObjects = true;
@@ -93,7 +93,7 @@ public sealed class S3BackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Status_reports_failed_backups_and_the_next_backup_deletes_their_leftovers()
+    public async Task Status_reports_failing_backups_until_a_backup_succeeds()
     {
         string[] running = ["p/a.db", "p/b.db", ForeignKey(1, 2999)];
         Array.ForEach([.. running, ForeignKey(2, 2020)], key => _s3.Uploads[key] = []);

@@ -29,7 +29,7 @@ public sealed class SnapshotPipeTests : IAsyncLifetime
     [InlineData("mkfifo pipe; snapshot save pipe & snapshot restore pipe; wait $!; test -p pipe")]
     [InlineData("snapshot save >(cat >x); wait $!; snapshot restore - <x")]
     [InlineData("touch x; ln -s x link.gz; snapshot save link.gz; gzip -t <x; snapshot restore link.gz")]
-    public async Task Snapshot_arrives_whole(string script)
+    public async Task Snapshot_sent_through_a_pipe_can_be_restored(string script)
     {
         var (exitCode, output) = await RunAsync(script);
 

@@ -84,7 +84,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public async Task Unreachable_leader_only_hides_the_progress_figures()
+    public async Task Member_add_succeeds_without_progress_figures_if_the_leader_is_unreachable()
     {
         var gone = FakeCluster.N1.Replace("127.0.0.1:2379", FreePorts.TakeAddress(), StringComparison.Ordinal);
         await using var node = await NodeAsync(
@@ -113,7 +113,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public async Task Timeout_exits_with_5_and_says_that_the_change_continues()
+    public async Task Member_add_exits_with_5_if_the_new_member_does_not_catch_up_in_time()
     {
         await using var node = await NodeAsync(FakeCluster.List(FakeCluster.N1, FakeCluster.Learner));
 

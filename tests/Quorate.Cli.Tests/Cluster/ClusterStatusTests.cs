@@ -35,7 +35,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [Theory]
     [InlineData]
     [InlineData("--cluster")]
-    public async Task Every_member_has_a_line_and_the_given_endpoint_is_first(params string[] options)
+    public async Task Status_prints_one_line_per_member_starting_with_the_queried_node(params string[] options)
     {
         var run = await RunAsync(options);
 
@@ -47,7 +47,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Dead_member_is_shown_and_exits_with_1()
+    public async Task Status_exits_with_1_if_one_member_is_down()
     {
         var dead = _advertised[2] = FreePorts.TakeAddress();
 
@@ -76,7 +76,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [Theory]
     [InlineData("")]
     [InlineData("n1")]
-    public async Task Lost_quorum_exits_with_6_even_while_the_dead_leader_is_still_remembered(string leader)
+    public async Task Status_exits_with_6_on_quorum_loss_even_if_the_node_still_reports_a_leader(string leader)
     {
         (_advertised[0], _advertised[2], _leaders[1]) = (FreePorts.TakeAddress(), FreePorts.TakeAddress(), leader);
 
@@ -88,7 +88,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Majority_without_a_leader_exits_with_6_and_the_wait_flag_waits_for_a_leader()
+    public async Task Status_without_a_leader_exits_with_6_unless_asked_to_wait_for_one()
     {
         Array.Fill(_leaders, "");
 
@@ -164,7 +164,8 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [InlineData("\"alarms\":[\"NOSPACE\"]", 3, 6, "^unwritable\nNOSPACE")]
     [InlineData("\"alarms\":[\"CORRUPT\"]", 3, 1, "^degraded\n")]
     [InlineData("\"alarms\":[\"CORRUPT\"],\"corrupt\":true", 3, 6, "^unwritable\n")]
-    public async Task Check_reports_the_health_and_its_cause(string fields, int members, int exitCode, string pattern)
+    public async Task Check_flag_prints_a_health_verdict_with_the_reason(
+        string fields, int members, int exitCode, string pattern)
     {
         Array.Fill(_fields, $"{fields},", 0, members);
 
@@ -175,7 +176,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Check_is_degraded_with_one_member_down_and_unwritable_with_more()
+    public async Task Check_flag_distinguishes_a_degraded_cluster_from_a_lost_quorum()
     {
         _advertised[2] = FreePorts.TakeAddress();
         var one = await RunAsync("--check", "--json");

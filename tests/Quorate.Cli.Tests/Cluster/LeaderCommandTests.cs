@@ -31,7 +31,7 @@ public sealed class LeaderCommandTests
     }
 
     [Fact]
-    public async Task Leader_with_json_is_a_member()
+    public async Task Json_output_describes_the_leader_as_a_member_object()
     {
         await using var node = await FakeCluster.StartAsync();
 
@@ -160,7 +160,8 @@ public sealed class LeaderCommandTests
     [Theory]
     [InlineData(412, "precondition_failed", "no_such_voter", "`quorate member list` to see the voters")]
     [InlineData(409, "conflict", "under_way", "because\n")]
-    public async Task Refused_transfer_says_why(int status, string code, string refusal, string advice)
+    public async Task Error_for_a_rejected_transfer_suggests_what_to_do(
+        int status, string code, string refusal, string advice)
     {
         await using var node = await FakeCluster.StartAsync(
             ("POST /leader", status, FakeCluster.Refusal(code, refusal, "because")));

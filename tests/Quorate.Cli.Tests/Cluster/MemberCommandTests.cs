@@ -53,7 +53,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task List_skips_an_unconfigured_node()
+    public async Task List_tries_the_next_endpoint_if_a_node_has_not_joined_a_cluster()
     {
         await using var waiting = await FakeCluster.StartAsync(("GET /members", 200, FakeCluster.List()));
         await using var member = await FakeCluster.StartAsync();
@@ -104,7 +104,7 @@ public sealed class MemberCommandTests
         "POST /members/00000000000000b2/replace?timeout=5000ms "
         + "{\"name\":\"n3\",\"peerUrls\":[\"http://127.0.0.1:32380\"]}",
         "replace", "n2", "--no-wait", "--name", "n3", "--peer-urls", Url)]
-    public async Task Change_sends_its_request(string request, params string[] words)
+    public async Task Each_membership_command_sends_the_expected_http_request(string request, params string[] words)
     {
         await using var node = await AnsweringAsync(FakeCluster.Learner);
 
@@ -122,7 +122,7 @@ public sealed class MemberCommandTests
     [InlineData("promoted in", "promote", "n3")]
     [InlineData("takes the place of 00000000000000b2 in",
         "replace", "n2", "--no-wait", "--peer-urls", Url)]
-    public async Task Change_output_matches_etcdctl(string deed, params string[] words)
+    public async Task Membership_change_prints_the_same_output_as_etcdctl(string deed, params string[] words)
     {
         await using var node = await AnsweringAsync(FakeCluster.Learner);
 
@@ -136,7 +136,8 @@ public sealed class MemberCommandTests
     [InlineData("add", "n3", "--no-wait", "--peer-urls", Url)]
     [InlineData("remove", "n3")]
     [InlineData("replace", "n2", "--no-wait", "--peer-urls", Url)]
-    public async Task Change_with_json_prints_the_member_and_the_member_list(params string[] words)
+    public async Task Json_output_of_a_membership_change_has_the_changed_member_and_the_member_list(
+        params string[] words)
     {
         await using var node = await AnsweringAsync(FakeCluster.Learner);
 
@@ -150,7 +151,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task Announcing_a_member_prints_its_startup_settings()
+    public async Task Add_with_the_announce_flag_prints_the_startup_variables_of_the_new_member()
     {
         await using var node = await AnsweringAsync(FakeCluster.Announced);
 
@@ -171,7 +172,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task New_member_is_looked_up_if_the_response_omits_it()
+    public async Task Add_looks_up_the_new_member_if_the_response_omits_it()
     {
         await using var node = await FakeCluster.StartAsync(
             ("POST /members", 200, ""),
@@ -219,7 +220,7 @@ public sealed class MemberCommandTests
     [InlineData(412, "precondition_failed", "not_a_learner", 1, "there is nothing to do")]
     [InlineData(412, "precondition_failed", "too_many", 1, "remove a member first")]
     [InlineData(400, "invalid_argument", "invalid", 1, "because\n")]
-    public async Task Rejection_includes_advice(
+    public async Task Error_for_a_rejected_removal_suggests_what_to_do(
         int status, string code, string refusal, int exitCode, string advice)
     {
         await using var node = await FakeCluster.StartAsync(
@@ -233,7 +234,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task Forbidden_change_advises_running_on_a_member_host()
+    public async Task Error_for_a_forbidden_add_suggests_running_the_command_on_a_member_host()
     {
         await using var node = await FakeCluster.StartAsync(
             ("POST /members", 403, """{"code":"forbidden","message":"only members may","outcome":"not_done"}"""));
@@ -285,7 +286,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task Change_that_was_certainly_not_done_goes_to_the_next_endpoint()
+    public async Task Remove_is_retried_on_the_next_endpoint_after_a_no_leader_error()
     {
         await using var first = await FakeCluster.StartAsync(
             ("DELETE /members/n2", 503, FakeCluster.Refusal("no_leader", "no_leader", "none", retryable: true)));
@@ -317,7 +318,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task Response_from_a_foreign_server_is_an_error()
+    public async Task List_fails_if_the_server_is_not_a_Quorate_node()
     {
         await using var node = await FakeNode.StartAsync(200, "{}");
 

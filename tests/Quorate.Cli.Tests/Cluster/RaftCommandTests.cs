@@ -17,7 +17,7 @@ public sealed class RaftCommandTests
     [InlineData("[::1]", "http://[::1]:9660")]
     [InlineData("[::1]:1001", "http://[::1]:1001")]
     [InlineData("http://10.0.0.2:1001/", "http://10.0.0.2:1001")]
-    public void Address_without_a_port_means_9660(string address, string url) =>
+    public void Peer_address_without_a_port_defaults_to_port_9660(string address, string url) =>
         Assert.Equal(url, PeerUrls.OfAddress(address));
 
     [Fact]

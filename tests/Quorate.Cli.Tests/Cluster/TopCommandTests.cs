@@ -12,7 +12,7 @@ public sealed class TopCommandTests(RealNode node) : IClassFixture<RealNode>
         """;
 
     [Fact]
-    public async Task A_pipe_gets_one_report_with_rates_and_the_missing_members()
+    public async Task Piped_output_is_a_single_report_that_warns_about_members_that_timed_out()
     {
         await using var fake = await FakeCluster.StartAsync(("GET /top", 200, Report));
 
@@ -25,7 +25,7 @@ public sealed class TopCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task A_terminal_is_updated_until_it_is_interrupted()
+    public async Task Top_refreshes_the_terminal_until_interrupted()
     {
         using var top = LongRun.StartOnTerminal(node, "top");
         await top.AwaitAsync("1 of 1 member");

@@ -60,7 +60,8 @@ public sealed class DevDashboardTests : IDisposable
     [Theory]
     [InlineData("127.0.0.1", true, 204)]
     [InlineData("localhost", false, 409)]
-    public async Task The_page_gets_the_result_of_its_command(string host, bool isDone, int status)
+    public async Task Http_status_of_a_kill_request_shows_whether_the_kill_succeeded(
+        string host, bool isDone, int status)
     {
         var authority = $"{host}:{_plan.DashboardPort}";
         var sent = SendAsync(
@@ -74,7 +75,7 @@ public sealed class DevDashboardTests : IDisposable
     }
 
     [Fact]
-    public async Task The_page_loads_from_a_link_while_no_node_runs()
+    public async Task Dashboard_page_loads_even_if_no_node_is_running()
     {
         using var root = await SendAsync("GET", "/");
         using var page = await SendAsync("GET", "/ui/", ("Sec-Fetch-Site", "same-site"));

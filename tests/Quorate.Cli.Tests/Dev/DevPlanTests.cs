@@ -45,7 +45,7 @@ public sealed class DevPlanTests
     }
 
     [Fact]
-    public void A_typed_command_can_be_pasted_into_a_shell()
+    public void Printed_command_line_is_quoted_for_the_shell()
     {
         Assert.Equal(
             OperatingSystem.IsWindows() ? "./quorate serve \"a b\" \"it's\"" : "./quorate serve 'a b' 'it'\\''s'",

@@ -33,7 +33,7 @@ public sealed class DevScreenTests
     }
 
     [Fact]
-    public void The_newest_messages_stay_in_a_small_window()
+    public void A_small_window_still_shows_the_newest_message()
     {
         var frame = DevScreen.Compose(View(), width: 80, height: 11);
 
@@ -42,7 +42,7 @@ public sealed class DevScreenTests
     }
 
     [Fact]
-    public void Every_size_of_window_is_filled_exactly()
+    public void Screen_layout_fits_every_window_size()
     {
         for (var height = 1; height < 30; height++)
         {

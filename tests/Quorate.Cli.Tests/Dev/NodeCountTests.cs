@@ -44,7 +44,7 @@ public sealed class NodeCountTests : IDisposable
         Assert.Throws<CommandException>(() => NodeCount.Resolve(flag, directory: null)).Message);
 
     [Fact]
-    public void Every_cluster_size_has_distinct_ports_and_suggested_commands()
+    public void Assigned_ports_are_distinct_and_valid_for_every_cluster_size()
     {
         foreach (var count in Enumerable.Range(1, NodeCount.Max))
         {

@@ -29,7 +29,7 @@ public sealed class TraceTests
     }
 
     [Fact]
-    public void A_repeated_pre_vote_is_explained_once_until_a_leader_is_known()
+    public void Trace_omits_repeated_pre_votes_until_a_leader_is_known()
     {
         var narrator = new RaftNarrator("n1");
         var preVote = new RaftFact.PreVoteStarted(new Term(3), ElectionCause.Silence);
@@ -57,7 +57,7 @@ public sealed class TraceTests
     }
 
     [Fact]
-    public void A_reader_that_falls_behind_gets_a_bounded_snapshot()
+    public void A_reader_that_falls_behind_gets_only_the_current_state_and_the_latest_events()
     {
         var (feed, position) = (new TraceFeed(), (long?)null);
         feed.Read(ref position);

@@ -42,7 +42,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Lock_reports_an_ordinary_key_under_its_prefix_that_blocks_it()
+    public async Task Lock_names_the_blocking_key_when_it_waits_for_a_key_without_a_lease()
     {
         await node.RunAsync("put", "users/ada\u001b[2J", "1");
         using var waiting = LongRun.Start(node, "lock", "users");
@@ -84,7 +84,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Leader_is_elected_can_be_observed_and_resigns()
+    public async Task Elect_makes_the_next_candidate_the_leader_when_the_current_leader_stops()
     {
         using var listener = LongRun.Start(node, "elect", "-l", "boss");
         using var first = LongRun.Start(node, "elect", "boss", "ada");
@@ -116,7 +116,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Command_without_a_name_cannot_be_run() =>
+    public async Task Lock_reports_an_error_if_the_command_to_run_is_an_empty_string() =>
         Assert.Contains("cannot run ''", (await node.RunAsync("lock", "empty", "--", "")).Error);
 
     [FactNeeding(Needs.Unix, "sh")]

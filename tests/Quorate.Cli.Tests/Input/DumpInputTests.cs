@@ -49,7 +49,7 @@ public sealed class DumpInputTests(RealNode node) : InputFixture(node)
     [InlineData("a,1\nb,2\n", "the header key,value")]
     [InlineData("key,value\na,1,5\n", "line 2: the row has 3 columns")]
     [InlineData("key,value\na,\"1\nb,2\n", "line 2: a quoted cell has no closing quote")]
-    public async Task Unusable_file_changes_nothing(string text, string error)
+    public async Task Kvload_rejects_an_invalid_file_without_changing_the_store(string text, string error)
     {
         Save("dump", SavedText.Legacy(text));
 
@@ -74,7 +74,7 @@ public sealed class DumpInputTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task Large_object_is_streamed()
+    public async Task Kvload_reads_every_pair_of_a_large_json_object()
     {
         var pairs = Enumerable.Range(1000, 300).Select(i => $"\"{i}\":\"{new string('ä', 400)}\"");
         Save("dump", Encoding.UTF8.GetBytes($"{{{string.Join(',', pairs)},\"key\":\"v\"}}"));
@@ -85,7 +85,7 @@ public sealed class DumpInputTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task Csv_has_no_formulas()
+    public async Task Csv_export_escapes_cells_that_a_spreadsheet_would_run_as_formulas()
     {
         await ShellAsync("put =a '@SUM(1,2)'; put b -5; put c 'x;=1'; put d 'say \"ö\"'; kvsave ~/dump.CSV");
 

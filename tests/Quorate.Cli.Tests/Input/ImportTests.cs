@@ -46,7 +46,8 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     [InlineData("Error: context deadline exceeded\n", "--format yaml")]
     [InlineData("a: 1\nb: !vault x\n", "line 2: the tag !vault")]
     [InlineData("A=1\nB=\"x\nC=3\n", "line 2: expected NAME=value")]
-    public async Task Ambiguous_or_partial_file_changes_nothing_in_import_or_kvload(string text, string error)
+    public async Task Import_and_kvload_reject_an_ambiguous_or_incomplete_file_without_writing(
+        string text, string error)
     {
         Save("dump", Encoding.UTF8.GetBytes(text));
 
@@ -75,7 +76,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task Kvload_decodes_a_consul_export_despite_the_text_flag_and_reports_ignored_fields()
+    public async Task Kvload_decodes_the_base64_values_of_a_Consul_export_even_with_the_text_flag()
     {
         Save("dump", [.. """[{"key":"a/b","flags":0,"value":"NTQzMg==","x":{"y":[]}}]"""u8]);
 
@@ -90,7 +91,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     [InlineData("", "del", "keep", "--prev-kv")]
     [InlineData("", "put", "keep", "other", "--prev-kv")]
     [InlineData("\nget keep\nput a 1\ndel b\n\n", "txn")]
-    public async Task Printed_json_is_read_back(string input, params string[] words)
+    public async Task Import_accepts_the_json_output_of_other_commands(string input, params string[] words)
     {
         var printed = await RunAsync(Encoding.UTF8.GetBytes(input), [.. words, "--json"]);
         await ShellAsync("del -range \"\"");
@@ -99,7 +100,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task Settings_have_the_names_that_dotnet_gives_them()
+    public async Task Import_flattens_nested_json_into_the_same_keys_as_dotnet_configuration()
     {
         const string Json = """{"Log":{"Level":{"A.B":"Warn"}},"Hosts":[["a"],{"Port":1e3}],"X:Y":"","No":{}}""";
         var expected = new ConfigurationBuilder().AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(Json))).Build();
@@ -112,7 +113,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task Dry_run_shows_the_diff_and_prune_stays_under_the_prefix()
+    public async Task Import_with_prune_previews_and_applies_changes_only_under_the_given_prefix()
     {
         const string Json = """{"a":"\u001b","b":2,"c":3}""";
         await ShellAsync("put app/b 1; put app/c 3; put app/d 4; put apple 5");
@@ -198,7 +199,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task Concurrent_imports_leave_exactly_one_of_their_files()
+    public async Task After_concurrent_imports_with_prune_the_store_matches_exactly_one_input_file()
     {
         string[] files = [.. Enumerable.Range(0, 8).Select(i => $"A={i % 2}\nB{i}=1")];
 

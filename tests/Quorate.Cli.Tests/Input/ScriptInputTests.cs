@@ -30,7 +30,7 @@ public sealed class ScriptInputTests(RealNode node) : InputFixture(node)
     [InlineData("put a 1\r\n\r\nput city Köln\r\n", 3, "shell", "-f", "~/input")]
     [InlineData("put a 1\nput city Köln\nput b 2\n", 2, "shell")]
     [InlineData("value(\"city\") = \"Köln\"\n\nput r same\n\nput r \"diff ä\"\n\n", 1, "txn")]
-    public async Task Legacy_encoding_is_reported_with_its_line(string text, int line, params string[] words)
+    public async Task Error_for_non_utf8_input_includes_the_line_number(string text, int line, params string[] words)
     {
         Save("input", SavedText.Legacy(text));
 
@@ -61,7 +61,7 @@ public sealed class ScriptInputTests(RealNode node) : InputFixture(node)
     [InlineData("put a “curly”", "use straight quotes")]
     [InlineData("txn; nonsense\nmod(a) = 0\n\nput a 1\n\nput b 1\n\n", "unknown command 'nonsense'")]
     [InlineData("\u001b[2J\"x\" \"\u001b[2J", "no closing quote")]
-    public async Task Invalid_line_runs_none_of_its_commands(string script, string error)
+    public async Task Shell_runs_no_command_from_an_invalid_line(string script, string error)
     {
         var run = await RunAsync(Encoding.UTF8.GetBytes(script), "shell");
 
@@ -120,7 +120,7 @@ public sealed class ScriptInputTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
-    public async Task Counter_that_looks_like_text_needs_force()
+    public async Task Incr_requires_the_force_flag_if_the_bytes_of_the_counter_look_like_text()
     {
         var run = await ShellAsync("incr n 0; incr n 3472328296227680304; incr --force n; incr n");
 

@@ -70,7 +70,7 @@ public sealed class SettingInputTests : IDisposable
         Assert.Single(StartLineRun.Of("", ("etcd_data_dir", "d"), ("quorate_home", "x")).Settings.Notes));
 
     [Fact]
-    public void Positional_data_directory_adds_a_note_about_the_different_default_port()
+    public void Startup_notes_that_a_positional_data_directory_changes_the_default_client_port()
     {
         Assert.Matches("11000.*2379.*--endpoints localhost:11000", StartLineRun.Of("./data").Settings.Notes.Single());
         Assert.Empty(StartLineRun.Of("-haddr :11001 ./data").Settings.Notes);
@@ -92,7 +92,7 @@ public sealed class SettingInputTests : IDisposable
     }
 
     [Fact]
-    public async Task Snapshots_expand_the_home_directory_and_reject_other_shell_syntax()
+    public async Task Snapshot_commands_expand_a_tilde_in_paths_but_reject_shell_variables()
     {
         var node = new RealNode();
         await node.InitializeAsync();

@@ -19,7 +19,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     public Task DisposeAsync() => Task.CompletedTask;
 
     [Fact]
-    public async Task History_lists_a_deleted_key_with_timestamps_that_the_time_flags_accept()
+    public async Task Timestamps_printed_by_history_are_accepted_by_the_time_flags()
     {
         var first = await WriteAsync("put purge red");
         await WriteAsync("put purge green");
@@ -40,7 +40,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Terminal_shortens_a_large_change_without_hiding_a_deletion()
+    public async Task Truncated_revert_preview_on_a_terminal_still_shows_the_key_to_be_deleted()
     {
         await PutManyAsync();
         var deleted = await WriteAsync("del many/ --prefix");
@@ -59,7 +59,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Get_at_a_revision_prints_the_same_as_get_with_rev()
+    public async Task Get_prints_the_same_output_for_the_at_flag_and_the_rev_flag()
     {
         await PutManyAsync();
         var before = await WriteAsync("del many/ --prefix") - 1;
@@ -107,7 +107,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Revert_skips_keys_of_revoked_leases_and_the_exact_flag_matches_only_one_key()
+    public async Task Revert_skips_a_key_whose_lease_was_revoked()
     {
         var lease = (await OutputAsync("lease grant 600")).Split(' ')[1];
         var before = await WriteAsync($"put k 1 --lease {lease}");
@@ -152,7 +152,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public void Line_diff_contains_both_texts()
+    public void Old_and_new_text_can_be_reconstructed_from_a_line_diff()
     {
         var random = new Random(1);
         foreach (var length in Enumerable.Repeat(8, 500).Concat(Enumerable.Repeat(9_000, 3)))
@@ -198,7 +198,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Shell_reads_keys_in_its_own_notation()
+    public async Task History_commands_accept_hex_and_quoted_keys_in_a_kv_mode_shell()
     {
         var run = await node.RunScriptAsync(
             """put ff 01; mv ff "--yes"; history "\xff" --since "1h ago"; get 2d2d796573 --at "now";""", "--kv-mode");

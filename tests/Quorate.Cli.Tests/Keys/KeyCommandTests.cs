@@ -41,7 +41,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("@file")]
     [InlineData("/h")]
     [InlineData("-5")]
-    public async Task Any_key_reaches_the_node_as_it_is(string key)
+    public async Task Put_sends_the_key_to_the_node_unchanged(string key)
     {
         await using var store = await FakeStore.StartAsync();
 
@@ -118,7 +118,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("put", "foo", "bar")]
     [InlineData("get", "foo")]
     [InlineData("del", "foo")]
-    public async Task Response_from_a_foreign_server_never_counts_as_success(params string[] words)
+    public async Task Command_fails_if_the_server_is_not_a_Quorate_node(params string[] words)
     {
         await using var stranger = await FakeNode.StartAsync(200, "{}");
 
@@ -142,7 +142,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task A_write_that_was_certainly_not_done_goes_to_the_next_endpoint()
+    public async Task Put_is_retried_on_the_next_endpoint_after_a_no_leader_error()
     {
         await using var first = (await FakeStore.StartAsync()).ThatSays(NoLeader);
         await using var second = await FakeStore.StartAsync();

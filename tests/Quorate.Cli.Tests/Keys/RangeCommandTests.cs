@@ -24,7 +24,7 @@ public sealed class RangeCommandTests
     [InlineData(".. Ascend Mod", "get", "--prefix", "", "--sort-by", "modify")]
     [InlineData("a serializable", "get", "a", "--consistency", "s")]
     [InlineData("a serializable", "get", "a", "--level", "stale")]
-    public async Task Etcdctl_arguments_map_to_one_range(string range, params string[] words)
+    public async Task Etcdctl_style_arguments_select_the_expected_key_range(string range, params string[] words)
     {
         await using var store = await FakeStore.StartAsync("a");
 
@@ -35,7 +35,7 @@ public sealed class RangeCommandTests
     }
 
     [Fact]
-    public async Task Range_is_read_to_its_end()
+    public async Task Get_with_a_prefix_prints_every_key_in_the_range()
     {
         await using var node = await FakeStore.StartAsync("a", "b", "c", "d", "e");
 
@@ -63,7 +63,7 @@ public sealed class RangeCommandTests
     }
 
     [Fact]
-    public async Task Json_combines_all_parts_into_one_document()
+    public async Task Json_output_merges_a_multipart_response_into_one_document()
     {
         await using var node = await FakeStore.StartAsync("a", "b", "c");
 
@@ -100,7 +100,7 @@ public sealed class RangeCommandTests
     }
 
     [Fact]
-    public async Task Fields_are_those_of_etcdctl()
+    public async Task Fields_output_format_matches_etcdctl()
     {
         await using var node = await FakeStore.StartAsync("a\"\n");
 

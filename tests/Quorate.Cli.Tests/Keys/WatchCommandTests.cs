@@ -94,7 +94,7 @@ public sealed class WatchCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Missing_command_is_reported()
+    public async Task Watch_fails_if_the_command_to_run_does_not_exist()
     {
         await _node.RunAsync("put", "a", "1");
         using var watch = LongRun.Start(_node, "watch", "a", "--rev=2", "--", "no-such-command", "");
@@ -106,7 +106,7 @@ public sealed class WatchCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Input_lines_start_watches()
+    public async Task Interactive_mode_starts_the_watches_requested_on_standard_input()
     {
         await _node.RunAsync("put", "a", "1");
         await _node.RunAsync("put", "b", "2");

@@ -16,7 +16,7 @@ public sealed class CheckCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Existing_keys_are_never_deleted()
+    public async Task Datascale_check_fails_without_deleting_keys_if_its_prefix_is_not_empty()
     {
         await node.RunAsync("put", "mine/1", "kept");
 

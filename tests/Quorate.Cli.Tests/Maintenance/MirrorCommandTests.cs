@@ -29,11 +29,11 @@ public sealed class MirrorCommandTests(RealNode node) : IClassFixture<RealNode>
     [Theory]
     [InlineData("its own writes", "--dest-prefix=copy/")]
     [InlineData("cannot be combined", "--dest-prefix=a", "--no-dest-prefix")]
-    public async Task Invalid_mirror_is_rejected(string words, params string[] flags) =>
+    public async Task Make_mirror_rejects_invalid_arguments(string words, params string[] flags) =>
         Assert.Contains(words, (await node.RunAsync(["make-mirror", node.Endpoint, .. flags])).Error);
 
     [Fact]
-    public async Task Same_cluster_is_detected_under_any_address()
+    public async Task Mirroring_a_cluster_to_itself_is_rejected_even_through_a_different_address()
     {
         using var mirror = LongRun.Start(node, "make-mirror", $"localhost:{node.Endpoint.Split(':')[1]}");
 

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Tests.Maintenance;
 public sealed class PolicyCommandTests(RealNode node) : IClassFixture<RealNode>
 {
     [Fact]
-    public async Task Prefix_is_limited_until_its_policy_is_deleted()
+    public async Task Key_limit_of_a_prefix_is_enforced_until_its_policy_is_deleted()
     {
         await RunAsync("policy set /a/ --keep-history 30d --max-bytes 10MiB");
         await RunAsync("policy set /a/ --max-keys 1");
@@ -49,7 +49,7 @@ public sealed class PolicyCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Zero_clears_a_setting_of_a_user()
+    public async Task Setting_a_user_limit_to_zero_removes_that_limit()
     {
         await RunAsync("policy set --for-user bob --max-requests-per-second 5 --max-watchers 6 --max-leases 7");
         await RunAsync("policy set --for-user bob --max-watchers 0");
@@ -68,7 +68,7 @@ public sealed class PolicyCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("set --for-user bob --max-keys 1", "applies to a prefix")]
     [InlineData("set /x/ --keep-history 30", "with a unit")]
     [InlineData("set /x/ --max-bytes=-1", "is not a size")]
-    public async Task Mistake_is_a_usage_error(string line, string expected)
+    public async Task Invalid_policy_arguments_are_usage_errors(string line, string expected)
     {
         var run = await RunAsync($"policy {line}");
 

@@ -58,7 +58,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Earlier_revision_is_restored_with_its_history_and_a_lease_that_was_revoked_since()
+    public async Task Restore_to_an_earlier_revision_recreates_a_lease_that_was_revoked_later()
     {
         var lease = (await _node.RunAsync("lease", "grant", "7200")).Out.Split(' ')[1];
         foreach (var line in new[] { $"put held 1 --lease {lease}", $"lease revoke {lease}", "del a" })
@@ -81,7 +81,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Restore_rejects_a_revision_outside_the_backup_and_bumps_from_the_latest_revision()
+    public async Task Restore_accepts_only_revisions_that_the_backup_contains()
     {
         await _node.RunAsync("compact", "3");
         await _node.RunAsync("snapshot", "save", Saved);
@@ -150,7 +150,8 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     [InlineData("by etcd", 1005)]
     [InlineData("here", 1005)]
     [InlineData("by etcd, then here", 1010)]
-    public async Task Bumped_revision_is_part_of_the_hash_as_in_etcd(string bumped, long revision)
+    public async Task Restore_with_the_bump_revision_flag_affects_the_store_hash_as_in_etcd(
+        string bumped, long revision)
     {
         var version = ReadKeyBucket()[1];
         if (bumped.StartsWith("by etcd", StringComparison.Ordinal))

@@ -37,7 +37,7 @@ public sealed class ReaddressCommandTests : IDisposable
     [InlineData("n2=http://0.0.0.0:2380", "other members cannot connect to http://0.0.0.0:2380")]
     [InlineData("n2=http://b:0", "other members cannot connect to 'http://b:0'")]
     [InlineData("n2=http://שרת1.invalid:2380", "neither an IP address nor a valid DNS name")]
-    public async Task Invalid_list_is_rejected_and_nothing_is_written(string list, string expected)
+    public async Task Invalid_address_list_is_rejected_and_nothing_is_written(string list, string expected)
     {
         var path = _made.Make(1, commit: 2, 2);
 

@@ -66,7 +66,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Suggested_flags_keep_every_surveyed_directory()
+    public async Task Suggested_recover_command_includes_every_directory_passed_to_the_survey_flag()
     {
         var (own, best, third) = (_made.Make(1, commit: 1, 2), _made.Make(2, commit: 1, 2, 2), _made.PathOf("n 3"));
         Directory.Move(_made.Make(3, commit: 1, 2), third);
@@ -77,7 +77,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task More_up_to_date_directory_is_reported_and_nothing_changes()
+    public async Task Recover_aborts_if_the_directory_of_another_member_has_a_newer_log()
     {
         var own = _made.Make(1, commit: 1, 2);
         var other = _made.Make(2, commit: 1, 2, 2);
@@ -94,7 +94,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Json_is_one_object_without_a_prompt()
+    public async Task Recover_with_json_output_requires_the_yes_flag_instead_of_prompting()
     {
         var own = _made.Make(3, commit: 2, 2, 2);
 
@@ -146,7 +146,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Json_lists_the_assumption_that_no_surveyed_directory_is_an_older_copy()
+    public async Task Json_output_states_that_recovery_assumes_no_data_directory_is_a_stale_copy()
     {
         var (own, other) = (_made.Make(1, commit: 2, 2), _made.Make(2, commit: 2, 2));
 
@@ -173,7 +173,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Directories_in_use_or_named_twice_are_refused()
+    public async Task Recover_rejects_a_directory_that_is_in_use_or_listed_twice()
     {
         var own = _made.Make(1, commit: 2, 2);
         var other = _made.Make(2, commit: 2, 2);
@@ -193,7 +193,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Damaged_surveyed_directory_is_reported_and_nothing_changes()
+    public async Task Recover_aborts_if_a_directory_passed_to_the_survey_flag_is_corrupt()
     {
         var own = _made.Make(1, commit: 2, 2);
         var other = _made.Make(2, commit: 2, 2);

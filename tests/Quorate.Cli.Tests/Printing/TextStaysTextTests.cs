@@ -53,7 +53,7 @@ public sealed class TextStaysTextTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Suggested_command_keeps_a_control_character_visible_and_exact()
+    public async Task Suggested_command_shows_a_control_character_as_a_shell_escape()
     {
         await node.RunAsync("put", $"it's{ClearScreen}/1", "v");
 
@@ -94,7 +94,7 @@ public sealed class TextStaysTextTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("a,b")]
     [InlineData("a=b")]
     [InlineData("a\nb")]
-    public async Task Name_that_cannot_be_in_a_member_list_is_not_announced(string name)
+    public async Task Member_add_with_the_announce_flag_rejects_an_invalid_member_name(string name)
     {
         await using var fake = await FakeCluster.StartAsync();
 

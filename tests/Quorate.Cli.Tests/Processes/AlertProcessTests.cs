@@ -40,7 +40,7 @@ public sealed class AlertProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix, "prometheus")]
-    public async Task Busy_cluster_raises_no_alert_and_fills_the_dashboard()
+    public async Task Healthy_cluster_under_load_raises_no_alert()
     {
         await using var cluster = new Eng.Cluster(_folder, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest);
         foreach (var node in cluster.Nodes)
@@ -92,7 +92,7 @@ public sealed class AlertProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Namespaces, "prometheus")]
-    public async Task Alerts_fire_before_puts_stop_for_quota_memory_and_disk()
+    public async Task Quota_memory_and_disk_alerts_fire_before_puts_are_rejected()
     {
         string[] at = [FreePorts.TakeAddress(), FreePorts.TakeAddress(), FreePorts.TakeAddress()];
         using var quota = new ChildProcess(Serve(0, "--quota-backend-bytes=4000000"));
@@ -118,7 +118,7 @@ public sealed class AlertProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Follower_sees_its_peers_without_their_client_urls_and_measures_their_pauses()
+    public async Task Follower_reports_peer_health_even_if_the_client_urls_of_its_peers_are_unreachable()
     {
         await using var cluster = new Eng.Cluster(_folder, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest);
 

@@ -90,7 +90,7 @@ public sealed partial class DevProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Dev_ignores_conflicting_variables_and_stops_on_sigint_even_if_its_parent_ignores_it()
+    public async Task Dev_cluster_stops_on_sigint_even_if_started_with_sigint_ignored()
     {
         using var dev = QuorateProcess.StartScript(
             "-c",

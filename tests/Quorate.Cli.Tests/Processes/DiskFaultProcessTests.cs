@@ -64,7 +64,7 @@ public sealed class DiskFaultProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Linux, "strace")]
-    public async Task Node_does_not_start_without_a_lock()
+    public async Task Startup_fails_if_the_data_directory_cannot_be_locked()
     {
         using var node = QuorateProcess.StartTraced(Inject("flock", "ENOLCK"), ServeLine(_clients, _peers));
 
@@ -74,7 +74,7 @@ public sealed class DiskFaultProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Linux, "strace")]
-    public async Task Node_falls_back_from_direct_io_then_restarts_on_a_full_disk_and_serves_reads()
+    public async Task Data_stays_readable_after_a_direct_io_failure_and_a_restart_on_a_full_disk()
     {
         using var calls = new NodeCalls();
 

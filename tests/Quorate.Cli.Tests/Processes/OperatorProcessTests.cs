@@ -13,7 +13,7 @@ public sealed class OperatorProcessTests : IDisposable
     private readonly List<QuorateProcess> _processes = [];
 
     [FactNeeding(Needs.Unix)]
-    public async Task Every_port_may_change_at_once()
+    public async Task Cluster_keeps_its_data_when_all_nodes_restart_on_new_ports()
     {
         var before = Enumerable.Range(0, 3).Select(_ => NewPlace()).ToArray();
         var nodes = StartList(before);
@@ -28,7 +28,7 @@ public sealed class OperatorProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Moved_nodes_find_each_other_through_their_join_targets()
+    public async Task Nodes_restarted_on_new_ports_reconnect_through_the_configured_join_address()
     {
         var before = Enumerable.Range(0, 3).Select(_ => NewPlace()).ToArray();
         var nodes = StartJoined(before);

@@ -22,7 +22,7 @@ public sealed class RecoverProcessTests : IAsyncLifetime
     };
 
     [FactNeeding(Needs.Unix)]
-    public async Task Last_directory_of_three_recovers_all_its_data_and_deleted_members_are_rejected()
+    public async Task Recover_restores_all_data_from_the_only_surviving_member_of_three()
     {
         await RunAndKillAllAsync();
         Directory.Delete(PathOf(0), recursive: true);
@@ -92,7 +92,7 @@ public sealed class RecoverProcessTests : IAsyncLifetime
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Node_for_an_existing_cluster_responds_while_it_waits_to_be_added()
+    public async Task Node_serves_health_and_status_requests_while_waiting_to_be_added_to_a_cluster()
     {
         _cluster.Flags = ["--initial-cluster-state", "existing"];
         var node = Serve(0);

@@ -72,7 +72,7 @@ public sealed class StartLineProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Balsa_script_clears_only_what_it_has_created()
+    public async Task Balsa_script_does_not_delete_a_directory_that_it_did_not_create()
     {
         var precious = Path.Combine(_directory, "node1", "precious");
         Directory.CreateDirectory(precious);

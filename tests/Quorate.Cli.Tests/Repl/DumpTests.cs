@@ -43,7 +43,7 @@ public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
         "<entries><entry><key> 00<!-- -->FF </key><value/></entry>"
         + "<entry><key>61</key><value>31</value></entry></entries>",
         "-i", Xml)]
-    public async Task Formats_are_read_and_written_and_empty_values_count(string given, string how, string expected)
+    public async Task Kvload_and_kvsave_preserve_empty_values_in_every_format(string given, string how, string expected)
     {
         await File.WriteAllTextAsync(FilePath, given);
 
@@ -75,7 +75,7 @@ public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
     [Theory]
     [InlineData("<entries><entry><key>")]
     [InlineData("{\"key\":\"")]
-    public async Task Key_value_pair_over_the_size_limit_is_rejected_before_its_end(string start)
+    public async Task Kvload_rejects_an_oversized_key_value_pair_before_reading_all_of_it(string start)
     {
         await File.WriteAllTextAsync(FilePath, start + new string('a', 5 << 20));
 

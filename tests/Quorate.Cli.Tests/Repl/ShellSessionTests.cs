@@ -65,7 +65,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
         Assert.Contains("--read-only", (await node.RunScriptAsync(script, "--read-only")).Error);
 
     [Fact]
-    public async Task Lock_and_compaction_pin_are_visible_to_other_clients_until_the_shell_exits()
+    public async Task Shell_holds_its_lock_and_open_transaction_until_it_exits()
     {
         const string look = "raft-status; lock --try --ttl 600 door; unlock door";
         await using (var shell = await LiveShell.StartAsync(node, variable: null))
@@ -98,7 +98,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     }
 
     [Fact]
-    public async Task Json_conflict_list_does_not_blame_weakly_read_keys()
+    public async Task Conflict_report_does_not_name_a_key_that_was_read_with_the_weak_flag()
     {
         await using var shell = await LiveShell.StartAsync(node, variable: null);
         await shell.EnterAsync($"{Begin} --label slow; get --weak a; get jobs/1; put b 1");
@@ -123,7 +123,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     [InlineData("lease t\t--k\t", "lease timetolive --keys")]
     [InlineData("begin --label x read-c\t", "read-committed")]
     [InlineData("kvget 747\t", "kvget 74776f20776f726473", "--kv-mode")]
-    public async Task Tab_completes(string typed, string shown, params string[] options)
+    public async Task Tab_key_completes_partially_typed_input(string typed, string shown, params string[] options)
     {
         var many = string.Concat(Enumerable.Range(100, 60).Select(i => $"put many{i} 1;"));
         await node.RunScriptAsync(
