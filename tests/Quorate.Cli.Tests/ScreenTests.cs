@@ -59,7 +59,7 @@ public sealed class ScreenTests
         ("NO_COLOR=1", Paint(columns, rows, "1")));
 
     [Fact]
-    public void Dev_prints_lines_into_a_pipe()
+    public void Piped_output_of_the_dev_command_matches_its_golden_file()
     {
         var plan = new DevPlan("/tmp/quorate-dev-Xy12ab", portBase: null);
         var output = new StringWriter { NewLine = "\n" };

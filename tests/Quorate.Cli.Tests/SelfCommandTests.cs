@@ -8,7 +8,7 @@ public sealed class SelfCommandTests
     [Theory]
     [InlineData("/opt/quorate/quorate")]
     [InlineData("/usr/local/bin/quorate-0.1")]
-    public void An_executable_is_started_by_its_own_file(string file)
+    public void A_standalone_executable_relaunches_itself_by_its_path_without_extra_arguments(string file)
     {
         var self = SelfCommand.Of(file, "/tmp/.net/");
 

@@ -80,7 +80,7 @@ public sealed partial class SurfaceTests
     }
 
     [Fact]
-    public void Rewriting_a_list_adds_entries_and_never_removes_one()
+    public void Regenerating_a_golden_list_adds_entries_and_never_removes_one()
     {
         var path = Path.GetTempFileName();
         File.WriteAllText(path, "a\nc\n");

@@ -56,7 +56,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public async Task With_a_voter_down_only_that_one_can_be_removed()
+    public async Task While_one_of_three_voters_is_down_it_can_be_removed_but_a_healthy_voter_cannot()
     {
         await using var nodes = new CalmNodes();
         var first = await nodes.StartFirstAsync();
@@ -73,7 +73,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public async Task Voter_that_never_starts_blocks_the_next_addition_but_keeps_the_quorum()
+    public async Task Added_voter_that_never_starts_blocks_further_member_additions_but_not_writes()
     {
         await using var nodes = new CalmNodes();
         var (_, client) = await nodes.StartFirstAsync();

@@ -48,7 +48,7 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Increment_keeps_the_lease_and_rejects_overflow_and_other_values()
+    public async Task Increment_keeps_the_lease_and_rejects_overflow_or_a_value_that_is_not_decimal_text()
     {
         await _kv.PutAsync(_key, "5", TimeSpan.FromHours(1));
 
@@ -61,7 +61,7 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Json_needs_no_type_info()
+    public async Task Json_methods_work_without_a_JsonTypeInfo_argument()
     {
         Assert.Null(await _kv.GetJsonAsync<Cart>(_key));
         await _kv.PutJsonAsync(_key, new Cart(1), JsonSerializerOptions.Web);

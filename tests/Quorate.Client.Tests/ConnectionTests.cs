@@ -35,7 +35,7 @@ public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDis
     [Theory]
     [InlineData("MaxKeyWatches")]
     [InlineData("KeyWatchesMax")]
-    public void Both_names_of_a_setting_can_be_configured(string name)
+    public void Key_watch_limit_can_be_configured_as_MaxKeyWatches_or_KeyWatchesMax(string name)
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection([new(name, "7")]).Build();
         var settings = new QuorateClientSettings { ConnectionString = $"{_good};{name}=7" };

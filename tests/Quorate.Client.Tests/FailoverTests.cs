@@ -70,7 +70,7 @@ public sealed class FailoverTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Idle_watch_fails_over_without_needing_the_history_of_other_keys()
+    public async Task Idle_watch_fails_over_even_after_changes_to_other_keys_were_compacted()
     {
         await using var writer = _cluster.CreateClient();
         await using var reader = _cluster.CreateClient();
@@ -109,7 +109,7 @@ public sealed class FailoverTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Twenty_clients_hold_a_lock_in_turn_while_the_leader_stops()
+    public async Task Lock_stays_exclusive_among_twenty_clients_when_the_leader_stops()
     {
         var clients = Enumerable.Range(0, 20).Select(_ => _cluster.CreateClient()).ToArray();
         var turns = clients.Select(TakeTurnAsync).ToArray();

@@ -23,7 +23,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     public Task DisposeAsync() => Task.CompletedTask;
 
     [Fact]
-    public async Task Later_pages_ignore_later_writes()
+    public async Task Paginated_results_do_not_reflect_writes_made_after_the_first_page()
     {
         var range = KeyRange.Prefix($"{_key}/");
         Bytes[] keys = [.. Enumerable.Range(0, 2_500).Select(i => (Bytes)$"{_key}/{i:0000}")];
@@ -43,7 +43,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Stale_preview_changes_nothing()
+    public async Task Revert_fails_with_a_conflict_if_the_key_changed_after_the_dry_run()
     {
         await Kv.PutAsync(_key, "new");
         var plan = await History.RevertAsync(_key, _start, new() { DryRun = true });
@@ -55,7 +55,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Move_whose_response_is_lost_is_applied_once()
+    public async Task Moving_a_key_is_applied_once_even_if_the_response_is_lost()
     {
         await using var client = Intercepted(async call =>
         {
@@ -73,7 +73,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Rejected_retry_leaves_the_outcome_unknown()
+    public async Task Revert_has_an_unknown_outcome_if_its_response_is_lost_and_its_retry_is_rejected()
     {
         await using var client = Intercepted(static call => call switch
         {

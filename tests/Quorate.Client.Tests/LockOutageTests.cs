@@ -47,7 +47,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Release_that_fails_is_thrown_or_reported()
+    public async Task Release_failure_is_thrown_by_ReleaseAsync_but_only_reported_by_DisposeAsync()
     {
         await using var client = NewClient();
         var held = await client.Lock.AcquireAsync("thrown");
@@ -87,7 +87,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Waiter_keeps_its_queue_position()
+    public async Task Waiter_keeps_its_queue_position_while_its_reads_fail()
     {
         await using var client = NewClient();
         var first = await node.InProcess.Lock.AcquireAsync("line");

@@ -91,7 +91,7 @@ public abstract class LockTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Every_proclamation_of_every_leader_is_observed()
+    public async Task Election_observer_receives_every_value_published_by_successive_leaders()
     {
         var first = await client.Election.CampaignAsync("chair", "a");
         await using var observed = client.Election.ObserveAsync("chair").GetAsyncEnumerator();

@@ -42,7 +42,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
     }
 
     [Fact]
-    public async Task View_reaches_a_revision_that_changed_only_other_keys()
+    public async Task Waiting_for_a_revision_completes_even_if_it_changed_only_keys_outside_the_prefix()
     {
         await using var view = await node.OverSocket.OpenViewAsync("quiet/");
         var revision = (await _kv.PutAsync("loud", "1")).Header.Revision;

@@ -45,7 +45,7 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Read_is_repeated_and_a_change_without_a_write_id_is_not()
+    public async Task After_a_broken_connection_a_read_is_retried_but_a_non_idempotent_write_is_not()
     {
         await using var breaking = new BreakingListener();
         await using var reader = new QuorateClient(breaking.Endpoint, _good);

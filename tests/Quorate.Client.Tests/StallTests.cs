@@ -98,7 +98,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     }
 
     [Fact]
-    public async Task Write_keeps_waiting_while_no_other_member_serves()
+    public async Task Write_keeps_waiting_for_a_stalled_member_if_no_other_member_is_available()
     {
         await using var breaking = new BreakingListener();
         await using var client = NewClient(_frozen.Endpoint, breaking.Endpoint);

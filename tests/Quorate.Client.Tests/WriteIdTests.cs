@@ -56,7 +56,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Retried_write_names_its_limit_even_if_the_policy_is_gone(bool isCommit)
+    public async Task Retried_write_returns_the_original_limit_error_even_after_the_limit_is_removed(bool isCommit)
     {
         await node.OverSocket.Policies.SetPrefixAsync(_key, new() { MaxKeys = 1 });
         _proxy.AfterFirst = () => node.OverSocket.Policies.DeletePrefixAsync(_key);
@@ -100,7 +100,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Write_is_not_resent_to_another_cluster_and_disposal_ends_the_wait()
+    public async Task Write_is_not_resent_if_the_cluster_id_has_changed()
     {
         var clusters = 0UL;
         _proxy.OnDescribe = response => response.Header.ClusterId = ++clusters;
@@ -114,7 +114,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Write_is_retried_with_a_fresh_write_id_floor_after_a_definite_rejection()
+    public async Task Write_is_retried_with_a_new_id_after_the_server_rejects_its_id_as_out_of_range()
     {
         _proxy.Writes = 1;
         _proxy.OnDescribe = response => response.WriteIdFloor += _proxy.Writes == 1 ? 1_000_000 : 0;

@@ -35,7 +35,7 @@ public sealed class AspireTests : IDisposable
 
     [FactNeeding(Needs.Linux)]
     [Trait("Tier", "System")]
-    public async Task Single_node_uses_the_given_port_and_temporary_data_and_waiting_for_a_failed_cluster_throws()
+    public async Task Single_node_listens_on_the_given_port_and_its_temporary_data_is_deleted_at_shutdown()
     {
         await using var builder = CreateBuilder();
         var (port, data) = (FreePorts.Take(), "");
@@ -59,7 +59,7 @@ public sealed class AspireTests : IDisposable
 
     [FactNeeding(Needs.Linux)]
     [Trait("Tier", "System")]
-    public async Task Data_of_another_cluster_size_fails_startup()
+    public async Task Startup_fails_if_the_data_directory_was_created_for_a_different_node_count()
     {
         await using var builder = CreateBuilder();
         _folder.CreateSubdirectory("n1-of-1");

@@ -46,7 +46,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Without_kv_mode_words_are_text()
+    public async Task Keys_and_values_are_parsed_as_text_without_the_kv_mode_flag()
     {
         var run = await RunAsync(
             "put color green\nget color\nget \"no such\"\nkvput color \"a \\\"b\\\"\"; kvget color");
@@ -55,7 +55,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task A_failure_ends_its_line_and_not_the_shell()
+    public async Task A_failed_command_skips_the_rest_of_its_line_but_later_lines_still_run()
     {
         var run = await RunAsync("kvput 01 02\nkvgte 01; kvget 01\nkvget 01\nquit\nkvget 01", "--kv-mode");
 
@@ -108,7 +108,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task A_range_has_the_Permazen_layout()
+    public async Task Kvget_prints_a_range_in_the_same_format_as_Permazen()
     {
         await RunAsync(
             "kvput 1234 5678; kvput 1235 \"hello world, this is more than one row.\\x00\\xff\"", "--kv-mode");
@@ -188,7 +188,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Advice_suggests_shell_commands()
+    public async Task Error_hint_in_the_shell_suggests_a_shell_command()
     {
         var unconfigured = new RealNode { IsUnconfigured = true };
         await unconfigured.InitializeAsync();

@@ -8,7 +8,7 @@ namespace Quorate.Cli.Tests.Security;
 public sealed class AuthCommandTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     [Fact]
-    public async Task Enabling_needs_a_root_user_and_grants_it_an_existing_root_role()
+    public async Task Auth_enable_fails_until_the_root_user_exists()
     {
         var fresh = new RealNode();
         await fresh.InitializeAsync();
@@ -45,7 +45,7 @@ public sealed class AuthCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task Dev_still_sees_a_node_whose_status_it_may_not_read()
+    public async Task Dev_command_gets_the_role_and_term_of_a_node_that_requires_authentication()
     {
         var plan = new DevPlan("/unused", node.Port);
         var shown = new DevNode(plan.Nodes[0], [], environment: null!, events: null!, feed: null!);

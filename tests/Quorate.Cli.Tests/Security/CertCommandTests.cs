@@ -17,7 +17,7 @@ public sealed class CertCommandTests : IDisposable
     public void Dispose() => Directory.Delete(_parent, recursive: true);
 
     [Fact]
-    public async Task The_default_is_three_local_nodes_and_root()
+    public async Task Certificates_for_three_local_nodes_and_the_root_user_are_created_by_default()
     {
         var run = await CertAsync();
 
@@ -41,7 +41,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_a_node_certificate_can_serve_and_only_a_client_certificate_names_a_user()
+    public async Task Node_certificate_is_valid_for_server_authentication_but_a_client_certificate_is_not()
     {
         await CertAsync("--node", "root=10.0.0.1,DB1.example.com.,n2=[fd00::2]", "--node", "db3", "--client", "app");
 
@@ -57,7 +57,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Another_run_adds_certificates_and_changes_no_file()
+    public async Task Running_the_command_again_adds_certificates_without_changing_existing_files()
     {
         await CertAsync();
         var before = Snapshot();
@@ -72,7 +72,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Renewal_keeps_the_hosts_the_keys_and_the_CA_even_if_a_key_file_was_moved_away()
+    public async Task Renewed_certificate_keeps_its_hosts_and_key_even_if_the_key_file_is_missing()
     {
         await CertAsync("--node", "n1=10.0.0.1", "--client", "app", "--valid-for", "1h");
         var moved = Path.Combine(_parent, "n1.key");

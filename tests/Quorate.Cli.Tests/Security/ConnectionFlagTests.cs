@@ -26,7 +26,7 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
     [InlineData("alarm list")]
     [InlineData("endpoint health")]
     [InlineData("endpoint status")]
-    public async Task Ordinary_commands_need_no_root(string line)
+    public async Task Non_admin_commands_succeed_for_a_user_without_the_root_role(string line)
     {
         var run = await RunAsync($"--user {Login} {line}");
 
@@ -47,7 +47,7 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
     }
 
     [Fact]
-    public async Task A_missing_password_is_prompted_for_without_echo_but_not_by_completion()
+    public async Task A_command_prompts_for_a_missing_password_but_tab_completion_does_not()
     {
         var typed = await TestRun.OfAsync(
             ["put", "app/typed", "v", "--user", "ada", .. node.Flags], interactive: true, keys: new("s3:cret\n"));
@@ -61,7 +61,7 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
     }
 
     [Fact]
-    public async Task The_shell_logs_in_for_its_own_and_for_shared_commands()
+    public async Task The_user_flag_authenticates_both_shell_commands_and_CLI_commands_run_in_the_shell()
     {
         var run = await RunAsync($"shell --user {Login}", "begin\nput app/s 1\ncommit\nget app/s\nmember list\n");
 

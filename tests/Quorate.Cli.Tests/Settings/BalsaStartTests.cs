@@ -15,7 +15,7 @@ public sealed class BalsaStartTests
     [Theory]
     [InlineData("")]
     [InlineData("--log-level debug")]
-    public void Four_variables_configure_a_single_node_on_loopback(string line)
+    public void Balsa_environment_variables_configure_a_single_node_on_loopback(string line)
     {
         var (settings, faults) = StartLineRun.Of(line, Whole);
 
@@ -30,7 +30,7 @@ public sealed class BalsaStartTests
     [InlineData("--name other")]
     [InlineData("-id other d")]
     [InlineData("--raft-identity other --raft-dir d")]
-    public void Flags_of_another_style_override_the_balsa_variables(string line)
+    public void Etcd_raftdb_or_Permazen_flags_override_the_balsa_environment_variables(string line)
     {
         var (settings, faults) = StartLineRun.Of(line, Whole);
 
@@ -40,7 +40,7 @@ public sealed class BalsaStartTests
     }
 
     [Fact]
-    public void Variables_of_another_style_override_the_balsa_variables()
+    public void Etcd_environment_variables_override_the_balsa_environment_variables()
     {
         var (settings, faults) = StartLineRun.Of("", [.. Whole, ("ETCD_NAME", "other")]);
 

@@ -70,7 +70,7 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
-    public void A_variable_can_name_the_file_and_its_errors_are_reported_with_the_others()
+    public void Errors_in_the_file_named_by_QUORATE_CONFIG_FILE_are_reported_along_with_flag_errors()
     {
         var path = Write("name: n1\nsnapshot-count: many\nlog-levle: info\n");
 

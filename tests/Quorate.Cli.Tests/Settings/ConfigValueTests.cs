@@ -80,7 +80,7 @@ public sealed class ConfigValueTests : IDisposable
         });
 
     [Fact]
-    public void Boolean_flag_consumes_the_word_no_as_its_value_but_not_a_digit()
+    public void Argument_after_a_boolean_flag_is_its_value_if_it_is_a_boolean_word_but_not_if_it_is_a_digit()
     {
         var (settings, faults) = StartLineRun.Of("-id a --insecure-admin no -inmem 0");
 
@@ -209,7 +209,7 @@ public sealed class ConfigValueTests : IDisposable
     }
 
     [Fact]
-    public void Value_that_is_not_utf8_is_rejected_but_a_comment_is_not()
+    public void Invalid_utf8_is_rejected_in_a_value_but_allowed_in_a_comment()
     {
         var path = Path.Combine(_directory, "latin1.yml");
         File.WriteAllText(path, "# für Köln\nname: köln\n", Encoding.Latin1);

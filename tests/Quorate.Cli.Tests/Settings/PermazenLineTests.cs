@@ -9,7 +9,7 @@ public sealed class PermazenLineTests
     private const string Least = "--raft-dir /r --raft-identity nodeA ";
 
     [Fact]
-    public void The_command_line_from_the_how_to_gives_an_unconfigured_node()
+    public void The_command_line_from_the_Permazen_guide_starts_a_node_without_bootstrapping_a_cluster()
     {
         var (settings, faults) = StartLineRun.Of(
             "--kv-mode --raft-dir /r --raft-identity nodeA --raft-address 10.0.0.1:1001 --arraydb /r/kvstore");
@@ -55,7 +55,7 @@ public sealed class PermazenLineTests
     }
 
     [Fact]
-    public void An_explicit_client_port_is_not_saved()
+    public void The_client_port_is_not_saved_for_restarts_if_a_flag_sets_it()
     {
         var (settings, faults) = StartLineRun.Of(Least + "--listen-client-urls http://127.0.0.1:7");
 

@@ -11,7 +11,7 @@ public sealed class RaftdbLineTests
     [InlineData("-id a -haddr 192.0.2.1:1 --restrict-admin d", false)]
     [InlineData("--listen-client-urls http://192.0.2.1:1 d", false)]
     [InlineData("--listen-client-urls http://192.0.2.1:1 --compat raftdb", false)]
-    public void Only_the_flags_of_raftdb_allow_setup_from_other_hosts(string line, bool expected)
+    public void Cluster_setup_from_remote_hosts_is_allowed_by_default_only_with_raftdb_flags(string line, bool expected)
     {
         var (settings, faults) = StartLineRun.Of(line);
 
@@ -20,7 +20,7 @@ public sealed class RaftdbLineTests
     }
 
     [Fact]
-    public void Admin_cannot_be_both_open_and_restricted() => Assert.Equal(
+    public void Insecure_admin_and_restrict_admin_settings_cannot_be_combined() => Assert.Equal(
         "QUORATE_INSECURE_ADMIN and --restrict-admin cannot be used together",
         StartLineRun.Of("-id a --restrict-admin d", ("QUORATE_INSECURE_ADMIN", "1")).Fault);
 
@@ -44,7 +44,7 @@ public sealed class RaftdbLineTests
     }
 
     [Fact]
-    public void A_directory_alone_is_enough_and_the_name_is_the_raft_address()
+    public void Node_name_defaults_to_the_raft_address_if_only_a_data_directory_is_given()
     {
         var (settings, faults) = StartLineRun.Of("/data");
 
@@ -80,7 +80,7 @@ public sealed class RaftdbLineTests
     }
 
     [Fact]
-    public void Join_offers_its_address_with_the_host_name_first_and_then_as_a_bare_port()
+    public void Joining_node_with_only_a_raft_port_advertises_it_first_with_its_host_name_and_then_without()
     {
         var (settings, _) = StartLineRun.Of("-raddr :7151 -join h:1,:2 d");
 

@@ -55,14 +55,14 @@ public sealed class ServeSettingsTests
     [InlineData("--quota-backend-bytes 0", true)]
     [InlineData("--quota-backend-bytes 2GiB", false)]
     [InlineData("--quota-backend-bytes=-1", false)]
-    public void Member_derives_its_quota_unless_one_is_given(string line, bool isDefault) =>
+    public void Default_quota_applies_if_the_quota_flag_is_missing_or_zero(string line, bool isDefault) =>
         Assert.Equal(isDefault, StartLineRun.Of(line).Settings.HasDefaultQuota);
 
     [Theory]
     [InlineData("", 8 << 20, 128 << 20)]
     [InlineData("--value-cache-bytes 1GiB --snapshot-send-rate 5MB", 1 << 30, 5_000_000)]
     [InlineData("--value-cache-bytes 0 --snapshot-send-rate 0", 0, long.MaxValue)]
-    public void Value_cache_and_send_rate_reach_the_member(string line, long cache, long rate)
+    public void Value_cache_size_and_snapshot_send_rate_flags_set_the_member_options(string line, long cache, long rate)
     {
         var member = StartLineRun.Of(line).Settings.ToMemberOptions();
 
@@ -206,7 +206,7 @@ public sealed class ServeSettingsTests
     [InlineData("-id a -bootstrap never DIR", true)]
     [InlineData("--raft-dir d --raft-identity a", true)]
     [InlineData("--raft-dir d --raft-identity a --bootstrap auto", false)]
-    public void Flag_style_decides_whether_a_new_node_waits_by_default(string line, bool waits)
+    public void Flags_determine_whether_a_new_node_bootstraps_a_cluster_or_waits_to_be_added(string line, bool waits)
     {
         var (settings, faults) = StartLineRun.Of(line);
 
@@ -221,7 +221,7 @@ public sealed class ServeSettingsTests
     [InlineData("--name=c --initial-advertise-peer-urls=http://c:1 --bootstrap=auto", false)]
     [InlineData("--name=typo --initial-advertise-peer-urls=http://b:1", false)]
     [InlineData("--name=typo", false)]
-    public void An_unlisted_node_waits_to_be_added_unless_it_was_meant_to_bootstrap(string line, bool waits)
+    public void Node_not_in_the_initial_cluster_may_wait_to_be_added_but_may_not_bootstrap(string line, bool waits)
     {
         var (settings, faults) = StartLineRun.Of($"--initial-cluster=a=http://a:1,b=http://b:1 {line}");
 

@@ -37,7 +37,7 @@ public sealed class SettingTableTests : IDisposable
             .Except(NodeOptions.Select(row => row.Key.Split(':')[0])));
 
     [Fact]
-    public void Every_name_of_a_setting_changes_its_option_from_every_source() => Assert.All(NodeOptions, row =>
+    public void Every_alias_of_a_setting_sets_the_same_option_from_any_source() => Assert.All(NodeOptions, row =>
     {
         var (key, text) = (row.Key, SampleOf(row));
 
@@ -94,7 +94,7 @@ public sealed class SettingTableTests : IDisposable
     [InlineData("log-outputs", "stderr,/var/log/etcd.log", "only to standard error")]
     [InlineData("log-output", "stdout", "only to standard error")]
     [InlineData("enable-log-rotation", "true", "only to standard error")]
-    public void Ignored_setting_that_would_move_data_gets_a_warning(string name, string text, string expected) =>
+    public void Ignored_wal_or_log_output_setting_causes_a_warning(string name, string text, string expected) =>
         Assert.All(FromEachSource(name, text), run =>
         {
             Assert.Empty(run.Faults.Concat(run.Settings.Unused));
@@ -102,7 +102,7 @@ public sealed class SettingTableTests : IDisposable
         });
 
     [Fact]
-    public void Ignored_setting_that_matches_the_behavior_gets_no_warning() =>
+    public void Ignored_setting_causes_no_warning_if_it_asks_for_what_the_node_already_does() =>
         Assert.Empty(StartLineRun.Of("--wal-dir= --log-outputs=stderr --enable-log-rotation=false").Settings.Warnings);
 
     public void Dispose() => File.Delete(_file);

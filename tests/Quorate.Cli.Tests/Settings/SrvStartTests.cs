@@ -58,7 +58,7 @@ public sealed class SrvStartTests
     [InlineData("search a.test ns.svc.test.\noptions rotate ndots:5", "etcd", "_etcd-server._tcp.etcd.ns.svc.test")]
     [InlineData("search old.test\ndomain ns.test # ours", "etcd", "_etcd-server._tcp.etcd.ns.test")]
     [InlineData("search ns.test\noptions ndots:5", "example.test", Peers)]
-    public void Domain_is_completed_by_the_search_list(string resolvConf, string domain, string record)
+    public void Short_domain_name_is_expanded_with_the_DNS_search_list(string resolvConf, string domain, string record)
     {
         using var dns = new NameServer(record, ("localhost", 1));
         var srv = new SrvDomain(domain, Cluster: null)

@@ -104,7 +104,7 @@ public sealed class StoredDataTests
     [InlineData("restart")]
     [InlineData("recover")]
     [InlineData("restore")]
-    public async Task Stamps_policies_and_kept_history_survive(string way)
+    public async Task Policies_and_change_history_survive_a_restart_a_recovery_or_a_restore(string way)
     {
         await using var nodes = new StoredNodes(WithHistory);
         using var expected = JsonDocument.Parse(await File.ReadAllTextAsync(nodes.PathOf("changes.json")));
@@ -151,7 +151,7 @@ public sealed class StoredDataTests
     [InlineData(WithHistory, "3", "--at 3 is not in this snapshot")]
     [InlineData(WithHistory, "36500d ago", "whose times begin at")]
     [InlineData(WithBackup, "10m ago", "the snapshot has no times")]
-    public async Task Backup_is_restored_at_a_point_of_its_history(string name, string point, string expected)
+    public async Task Backup_can_be_restored_to_a_given_revision_or_time(string name, string point, string expected)
     {
         await using var nodes = new StoredNodes(name);
 

@@ -22,7 +22,7 @@ public sealed class LinePainterTests
     });
 
     [Fact]
-    public void Only_the_last_state_of_a_line_is_seen()
+    public void Repainting_with_a_shorter_line_erases_the_previous_text()
     {
         _painter.Paint("> ", "kvput", 5);
         _painter.Paint("> ", "kv", 2);

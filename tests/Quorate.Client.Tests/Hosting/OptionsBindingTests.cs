@@ -72,7 +72,7 @@ public sealed class OptionsBindingTests
     }
 
     [Fact]
-    public void Settings_bind_like_options()
+    public void Client_settings_bind_the_same_with_the_generated_binder_and_the_reflection_binder()
     {
         var section = Section("Endpoints=a:1,b:2", "Tls:ServerName=db", "Credentials:Token=t");
         QuorateClientSettings generated = new(), reflected = new();

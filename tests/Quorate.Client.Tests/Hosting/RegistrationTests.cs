@@ -36,7 +36,7 @@ public sealed class RegistrationTests(SecureNode node) : IClassFixture<SecureNod
     }
 
     [Fact]
-    public void Repeated_calls_configure_one_client_and_keep_an_earlier_registration()
+    public void Registering_a_client_again_neither_duplicates_nor_replaces_the_existing_registration()
     {
         using var own = new QuorateClient("own:1");
         _services.AddKeyedSingleton<IQuorateClient>("own", own).AddKeyedQuorateClient("own", "other:1")
@@ -81,7 +81,7 @@ public sealed class RegistrationTests(SecureNode node) : IClassFixture<SecureNod
     [InlineData("options", "b:2")]
     [InlineData("settings", "c:3")]
     [InlineData("invoker", "in-process")]
-    public void Container_constructs_the_client_from_what_is_registered(string registered, string expected)
+    public void Container_builds_the_client_from_its_registered_dependencies(string registered, string expected)
     {
         _ = registered switch
         {

@@ -65,7 +65,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task Callback_supplies_a_rotated_password_or_token_and_may_fail()
+    public async Task Client_gets_new_credentials_from_its_callback_after_a_password_change()
     {
         var current = Credentials;
         await using var client = new QuorateClient(SecureNode.Patient(node.Plain) with
@@ -180,7 +180,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task A_watch_after_a_password_change_leaves_no_event_lost_or_repeated()
+    public async Task Opening_a_second_watch_after_a_password_change_does_not_lose_or_duplicate_events()
     {
         await using var old = await WatchAsync(_client, _user);
         await _root.Kv.PutAsync(_user, "1");

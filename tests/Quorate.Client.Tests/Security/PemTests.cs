@@ -14,7 +14,7 @@ public sealed class PemTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Traditional_keys_load_beside_their_certificate(bool rsa)
+    public void PKCS1_or_SEC1_private_key_loads_from_the_same_file_as_its_certificate(bool rsa)
     {
         var own = _ca.Issue("ada", [], [], rsa: rsa);
         var key = rsa
@@ -32,7 +32,7 @@ public sealed class PemTests : IDisposable
     [InlineData("utf-8", "\uFEFF")]
     [InlineData("utf-8", "")]
     [InlineData("utf-16", "\r\n# a comment\r\n")]
-    public void A_bundle_loads_however_it_was_saved_and_concatenated(string encoding, string between)
+    public void A_CA_bundle_loads_with_various_encodings_and_separators(string encoding, string between)
     {
         var text = _ca.Ca.ExportCertificatePem().ReplaceLineEndings("\r\n") + between
             + _ca.Intermediate().Ca.ExportCertificatePem();

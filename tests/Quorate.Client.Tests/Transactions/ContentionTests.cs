@@ -14,7 +14,7 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
     [Theory]
     [InlineData("adjusted", 20)]
     [InlineData("read-and-put", 2)]
-    public async Task Counter_of_32_clients_is_exact_and_adjusts_never_conflict(string key, int times)
+    public async Task Counter_incremented_by_32_concurrent_clients_loses_no_update(string key, int times)
     {
         await Task.WhenAll(Enumerable.Range(0, 32).Select(async i =>
         {
@@ -63,7 +63,7 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
     }
 
     [Fact]
-    public async Task Key_watch_outlives_its_transaction_and_the_change_is_visible_at_every_isolation_level()
+    public async Task Change_reported_by_a_key_watch_is_visible_at_every_isolation_level()
     {
         var (watch, _) = await nodes[1].Transactions.RunAsync(
             tx => Task.FromResult(tx.WatchKeyAsync("watched")), Stubborn);

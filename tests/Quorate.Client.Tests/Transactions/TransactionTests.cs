@@ -108,7 +108,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Write_skew_is_a_conflict_that_names_range_revision_and_winner()
+    public async Task Write_skew_fails_with_a_conflict_error_that_names_the_range_and_the_other_transaction()
     {
         await using var first = _client.BeginTransaction(Options with { Label = "first" });
         await using var second = _client.BeginTransaction(Options with { Label = "second" });
@@ -164,7 +164,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Abandoned_transaction_ends_at_its_time_limit()
+    public async Task Abandoned_transaction_expires_at_its_time_limit()
     {
         await using var tx = _client.BeginTransaction(Options with { TimeLimit = TimeSpan.FromMilliseconds(1) });
 
@@ -187,7 +187,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Detached_transaction_holds_a_pin_and_is_checked_on_demand()
+    public async Task CheckAsync_on_a_detached_transaction_reports_only_changes_to_keys_that_it_read()
     {
         await using (var tx = _client.BeginTransaction(TransactionOptions.Detached))
         {
@@ -208,7 +208,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     [Theory]
     [InlineData(EarlyConflict.Notify, TransactionState.Open)]
     [InlineData(EarlyConflict.Fail, TransactionState.Failed)]
-    public async Task Conflict_is_known_before_the_commit_and_counted_once(EarlyConflict mode, TransactionState then)
+    public async Task Conflict_is_detected_before_commit_and_counted_once(EarlyConflict mode, TransactionState then)
     {
         var before = (await _client.Transactions.GetConflictsAsync()).Conflicts;
         await using var tx = _client.BeginTransaction(Options with { EarlyConflict = mode });
@@ -224,7 +224,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Priority_transaction_does_not_advance_past_a_change_to_its_read_set()
+    public async Task Priority_transaction_fails_its_next_read_after_a_key_that_it_read_is_deleted()
     {
         var lease = await _client.Lease.GrantAsync(TimeSpan.FromHours(1));
         await _client.Kv.PutAsync("b", "leased", new PutOptions { Lease = lease.Id });
@@ -252,7 +252,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Key_watch_fires_for_the_commit_of_its_own_transaction_and_for_lost_history()
+    public async Task Key_watch_fires_when_its_own_transaction_changes_the_key_or_its_revision_is_compacted()
     {
         await using var old = _client.BeginTransaction(Options);
         await old.OpenAsync();

@@ -29,7 +29,7 @@ public sealed class DotnetEtcdTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Twenty_clients_take_turns_while_a_leader_is_killed()
+    public async Task Shared_counter_of_twenty_clients_loses_no_update_when_the_leader_is_killed()
     {
         using var first = NewClient();
         var workers = Enumerable.Range(0, Workers).Select(at => new CountingWorker(NewClient(), $"{at}")).ToList();

@@ -37,7 +37,7 @@ public sealed class RandomAuthTests(ITestOutputHelper output)
     [TheoryNeeding(Needs.Etcd)]
     [InlineData("simple")]
     [InlineData("jwt")]
-    public async Task Responses_are_the_same(string tokens)
+    public async Task Responses_to_random_auth_calls_match_etcd(string tokens)
     {
         var calls = int.Parse(
             Environment.GetEnvironmentVariable("COMPAT_AUTH_CALLS") ?? "600", CultureInfo.InvariantCulture);

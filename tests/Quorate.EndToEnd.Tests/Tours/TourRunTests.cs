@@ -27,7 +27,7 @@ public sealed class TourRunTests
     }
 
     [FactNeeding(Needs.Namespaces, "ip")]
-    public async Task Shell_state_persists_across_blocks_and_the_hosts_block_applies()
+    public async Task Code_blocks_share_shell_state_and_resolve_the_host_names_that_the_page_declares()
     {
         var (code, run) = await RunAsync(
             "```hosts", "127.0.0.3 third", "```", "text", "```sh", "a=1", "cat >file <<'END'", "x  # y", "END", "```",

@@ -37,7 +37,7 @@ public sealed class TourTests
     }
 
     [Fact]
-    public void Each_replaced_system_has_a_tour()
+    public void A_tutorial_page_exists_for_each_of_balsa_EASC_Permazen_and_raftdb()
     {
         string[] expected = ["balsa.md", "easc.md", "permazen.md", "raftdb.md"];
 

@@ -124,7 +124,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
     }
 
     [Fact]
-    public void Unreachable_cluster_stops_startup_unless_that_is_ignored()
+    public void Unreachable_cluster_fails_startup_unless_OnLoadException_ignores_the_error()
     {
         var error = Assert.Throws<InvalidOperationException>(
             () => Add("app/", _down, source => source.LastKnownGoodFile = FilePath));
@@ -137,7 +137,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
     }
 
     [Fact]
-    public void Missing_cluster_is_an_error_instead_of_localhost()
+    public void AddQuorate_throws_if_no_cluster_is_specified()
     {
         var error = Assert.Throws<InvalidOperationException>(() => _configuration.AddQuorate("app/"));
 
@@ -159,7 +159,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
     }
 
     [Fact]
-    public async Task Last_known_good_file_has_the_latest_settings_for_a_start_without_the_cluster()
+    public async Task Startup_loads_the_last_known_good_file_if_the_cluster_is_unreachable()
     {
         using (var first = new ConfigurationManager())
         {
@@ -185,7 +185,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
     [InlineData("{\"prefix\":\"bad/\",\n\"revision\":1,\"settings\":{\"A\":\"", "is damaged at line 2")]
     [InlineData("""{"prefix":"bad/","revision":1,"settings":null}""", "is damaged at line 1")]
     [InlineData("""{"prefix":"other/","revision":1,"settings":{}}""", "was not written for the prefix 'bad/'")]
-    public void Damaged_fallback_file_fails_offline_and_is_replaced_online(string contents, string expected)
+    public void Damaged_fallback_file_fails_startup_only_if_the_cluster_is_unreachable(string contents, string expected)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(FilePath)!);
         File.WriteAllText(FilePath, contents);

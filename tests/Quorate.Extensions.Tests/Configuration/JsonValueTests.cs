@@ -16,7 +16,7 @@ public sealed class JsonValueTests
     [InlineData("{}")]
     [InlineData("null")]
     [InlineData("\"quoted\\n\"")]
-    public void A_value_gives_the_same_settings_as_in_a_file(string json)
+    public void A_json_value_produces_the_same_settings_as_it_would_in_appsettings_json(string json)
     {
         var parsed = new ConfigurationBuilder().AddInMemoryCollection(ConfigurationValueParsers.Json("Key", json));
 
@@ -34,7 +34,7 @@ public sealed class JsonValueTests
     [InlineData("//host/share")]
     [InlineData("/*.txt")]
     [InlineData("\"Shop\" <shop@example.com>")]
-    public void Other_text_is_kept(string text) =>
+    public void Text_that_is_not_json_is_kept_as_a_plain_string(string text) =>
         Assert.Equal(text, Assert.Single(ConfigurationValueParsers.Json("Key", text)).Value);
 
     private static IConfigurationRoot ReadAsFile(string json) => new ConfigurationBuilder()

@@ -186,7 +186,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Entries_share_leases_that_outlive_them_and_a_revoked_lease_is_replaced()
+    public async Task Entries_with_similar_expiration_times_share_a_lease()
     {
         var options = new DistributedCacheEntryOptions().SetAbsoluteExpiration(TimeSpan.FromHours(1));
         for (var key = 0; key < 50; key++)
@@ -233,7 +233,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_past_expiration_is_rejected_and_a_foreign_value_is_a_miss()
+    public async Task A_past_expiration_is_rejected_and_a_value_not_written_by_the_cache_is_a_miss()
     {
         await _node.Client.Kv.PutAsync(_prefix + "k", new string('x', 100));
 

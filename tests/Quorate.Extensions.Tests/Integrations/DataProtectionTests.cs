@@ -44,7 +44,7 @@ public sealed class DataProtectionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public void Elements_are_never_overwritten_and_rings_with_similar_prefixes_are_separate()
+    public void Storing_an_xml_element_under_an_existing_name_does_not_overwrite_the_earlier_element()
     {
         var repository = NewRepository(_prefix);
         NewRepository(_prefix + "2").StoreElement(new XElement("other"), "name");

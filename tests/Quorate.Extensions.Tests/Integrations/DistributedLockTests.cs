@@ -157,7 +157,7 @@ public sealed class DistributedLockTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task An_upgrade_waits_for_later_readers_and_a_failed_one_admits_readers_again()
+    public async Task An_upgrade_to_a_write_lock_waits_for_readers_and_stops_blocking_new_ones_if_it_times_out()
     {
         await using var upgradeable = await _locks.AcquireUpgradeableReadLockAsync(_name);
         var reader = await _locks.AcquireReadLockAsync(_name, Wait.Limit);
@@ -174,7 +174,7 @@ public sealed class DistributedLockTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task An_upgrade_does_not_deadlock_with_a_reader_whose_writer_gave_up()
+    public async Task An_upgrade_to_a_write_lock_does_not_deadlock_with_a_reader_queued_behind_a_canceled_writer()
     {
         var holder = await _locks.AcquireReadLockAsync(_name);
         var upgradeable = await _locks.AcquireUpgradeableReadLockAsync(_name);

@@ -37,7 +37,7 @@ public sealed class LeaderElectionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_job_that_outlives_the_shutdown_timeout_keeps_its_key()
+    public async Task A_leader_does_not_resign_if_its_job_is_still_running_after_the_shutdown_timeout()
     {
         var jobs = new Jobs { Cleanup = new TaskCompletionSource().Task };
         var client = node.Cluster.CreateClient();
@@ -84,7 +84,7 @@ public sealed class LeaderElectionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Services_with_one_name_share_a_term_and_are_recreated_when_one_fails()
+    public async Task Services_in_the_same_election_are_all_restarted_when_one_of_them_fails()
     {
         await using var app = await App.StartAsync(client: null, services => services
             .AddKeyedSingleton<IQuorateClient>("main", node.Client)

@@ -101,7 +101,7 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Lock_calls_on_one_lease_survive_a_failed_TryAcquire_and_are_released_together()
+    public async Task A_failed_TryAcquire_does_not_cancel_a_waiter_that_uses_the_same_lease()
     {
         var other = await node.Client.Lock.AcquireAsync(_name, Long);
         await using var lease = await node.Client.Lease.KeepNewAsync(Long.TimeToLive);

@@ -13,7 +13,7 @@ namespace Quorate.Extensions.Tests.Integrations;
 public sealed class LostResponseTests(OneNode node) : IClassFixture<OneNode>
 {
     [Fact]
-    public async Task Unconfirmed_writes_are_repeated_without_duplicates()
+    public async Task Writes_whose_responses_are_lost_are_retried_without_creating_duplicate_keys()
     {
         using var channel = GrpcChannel.ForAddress(
             node.Cluster.Nodes[0].Url, new() { HttpHandler = new SocketsHttpHandler { UseProxy = false } });

@@ -37,7 +37,7 @@ public sealed class PartitionTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
     }
 
     [Fact]
-    public async Task A_host_starts_without_a_quorum_and_uses_the_existing_keys_once_there_is_one()
+    public async Task A_host_started_without_a_quorum_uses_the_existing_data_protection_keys_once_quorum_returns()
     {
         await using var earlier = await App.StartAsync(nodes.Client, AddKeys);
         var payload = earlier.Host.Services.GetDataProtector("test").Protect("secret");

@@ -56,7 +56,7 @@ public sealed class TimeLimitTests(OneNode node) : IClassFixture<OneNode>, IDisp
     }
 
     [Fact]
-    public async Task Elections_give_up_resigning_in_parallel_at_shutdown()
+    public async Task Host_that_leads_ten_elections_shuts_down_promptly_when_the_cluster_is_unresponsive()
     {
         const int elections = 10;
         var jobs = new Jobs();

@@ -15,7 +15,7 @@ public sealed class WebFarmTests : IDisposable
     private readonly HttpClient _browser = new(new SocketsHttpHandler { UseProxy = false });
 
     [Fact]
-    public async Task The_user_the_session_and_the_job_survive_the_loss_of_an_instance()
+    public async Task Login_session_state_and_background_job_survive_the_loss_of_a_web_instance()
     {
         string[] names = ["web1", "web2", "web3"];
         var members = string.Join(',', names.Select(static name => $"{name}=http://{FreePorts.TakeAddress()}"));
