@@ -22,7 +22,7 @@ public sealed class GrpcWireTests : IAsyncLifetime
 
     // The values are larger than an HTTP/2 frame and than the initial flow-control windows.
     [InlineData(1, 3, 1_000_000)]
-    public async Task Every_kind_of_operation_is_done(int connections, int outstanding, int valueBytes)
+    public async Task Mixed_workload_completes_without_errors(int connections, int outstanding, int valueBytes)
     {
         var options = Options("put=20,get=20,txn=20,renew=20,grant=20") with
         {
@@ -77,7 +77,7 @@ public sealed class GrpcWireTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Transactions_fill_every_key_and_ranges_find_them()
+    public async Task Range_reads_find_every_key_after_a_prefill_with_transactions()
     {
         var options = Options("get=100") with { Keys = 1005, PutsEach = 10, KeysEach = 2, Count = 2000 };
         var run = new LoadRun(options, TextWriter.Null);
@@ -93,7 +93,7 @@ public sealed class GrpcWireTests : IAsyncLifetime
     [Theory]
     [InlineData(false, 100)]
     [InlineData(true, 0)]
-    public async Task Transactions_conflict_only_until_the_revisions_are_known(bool readFirst, int conflicts)
+    public async Task Transactions_stop_conflicting_once_the_client_knows_key_revisions(bool readFirst, int conflicts)
     {
         // Three passes over the keys. The first 100 exist, and the other 50 are created.
         var options = Options("txn=100") with { Keys = 150, Outstanding = 1, Count = 450 };

@@ -23,7 +23,7 @@ public sealed class HttpResponseTests
     }
 
     [Fact]
-    public void Following_response_is_not_consumed()
+    public void Parser_consumes_only_the_first_of_two_pipelined_responses()
     {
         var two = Encoding.ASCII.GetBytes("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\naHTTP/1.1 503 No");
 

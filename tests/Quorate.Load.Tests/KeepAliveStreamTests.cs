@@ -32,7 +32,7 @@ public sealed class KeepAliveStreamTests
     }
 
     [Fact]
-    public void A_renewal_waits_for_the_window_of_its_own_stream()
+    public void A_lease_renewal_waits_for_the_flow_control_window_of_its_own_stream()
     {
         // The initial window fits exactly one request.
         Receive(Settings, 0, 0, [0, 4, 0, 0, 0, 7]);

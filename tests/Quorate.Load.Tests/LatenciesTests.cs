@@ -60,7 +60,7 @@ public sealed class LatenciesTests
     }
 
     [Fact]
-    public void Added_samples_can_be_subtracted()
+    public void Subtracting_a_histogram_removes_its_samples()
     {
         var (all, early) = (new Latencies(), new Latencies());
         early.Record(1_000);

@@ -22,7 +22,7 @@ public sealed class LoadRunTests
     }
 
     [Fact]
-    public async Task Refusals_and_unknown_outcomes_are_told_apart()
+    public async Task Rejected_requests_and_unknown_outcomes_are_counted_separately()
     {
         var asked = 0;
         await using var node = new FakeNode(_ => (++asked % 4) switch

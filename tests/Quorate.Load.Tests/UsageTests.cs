@@ -9,7 +9,7 @@ public sealed class UsageTests
     [InlineData("# TYPE dotnet_gc_allocated_bytes_total counter\ndotnet_gc_allocated_bytes_total 4096\n", 4096.0)]
     [InlineData("go_memstats_alloc_bytes 7\ngo_memstats_alloc_bytes_total 1.25e+09\n", 1.25e9)]
     [InlineData("go_memstats_alloc_bytes 7\n", null)]
-    public void Allocations_are_read_from_either_runtime(string metrics, double? expected) =>
+    public void Allocated_bytes_are_parsed_from_dotnet_or_Go_metrics(string metrics, double? expected) =>
         Assert.Equal(expected, Usage.ParseAllocatedBytes(metrics));
 
     [Theory]

@@ -86,7 +86,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
-    public void Alarm_of_corruption_stops_every_write_but_renewals_until_it_is_disarmed()
+    public void Corruption_alarm_blocks_all_writes_except_lease_renewals_until_it_is_disarmed()
     {
         var corrupt = Ours with { Kind = AlarmKind.Corrupt };
         _store.Apply(new LeaseGrantCommand(1, 60));

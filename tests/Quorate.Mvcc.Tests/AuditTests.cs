@@ -11,7 +11,7 @@ public sealed class AuditTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Hash_marks_do_not_depend_on_how_entries_are_batched()
+    public void Recorded_state_hashes_do_not_depend_on_how_entries_are_batched()
     {
         using var batched = new StoreDriver();
         List<ulong> hashes = [0];
@@ -33,7 +33,7 @@ public sealed class AuditTests : IDisposable
     }
 
     [Fact]
-    public void Audit_during_writes_and_rewriting_matches_an_audit_of_a_snapshot()
+    public void Audit_hashes_are_unaffected_by_concurrent_writes_and_space_reclamation()
     {
         Write(300);
         _store.Apply(new CompactCommand(150));
@@ -67,7 +67,7 @@ public sealed class AuditTests : IDisposable
     }
 
     [Fact]
-    public void Compaction_aborts_an_audit_without_reporting_a_change()
+    public void Compaction_aborts_a_running_audit_and_is_not_mistaken_for_corruption()
     {
         Write(50);
         var first = Run(_store.State);

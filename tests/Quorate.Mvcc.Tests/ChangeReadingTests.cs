@@ -4,7 +4,7 @@ namespace Quorate.Mvcc.Tests;
 public sealed class ChangeReadingTests
 {
     [Fact]
-    public void Changes_start_at_the_requested_revision_in_old_views_and_after_compactions()
+    public void Reading_changes_starts_at_the_requested_revision_despite_later_writes_or_earlier_compactions()
     {
         using var store = new StoreDriver();
         var random = new Random(1);

@@ -14,7 +14,7 @@ public sealed class CommandCostTests
     [Theory]
     [InlineData(null)]
     [InlineData("alice")]
-    public void Operations_on_single_keys_are_counted(string? user)
+    public void Command_cost_is_the_number_of_its_single_key_operations(string? user)
     {
         Command[] commands =
         [

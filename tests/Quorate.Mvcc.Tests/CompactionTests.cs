@@ -69,7 +69,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_held_snapshot_keeps_only_what_it_can_reach()
+    public void Index_memory_stays_bounded_while_a_snapshot_is_open_during_writes()
     {
         const int keys = 20_000;
         using var store = new StoreDriver(new StateMachineOptions());
@@ -163,7 +163,7 @@ public sealed class CompactionTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Views_of_any_age_keep_their_history_while_all_else_is_rewritten(int seed)
+    public void Open_views_keep_their_history_during_later_writes_and_compactions(int seed)
     {
         using var store = new StoreDriver(
             new StateMachineOptions { ChunkBytes = 1 << 12, RetiredNodesMax = 1, PoisonFreedMemory = true });
@@ -243,7 +243,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Equal_logs_hash_alike_whether_or_not_anything_was_rewritten()
+    public void State_hash_does_not_depend_on_whether_compacted_space_was_reclaimed()
     {
         using var lazy = new StoreDriver(Small);
         using var eager = new StoreDriver();

@@ -6,7 +6,7 @@ namespace Quorate.Mvcc.Tests;
 public sealed class DuplicateKeyTests
 {
     [Fact]
-    public void Verdicts_equal_those_of_comparing_every_pair_of_writes()
+    public void Duplicate_key_detection_matches_a_brute_force_check()
     {
         var random = new Random(1);
         var duplicates = 0;

@@ -31,7 +31,7 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void Both_builds_have_the_same_hash_and_snapshot_until_the_level_rises()
+    public void Old_and_new_builds_have_the_same_hash_and_snapshot_at_the_old_feature_level()
     {
         using var old = new StoreDriver();
         using var next = new StoreDriver(NextLevelTable.Options());
@@ -65,7 +65,7 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void A_command_of_the_next_level_stops_a_node_that_meets_it_too_early()
+    public void Applying_a_command_throws_if_its_feature_level_is_not_active_yet()
     {
         using var store = new StoreDriver(NextLevelTable.Options());
         store.Gather(CommittedKind.Command, NextLevelTable.Add(5));
@@ -74,7 +74,7 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void A_snapshot_of_the_next_level_is_rejected_with_its_level_by_loader_and_inspector()
+    public void A_snapshot_of_an_unsupported_feature_level_is_rejected_with_an_error_that_names_the_level()
     {
         using var store = new StoreDriver(NextLevelTable.Options());
         store.Apply(new FeatureLevelCommand(NextLevelTable.NextLevel));

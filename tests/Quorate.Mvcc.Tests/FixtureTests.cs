@@ -148,7 +148,7 @@ public sealed class FixtureTests
     }
 
     [Fact]
-    public void Stamps_keep_their_format_in_a_store_that_was_upgraded_from_level_1()
+    public void Revision_times_and_authors_match_the_fixture_after_an_upgrade_from_feature_level_1()
     {
         const long Now = 1L << 41, Ahead = 1L << 42;
         using var store = new StoreDriver(Load(HexFile.Read("state")));

@@ -10,7 +10,7 @@ public sealed unsafe class IndexMemoryTests
     [InlineData(5, true)]
     [InlineData(7, true)]
     [InlineData(8, false)]
-    public void A_retired_block_is_kept_only_while_a_pinned_root_can_reach_it(long pin, bool expected)
+    public void A_replaced_tree_node_is_kept_only_while_a_reader_can_reach_it(long pin, bool expected)
     {
         using var memory = new IndexMemory(retiredMax: 1, poison: false);
         var pins = new PinTable();
@@ -39,7 +39,7 @@ public sealed unsafe class IndexMemoryTests
     }
 
     [Fact]
-    public void Poisoned_memory_is_not_accepted_as_a_node()
+    public void Using_a_freed_tree_node_throws_when_memory_poisoning_is_enabled()
     {
         using var memory = new IndexMemory(retiredMax: 1, poison: true);
         var node = memory.NewNode(BlockKind.Leaf, batch: 1);

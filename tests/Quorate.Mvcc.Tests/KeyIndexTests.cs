@@ -56,7 +56,7 @@ public sealed unsafe class KeyIndexTests
     }
 
     [Fact]
-    public void A_pinned_root_stays_intact_while_newer_nodes_are_freed()
+    public void A_tree_version_held_by_a_reader_stays_intact_while_newer_nodes_are_freed()
     {
         using var twin = new Twin();
         for (var i = 0; i < 2_000; i++)

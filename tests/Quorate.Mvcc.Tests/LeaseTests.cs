@@ -174,7 +174,7 @@ public sealed class LeaseTests : IDisposable
     [InlineData(1UL, 999, 0UL)]
     [InlineData(1UL, long.MinValue, 0UL)]
     [InlineData(1UL, 2000, ulong.MaxValue)]
-    public void Checkpoint_of_another_term_or_that_contradicts_the_log_is_ignored(ulong term, long ms, ulong covers)
+    public void Stale_or_inconsistent_lease_checkpoint_is_ignored(ulong term, long ms, ulong covers)
     {
         Apply(new LeaseCheckpointCommand(Term: 1, ClockMs: 1000, _index, WallMs: 0));
         var before = _machine.Board.Current.Tables.LeaseCheckpoints;

@@ -52,7 +52,7 @@ public sealed class ReadViewTests
     [InlineData(SortOrder.None, 2, "cb")]
     [InlineData(SortOrder.Ascend, 2, "dc")]
     [InlineData(SortOrder.None, 0, "dcba")]
-    public void Without_a_sort_order_only_the_first_limit_plus_one_keys_are_sorted(
+    public void Range_with_a_sort_target_but_no_sort_order_is_truncated_before_it_is_sorted(
         SortOrder order, int limit, string keys)
     {
         using var store = new StoreDriver();
@@ -105,7 +105,7 @@ public sealed class ReadViewTests
     // The writer may publish a root and scan the pins after a reader loads the old root but before it pins it. Blocks
     // of the old root may then be freed, so the reader must not use it.
     [Fact]
-    public void A_pin_that_the_writer_may_have_missed_is_not_used()
+    public void Reader_switches_to_the_newest_state_if_a_write_races_with_opening_its_view()
     {
         using var store = new StoreDriver();
         store.Put("k", "old");

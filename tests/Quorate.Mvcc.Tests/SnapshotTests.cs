@@ -65,7 +65,7 @@ public sealed class SnapshotTests
     [InlineData(1)]
     [InlineData(7)]
     [InlineData(4096)]
-    public void Pieces_of_any_size_make_the_same_state(int pieceBytes)
+    public void A_snapshot_loads_to_the_same_state_regardless_of_read_size(int pieceBytes)
     {
         using var store = Filled(50);
         var bytes = StoreDriver.SnapshotOf(store.State);

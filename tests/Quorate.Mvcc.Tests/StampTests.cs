@@ -19,7 +19,7 @@ public sealed class StampTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Stamps_match_a_model_through_compactions_checkpoints_and_snapshots(int seed)
+    public void Revision_times_and_authors_survive_compactions_checkpoints_and_snapshots(int seed)
     {
         var (random, program) = (new Random(seed), new byte[8000]);
         random.NextBytes(program);
@@ -69,7 +69,7 @@ public sealed class StampTests : IDisposable
     [InlineData(new long[] { 0, 5 }, -Day, new long[] { 0, 5, 5 })]
     [InlineData(new[] { 0, Day }, 1 - Start, new[] { 0, Day, Day })]
     [InlineData(new[] { 0, Day, 2 * Day }, Hour, new[] { 0, Day, 2 * Day, 2 * Day })]
-    public void Stamps_are_lowered_only_after_a_clock_jump_is_undone(long[] written, long now, long[] expected)
+    public void Timestamps_are_lowered_only_to_undo_a_forward_clock_jump(long[] written, long now, long[] expected)
     {
         Array.ForEach(written, PutAt);
 
@@ -80,7 +80,7 @@ public sealed class StampTests : IDisposable
     }
 
     [Fact]
-    public void Delayed_writes_and_corrections_change_no_earlier_stamp()
+    public void Delayed_writes_and_outdated_clock_corrections_do_not_change_existing_timestamps()
     {
         Array.ForEach([0, Hour, 10, Hour + 1], PutAt);
 
@@ -90,7 +90,7 @@ public sealed class StampTests : IDisposable
     }
 
     [Fact]
-    public void A_clock_that_keeps_jumping_leaves_ordered_stamps_and_a_bounded_table()
+    public void Timestamps_stay_ordered_after_hundreds_of_clock_jumps()
     {
         for (var now = 0; now < 400; now++)
         {
@@ -105,7 +105,7 @@ public sealed class StampTests : IDisposable
     }
 
     [Fact]
-    public void A_command_without_a_stamp_gets_the_previous_time_if_there_is_one()
+    public void A_write_without_a_timestamp_inherits_the_time_of_the_previous_revision()
     {
         _store.Apply(Write);
         PutAt(0);
@@ -121,7 +121,7 @@ public sealed class StampTests : IDisposable
     [Theory]
     [InlineData(0UL)]
     [InlineData(1UL)]
-    public void A_retry_with_another_stamp_is_the_same_request(ulong floor)
+    public void A_retry_with_a_different_timestamp_and_author_is_applied_only_once(ulong floor)
     {
         var head = new CommandHead(Session: 1, Request: 1) { Floor = floor };
         Apply(_store, Write, new Stamp(Start, AuthorKind.Address, "::1"u8), head);
@@ -133,7 +133,7 @@ public sealed class StampTests : IDisposable
     }
 
     [Fact]
-    public void Authors_beyond_the_interned_ones_are_stored_in_their_records()
+    public void Revision_authors_are_still_recorded_when_the_table_of_interned_names_is_full()
     {
         var names = Enumerable.Range(0, 8000).Select(static at => $"{at}".PadRight(509)).ToList();
 
@@ -144,7 +144,7 @@ public sealed class StampTests : IDisposable
     }
 
     [Fact]
-    public void A_stamped_put_can_be_applied_inline_and_is_malformed_if_truncated()
+    public void A_put_with_a_timestamp_can_be_applied_inline()
     {
         var stamp = Stamp.OfExpiry(Start, 255);
         var bytes = CommandCodec.ToBytes(Write, default, stamp);

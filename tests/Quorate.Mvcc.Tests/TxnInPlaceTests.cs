@@ -22,7 +22,7 @@ public sealed class TxnInPlaceTests
     }
 
     [Fact]
-    public void Nesting_has_the_limit_of_the_decoder()
+    public void State_machine_and_decoder_enforce_the_same_transaction_nesting_limit()
     {
         var txn = new TxnCommand([], [], []);
         for (var depth = 1; depth <= CommandLimits.TxnDepthMax + 1; depth++)
@@ -35,7 +35,7 @@ public sealed class TxnInPlaceTests
     // The expected digest comes from a build that fully decodes every transaction. Update it if CommandMaker changes,
     // but never because of a change to apply.
     [Fact]
-    public void Results_and_hashes_are_those_of_earlier_versions()
+    public void Transaction_results_and_state_hashes_match_a_golden_checksum()
     {
         using var store = new StoreDriver();
         var (random, log) = (new Random(2), new StringBuilder());

@@ -49,7 +49,7 @@ public sealed class TxnTests : IDisposable
     }
 
     [Fact]
-    public void All_changes_share_one_revision_and_reads_see_the_ones_before_them()
+    public void Writes_in_a_transaction_share_one_revision_and_are_visible_to_its_later_reads()
     {
         _store.Put("a", "0");
 
@@ -114,7 +114,7 @@ public sealed class TxnTests : IDisposable
     }
 
     [Fact]
-    public void A_transaction_that_only_reads_is_answered_by_a_view()
+    public void A_read_only_transaction_can_run_on_a_read_view()
     {
         _store.Put("a", "0");
         var reads = new TxnCommand(

@@ -12,7 +12,7 @@ public sealed class WriteSlotsTests : IDisposable
 
     // The model is a store that gets each command once, without an id.
     [Fact]
-    public void Copies_of_random_commands_return_the_first_result_and_change_nothing()
+    public void Retried_commands_return_their_original_result_and_change_nothing()
     {
         var replays = Enumerable.Range(1, 40).Sum(RunAgainstModel);
 
@@ -20,7 +20,7 @@ public sealed class WriteSlotsTests : IDisposable
     }
 
     [Fact]
-    public void Evicted_write_is_rejected_and_the_table_stays_bounded()
+    public void Retry_is_rejected_after_its_write_id_was_evicted_from_the_full_table()
     {
         for (var slot = 1UL; slot <= WriteSlots.SlotsMax + 1; slot++)
         {
@@ -41,7 +41,7 @@ public sealed class WriteSlotsTests : IDisposable
     }
 
     [Fact]
-    public void Misused_id_has_no_effect()
+    public void Write_with_a_reused_or_invalid_id_is_rejected()
     {
         _store.Apply(Id(1, 1), Put("a"));
 

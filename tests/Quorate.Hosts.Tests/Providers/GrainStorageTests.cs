@@ -10,7 +10,7 @@ public sealed class GrainStorageTests(ProviderFixture node) : IClassFixture<Prov
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Rival_activations_with_delayed_writes_match_a_model(int seed)
+    public async Task Competing_activations_overwrite_only_state_they_have_seen_even_if_writes_are_delayed(int seed)
     {
         var (random, network) = (new Random(seed), new DelayedWrites(node.Kv));
         var storage = node.Silo(client: network.Client).GetRequiredService<IGrainStorage>();
@@ -71,7 +71,7 @@ public sealed class GrainStorageTests(ProviderFixture node) : IClassFixture<Prov
     }
 
     [Fact]
-    public async Task ETag_of_another_provider_matches_nothing()
+    public async Task Write_with_an_ETag_from_another_provider_is_rejected()
     {
         var storage = node.Silo().GetRequiredService<IGrainStorage>();
 

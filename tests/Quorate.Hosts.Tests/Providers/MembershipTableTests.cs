@@ -40,7 +40,7 @@ public sealed class MembershipTableTests(ProviderFixture node) : IClassFixture<P
     }
 
     [Fact]
-    public async Task Heartbeat_changes_only_its_time_and_invalidates_no_ETag()
+    public async Task Heartbeat_updates_only_IAmAliveTime_and_keeps_the_ETag_valid()
     {
         var (table, expected) = (Table(), Entry(1));
         var before = await InsertAsync(table, expected);

@@ -6,7 +6,7 @@ public sealed class ReminderTableTests(ProviderFixture node) : IClassFixture<Pro
     private static readonly DateTime Start = new DateTime(2030, 1, 2, 3, 4, 5, DateTimeKind.Utc).AddTicks(1);
 
     [Fact]
-    public async Task Reminders_keep_any_name_and_belong_to_one_grain()
+    public async Task Reminders_with_special_characters_round_trip_separately_for_each_grain()
     {
         var table = Table();
         GrainId[] grains = [Grain, GrainId.Create("cart", "ada/é+%41"), new(GrainType.Create("a/b"), new([0xFF, 0]))];

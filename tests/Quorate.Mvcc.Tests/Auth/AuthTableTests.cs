@@ -12,7 +12,7 @@ public sealed class AuthTableTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Enabling_auth_needs_a_root_user_and_only_disabling_it_increments_the_auth_revision()
+    public void Enabling_auth_requires_a_root_user_with_the_root_role()
     {
         using var store = TransactionStore.NewStore();
         (Command, ApplyError, ulong, bool)[] steps =
@@ -93,7 +93,7 @@ public sealed class AuthTableTests : IDisposable
     }
 
     [Fact]
-    public void Grant_replaces_only_the_first_permission_of_its_key_and_revoke_removes_all_copies()
+    public void Grant_can_duplicate_a_permission_range_and_revoke_removes_all_duplicates()
     {
         _store.Administer(
             new GrantPermission("app", Allow(KeyAccess.Write, "b")),
@@ -122,7 +122,7 @@ public sealed class AuthTableTests : IDisposable
     }
 
     [Fact]
-    public void User_without_a_password_never_gets_one_or_a_token()
+    public void User_created_with_NoPassword_cannot_log_in_even_after_a_password_change()
     {
         _store.Administer(new AddUser("cn", Bytes("hash"), NoPassword: true), new ChangePassword("cn", Bytes("hash")));
 
@@ -131,7 +131,7 @@ public sealed class AuthTableTests : IDisposable
     }
 
     [Fact]
-    public void Token_needs_no_principal_and_reports_its_log_index()
+    public void Login_by_an_unauthenticated_caller_stores_a_token_and_returns_its_log_index()
     {
         var revision = _store.Auth().Revision;
 
@@ -218,7 +218,7 @@ public sealed class AuthTableTests : IDisposable
     }
 
     [Fact]
-    public void Hash_depends_on_the_content_of_a_change()
+    public void State_hashes_differ_if_different_permissions_were_granted()
     {
         using var other = NewSecuredStore(Allow(KeyAccess.Read, "a", "d"));
 
@@ -274,7 +274,7 @@ public sealed class AuthTableTests : IDisposable
     }
 
     [Fact]
-    public void Imported_state_denies_anonymous_writes_from_its_first_entry()
+    public void State_imported_with_auth_enabled_denies_anonymous_writes_immediately()
     {
         var import = new StateImport(Revision.Empty, Revision.NeverCompacted, [], [], Hash: 1);
 

@@ -9,7 +9,7 @@ public sealed class ChangedPasswordTests
     [InlineData(5, "root", ApplyError.None)]
     [InlineData(6, "root", ApplyError.CredentialsRevoked)]
     [InlineData(6, "alice", ApplyError.None)]
-    public void Write_fails_from_level_6_if_its_own_password_has_changed(uint level, string changed, ApplyError error)
+    public void Write_with_an_outdated_password_fails_at_feature_level_6(uint level, string changed, ApplyError error)
     {
         using var store = new StoreDriver();
         store.Apply(new FeatureLevelCommand(level));

@@ -64,7 +64,7 @@ public sealed class CommandPolicyTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Service_layer_and_apply_agree_and_a_denied_command_has_no_effect(string name)
+    public void Permission_check_gives_the_same_result_in_the_service_layer_and_the_state_machine(string name)
     {
         var (allowed, denied) = Pairs[name];
         using var before = _store.State.OpenView();
@@ -149,7 +149,7 @@ public sealed class CommandPolicyTests : IDisposable
     }
 
     [Fact]
-    public void Lease_is_checked_with_the_keys_that_the_same_batch_attached()
+    public void Lease_revoke_needs_permission_on_keys_attached_earlier_in_the_same_batch()
     {
         var revision = _store.Auth().Revision;
 

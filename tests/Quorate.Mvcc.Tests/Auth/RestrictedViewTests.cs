@@ -47,11 +47,11 @@ public sealed class RestrictedViewTests : IDisposable
     [InlineData("b", "c\0")]
     [InlineData("b", "\0")]
     [InlineData("x", "y")]
-    public void Range_beyond_the_restriction_cannot_be_counted(string key, string end) =>
+    public void Counting_a_range_beyond_the_permitted_keys_throws(string key, string end) =>
         Assert.Throws<StoreInvariantException>(() => _view.Range(new(Bytes(key), Bytes(end)) { CountOnly = true }));
 
     [Fact]
-    public void Whole_store_cannot_be_read_and_the_restriction_cannot_be_lifted()
+    public void Restricted_view_cannot_read_the_whole_store_even_if_later_given_root_permissions()
     {
         _view.RestrictTo(UserPermissions.Root);
 
@@ -60,7 +60,7 @@ public sealed class RestrictedViewTests : IDisposable
     }
 
     [Fact]
-    public void Uncommitted_entries_are_applied_to_all_keys_but_reads_of_the_result_stay_restricted()
+    public void Uncommitted_transaction_can_compare_a_key_that_stays_hidden_from_the_reader()
     {
         var head = new CommandHead("root", _view.Auth.Revision);
         var txn = new TxnCommand(

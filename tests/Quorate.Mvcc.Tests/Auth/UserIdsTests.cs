@@ -23,7 +23,7 @@ public sealed class UserIdsTests : IDisposable
     [Theory]
     [InlineData("a")]
     [InlineData("b")]
-    public void Request_id_of_another_user_neither_replays_nor_rejects_a_write(string key)
+    public void Request_id_can_be_used_independently_by_two_users(string key)
     {
         Upgrade();
         Write("alice", "a");
@@ -47,7 +47,7 @@ public sealed class UserIdsTests : IDisposable
     }
 
     [Fact]
-    public void Transaction_id_of_another_user_does_not_reach_its_claims()
+    public void Transaction_id_copied_from_another_user_cannot_use_or_release_their_key_reservations()
     {
         Upgrade();
         _store.As("alice", Claim());
@@ -68,7 +68,7 @@ public sealed class UserIdsTests : IDisposable
     [InlineData("bob", 1)]
     [InlineData("root", 0)]
     [InlineData(null, 0)]
-    public void Only_root_and_expiry_release_a_claim_by_its_stored_id(string? user, int remaining)
+    public void Only_root_or_the_server_can_release_the_compaction_pin_of_another_user(string? user, int remaining)
     {
         Upgrade();
         _store.As("alice", Claim());

@@ -24,7 +24,7 @@ public sealed class HistoryTests : IDisposable
     [InlineData("a/new", "v", true)]
     [InlineData("b/1", "v", true)]
     [InlineData("b/unrelated", "v", false)]
-    public void Preview_is_invalidated_by_key_changes_but_not_by_compaction(string key, string? value, bool fails)
+    public void Key_move_preview_is_invalidated_by_key_changes_but_not_compaction(string key, string? value, bool fails)
     {
         var preview = Plan(Move).Preview;
 
@@ -41,7 +41,7 @@ public sealed class HistoryTests : IDisposable
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void Key_is_restored_only_while_its_own_lease_lives(bool isRevoked, bool isGrantedAgain)
+    public void Undoing_a_delete_skips_a_key_whose_lease_was_revoked(bool isRevoked, bool isGrantedAgain)
     {
         _store.Apply(new LeaseGrantCommand(7, 60));
         _store.Apply(Put("a/1") with { Lease = 7 });
@@ -76,7 +76,7 @@ public sealed class HistoryTests : IDisposable
     }
 
     [Fact]
-    public void Large_values_shorten_a_history_page_and_make_a_move_too_large()
+    public void Size_limits_apply_to_history_pages_and_to_moving_keys_with_large_values()
     {
         var value = new byte[1 << 20];
         for (var i = 0; i < 32; i++)
@@ -91,7 +91,7 @@ public sealed class HistoryTests : IDisposable
     }
 
     [Fact]
-    public void Small_range_visits_only_its_own_versions_and_a_large_one_is_paged()
+    public void History_scan_visits_a_bounded_number_of_versions_for_small_and_large_key_ranges()
     {
         for (var i = 0; i < 500; i++)
         {

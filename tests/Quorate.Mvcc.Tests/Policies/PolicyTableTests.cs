@@ -15,7 +15,7 @@ public sealed class PolicyTableTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Absent_settings_are_kept_and_clearing_the_last_removes_the_policy()
+    public void Policy_update_keeps_omitted_limits_and_removes_the_policy_once_all_limits_are_cleared()
     {
         _store.Apply(PolicyCommand.ForUser("bob", maxRequestsPerSecond: 5, maxLeases: 7));
         _store.Apply(PolicyCommand.ForUser("bob", maxWatchers: 6, maxLeases: 0));
@@ -27,7 +27,7 @@ public sealed class PolicyTableTests : IDisposable
     }
 
     [Fact]
-    public void Only_root_sets_policies_even_while_the_store_is_full()
+    public void Setting_a_policy_requires_the_root_user_and_works_during_a_space_alarm()
     {
         using var store = AuthStore.NewSecuredStore(AuthStore.Allow(KeyAccess.Write, "\0", "\0"));
         store.Administer(new AlarmCommand(new Alarm(1, AlarmKind.NoSpace), IsRaised: true));
@@ -64,7 +64,7 @@ public sealed class PolicyTableTests : IDisposable
     }
 
     [Fact]
-    public void Uncommitted_key_limit_counts_the_keys_that_already_exist()
+    public void View_with_an_uncommitted_policy_counts_existing_keys_toward_its_key_limit()
     {
         _store.Put("/a/1", "v");
         using var view = _store.State.OpenView();
@@ -77,7 +77,7 @@ public sealed class PolicyTableTests : IDisposable
     }
 
     [Fact]
-    public void Rows_keep_their_format_in_a_store_that_was_upgraded_from_level_7()
+    public void Policy_encoding_matches_the_fixture_after_an_upgrade_from_feature_level_7()
     {
         using var store = new StoreDriver(Load(HexFile.Read("state-level-7")));
         store.Put("/a/1", "v");

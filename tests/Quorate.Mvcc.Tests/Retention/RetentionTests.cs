@@ -30,7 +30,7 @@ public sealed class RetentionTests : IDisposable
     private long RetainedBytes => _store.State.Stats.RetainedBytes;
 
     [Fact]
-    public void After_a_clock_jump_each_command_expires_only_one_hour_of_history()
+    public void After_a_clock_jump_each_expiry_command_removes_only_one_hour_of_history()
     {
         var entries = 0;
         for (; RetainedBytes > 0 && entries < 1000; entries++)
@@ -45,7 +45,7 @@ public sealed class RetentionTests : IDisposable
     [InlineData(0L)]
     [InlineData(86_400L)]
     [InlineData(null)]
-    public void A_full_store_frees_kept_history_without_a_new_revision(long? seconds)
+    public void Retained_history_can_be_freed_during_a_space_alarm(long? seconds)
     {
         Run(new AlarmCommand(new Alarm(1, AlarmKind.NoSpace), IsRaised: true));
         Assert.Equal(Record.CostOf(1, "first".Length), RetainedBytes);
@@ -72,7 +72,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void A_pin_blocks_only_a_purge_that_would_compact_past_it()
+    public void Purge_is_rejected_only_if_it_would_compact_past_a_pinned_revision()
     {
         Run(new ClaimCommand(1, new Revision(5), TimeToLiveMs: 1000, "", []));
         Run(new PutCommand(Bytes("b"), default));
@@ -117,7 +117,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void Damage_to_kept_history_is_found_and_can_be_left_out()
+    public void Corruption_in_retained_history_is_detected_and_a_view_can_skip_that_history()
     {
         Checkpoints.Take(_store.State);
         var bytes = _files.Files.Single().Bytes;
@@ -132,7 +132,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void A_snapshot_with_a_floor_above_its_compact_revision_is_rejected()
+    public void A_snapshot_is_rejected_if_its_retained_history_starts_after_its_compact_revision()
     {
         _store.State.Amend(static meta => meta with { CompactRevision = new Revision(4) });
 
@@ -140,7 +140,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void Encoding_of_retention_floors_is_unchanged()
+    public void Snapshot_with_retained_and_purged_history_matches_the_fixture()
     {
         Run(Purge("b"));
 

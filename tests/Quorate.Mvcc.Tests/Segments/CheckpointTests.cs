@@ -204,7 +204,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void A_value_that_has_changed_in_memory_is_not_checkpointed()
+    public void A_checkpoint_fails_if_a_value_was_corrupted_in_memory()
     {
         using var store = Filled(keys: 1);
         store.Put("fresh", Value);

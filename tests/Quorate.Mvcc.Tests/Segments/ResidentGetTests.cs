@@ -41,7 +41,7 @@ public sealed class ResidentGetTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_cold_or_damaged_value_is_left_to_the_general_path(bool isCold)
+    public void A_get_falls_back_to_the_slow_path_for_an_uncached_or_damaged_value(bool isCold)
     {
         using var view = _store.State.OpenView();
         var sink = new Sink(accepts: true);

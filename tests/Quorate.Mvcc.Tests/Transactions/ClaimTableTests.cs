@@ -29,7 +29,7 @@ public sealed class ClaimTableTests : IDisposable
     }
 
     [Fact]
-    public void Repeating_a_claim_renews_a_compaction_pin_but_not_a_range_reservation()
+    public void Repeating_a_request_renews_a_compaction_pin_but_not_a_range_reservation()
     {
         _store.Apply(Claim(1));
         _store.Apply(Claim(1, Span("a")));
@@ -43,7 +43,7 @@ public sealed class ClaimTableTests : IDisposable
     }
 
     [Fact]
-    public void Pin_stops_compaction_at_its_revision()
+    public void Compaction_past_a_pinned_revision_is_rejected_until_the_pin_is_released()
     {
         var pinned = _store.Put("a", "1").Revision;
         _store.Apply(Claim(1));
@@ -57,7 +57,7 @@ public sealed class ClaimTableTests : IDisposable
     }
 
     [Fact]
-    public void Claims_are_bounded()
+    public void Range_reservation_is_rejected_once_the_maximum_count_is_reached()
     {
         for (var id = 1UL; id <= TransactionLimits.ReservationsMax; id++)
         {

@@ -68,7 +68,7 @@ public sealed class CommitTests : IDisposable
     }
 
     [Fact]
-    public void Removes_come_before_puts_and_puts_before_adjusts_and_each_key_changes_once()
+    public void Commit_applies_deletes_then_puts_then_counter_increments()
     {
         Array.ForEach(["a", "b", "c"], key => _store.Put(key, "text"));
 
@@ -85,7 +85,7 @@ public sealed class CommitTests : IDisposable
     }
 
     [Fact]
-    public void Counter_keeps_its_lease()
+    public void Adding_to_a_counter_keeps_the_lease_of_its_key()
     {
         _store.Apply(new LeaseGrantCommand(7, 60));
         _store.Apply(new PutCommand(Bytes("n"), new byte[8], Lease: 7));

@@ -6,7 +6,7 @@ namespace Quorate.Mvcc.Tests;
 public sealed class TailViewTests
 {
     [Fact]
-    public void Tail_view_shows_what_the_store_shows_once_it_has_applied_the_tail()
+    public void View_that_includes_unapplied_entries_matches_the_store_after_they_are_applied()
     {
         for (var seed = 0; seed < 300; seed++)
         {
@@ -35,7 +35,7 @@ public sealed class TailViewTests
     }
 
     [Fact]
-    public void Tail_with_an_unknown_command_gives_no_view()
+    public void View_cannot_be_opened_if_an_unapplied_entry_has_an_unknown_command()
     {
         using var store = NewStore();
         using var view = store.State.OpenView();

@@ -56,7 +56,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Difference_in_a_snapshot_with_good_checksums_is_found_after_a_start()
+    public void Corruption_in_a_snapshot_with_valid_checksums_is_repaired_after_a_restart()
     {
         using var cluster = WithKeys(3);
         var victim = cluster.Follower;
@@ -87,7 +87,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Tie_stops_writes_and_no_state_is_discarded_until_an_operator_decides()
+    public void Hash_mismatch_without_a_majority_blocks_writes_until_an_operator_disarms_the_alarm()
     {
         using var cluster = WithKeys(3);
         var away = cluster.Follower;

@@ -37,7 +37,7 @@ public sealed class EarlyCompactionTests
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public void Low_memory_shortens_only_the_default_retention(bool isSetOnLeader, bool isSetOnFollower)
+    public void Low_memory_compacts_early_unless_retention_is_set_explicitly(bool isSetOnLeader, bool isSetOnFollower)
     {
         using var cluster = new TestCluster();
         StartMember[] list = [new("n1", [TestCluster.UrlOf(1)]), new("n2", [TestCluster.UrlOf(2)])];

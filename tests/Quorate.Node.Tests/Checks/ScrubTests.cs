@@ -39,7 +39,7 @@ public sealed class ScrubTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Damage_near_the_end_is_found_despite_frequent_compactions_or_restarts(bool restarts)
+    public void Scrub_reaches_damage_in_the_last_keys_despite_frequent_compactions_or_restarts(bool restarts)
     {
         Damage(key: 90);
 

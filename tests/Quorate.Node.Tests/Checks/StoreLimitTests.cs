@@ -133,7 +133,7 @@ public sealed class StoreLimitTests
     [InlineData(64, 6000, false)]
     [InlineData(128, 6000, true)]
     [InlineData(64, 450, true)]
-    public void Unflushed_bytes_count_only_if_they_are_keys_or_checkpoints_are_far_behind(
+    public void Unflushed_values_count_toward_the_memory_limit_only_if_checkpoints_are_far_behind(
         long unflushedMiB, long keptMiB, bool isShort)
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };

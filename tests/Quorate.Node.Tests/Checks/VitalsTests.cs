@@ -28,7 +28,7 @@ public sealed class VitalsTests
 
     // A trailing flag is compatible with the previous release, which ignores trailing bytes and sends none.
     [Fact]
-    public void Memory_flag_is_a_trailing_byte()
+    public void Low_memory_flag_is_encoded_as_one_extra_byte_at_the_end()
     {
         var (plain, flagged) = (new PeerBuffer(), new PeerBuffer());
 
@@ -53,7 +53,7 @@ public sealed class VitalsTests
     [InlineData("a--", false, false)]
     [InlineData("abb--", false, true)]
     [InlineData("abbbc", true, false)]
-    public void Only_a_majority_of_voters_outvotes_a_state_hash(string hashes, bool isOutvoted, bool isDeadlock)
+    public void Declaring_a_state_hash_wrong_needs_a_voter_majority(string hashes, bool isOutvoted, bool isDeadlock)
     {
         var all = hashes.Select(static (hash, at) => Of(at + 1, hash)).ToArray();
 

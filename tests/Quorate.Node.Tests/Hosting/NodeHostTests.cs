@@ -28,7 +28,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Empty_single_node_cluster_becomes_unconfigured()
+    public void Single_node_cluster_without_data_can_be_reset_to_unconfigured()
     {
         using var cluster = new TestCluster();
         var node = Lone(cluster);
@@ -122,7 +122,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Requests_pending_on_the_replaced_member_fail_as_shutting_down()
+    public void Pending_requests_fail_with_ShuttingDown_when_the_node_changes_its_identity()
     {
         using var cluster = new TestCluster { TakesSteps = false };
         var node = cluster.Add(1);
@@ -219,7 +219,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public async Task Wait_on_a_stopped_node_ends_without_success()
+    public async Task Waiting_for_a_leader_returns_false_on_a_stopped_node()
     {
         using var cluster = new TestCluster();
         var node = cluster.Add(1);

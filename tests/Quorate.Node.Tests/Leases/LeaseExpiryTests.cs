@@ -59,7 +59,7 @@ public sealed class LeaseExpiryTests
     }
 
     [Fact]
-    public void Followers_do_not_count_the_time_under_a_leader_without_a_quorum()
+    public void Followers_do_not_count_down_lease_ttls_while_the_leader_has_no_quorum()
     {
         using var cluster = new LeaseCluster(count: 5, electionSeconds: 5);
         cluster.Grant(1, seconds: 20);
@@ -92,7 +92,7 @@ public sealed class LeaseExpiryTests
     }
 
     [Fact]
-    public void Ticks_replayed_after_a_pause_do_not_date_a_renewal_in_the_past()
+    public void Lease_renewed_after_a_process_pause_gets_its_full_ttl_despite_queued_ticks()
     {
         using var cluster = new LeaseCluster(count: 1, electionSeconds: 10);
         cluster.Grant(1, seconds: 15);

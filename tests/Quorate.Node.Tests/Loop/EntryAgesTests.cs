@@ -5,7 +5,7 @@ public sealed class EntryAgesTests
     private readonly EntryAges _ages = new();
 
     [Fact]
-    public void Entry_is_dated_by_the_first_sample_that_covers_it()
+    public void Entry_age_is_measured_from_the_first_sample_at_or_above_its_index()
     {
         _ages.Record(10, 0);
         _ages.Record(10, 3000);

@@ -23,7 +23,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void One_oversized_proposal_passes_alone_and_the_next_is_rejected()
+    public void Empty_queue_accepts_an_oversized_proposal_and_then_rejects_the_next_proposal()
     {
         var waiter = new Nobody();
         Assert.True(_inbox.TryPost(new ProposalRequest(new byte[500], 1, waiter)));
@@ -74,7 +74,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Forwards_have_their_own_queue_and_are_marked_for_rejection_when_it_is_full()
+    public void Forwarded_proposals_are_marked_for_rejection_when_their_separate_queue_is_full()
     {
         var inbox = new Inbox(new InboxBounds(RequestsMax: 2, RequestBytesMax: 100, PeerBytesMax: 1000));
         var forward = Peer.Samples.Forward;

@@ -61,7 +61,7 @@ public sealed class RaftGroupTests : IDisposable
     }
 
     [Fact]
-    public void What_one_group_wrote_is_there_after_a_restart_and_the_other_group_has_none_of_it()
+    public void Write_is_recovered_only_in_its_own_group_after_a_restart()
     {
         Until(() => Array.TrueForAll(_groups, group => group.Status.Raft.Role == RaftRole.Leader));
         var told = Put(_groups[1], "b");

@@ -11,7 +11,7 @@ public sealed class AllMovedTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)] // the members swap addresses
-    public void Members_find_each_other_by_the_list_that_they_are_started_with(bool isRotated)
+    public void Members_that_all_changed_address_reconnect_using_an_updated_initial_cluster_list(bool isRotated)
     {
         string[] urls = isRotated
             ? [TestCluster.UrlOf(2), TestCluster.UrlOf(3), TestCluster.UrlOf(1)]
@@ -27,7 +27,7 @@ public sealed class AllMovedTests
     }
 
     [Fact]
-    public void New_addresses_are_kept_by_the_log_and_the_next_start_needs_no_list()
+    public void Members_remember_their_new_addresses_when_restarted_with_the_old_initial_cluster_list()
     {
         using var cluster = WithData();
         Move(cluster, Elsewhere, listed: Elsewhere);

@@ -4,7 +4,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class AnnouncedAddressTests
 {
     [Fact]
-    public void Response_from_an_outdated_address_adds_no_member()
+    public void Node_that_responds_at_the_previous_address_of_a_pending_member_is_not_added()
     {
         using var cluster = TestCluster.OfList(1);
         var leader = cluster.UntilLed();

@@ -42,7 +42,7 @@ public sealed class BootstrapTests : IDisposable
     }
 
     [Fact]
-    public void A_different_list_is_reported_and_can_be_corrected_on_members_that_have_met_each_other()
+    public void Mismatched_initial_cluster_lists_are_logged_and_bootstrap_succeeds_once_they_are_corrected()
     {
         StartMember[] typo = [Entry(1), Entry(2), new("n3", ["http://n3:2381"])];
         Start(1, typo);

@@ -43,7 +43,7 @@ public sealed class CopyOnWriteTests
 
     // This disk cannot bypass the page cache, so the node cannot verify that the last frame is durable.
     [Fact]
-    public void Single_node_serves_no_linearizable_read_while_its_last_frame_is_unconfirmed()
+    public void Single_node_rejects_linearizable_reads_while_a_full_disk_blocks_recovery_of_its_last_write()
     {
         using var cluster = TestCluster.OfList(1);
         cluster.Write(cluster.UntilLed(), "before");

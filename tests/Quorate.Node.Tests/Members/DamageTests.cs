@@ -7,7 +7,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class DamageTests
 {
     [Fact]
-    public void Damaged_snapshot_that_a_laggard_needs_is_set_aside_and_replaced_from_memory()
+    public void Leader_replaces_its_damaged_snapshot_when_a_lagging_follower_needs_it()
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 5);
         var leader = cluster.UntilLed();
@@ -29,7 +29,7 @@ public sealed class DamageTests
 
     // The restart clears the entries from memory, so the leader must read them from disk.
     [Fact]
-    public void Laggard_that_needs_a_damaged_entry_of_the_log_gets_a_snapshot()
+    public void Lagging_follower_gets_a_snapshot_if_a_log_entry_it_needs_is_damaged_on_the_leader()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();

@@ -27,7 +27,7 @@ public sealed class FeatureUpgraderTests
     }
 
     [Fact]
-    public void Outgoing_voter_counts_until_it_is_removed()
+    public void Upgrade_also_needs_the_support_of_outgoing_voters_in_a_joint_configuration()
     {
         var joint = new ClusterConfig([Self, new NodeId(2)], outgoingVoters: [Self, new NodeId(9)]);
 
@@ -46,7 +46,7 @@ public sealed class FeatureUpgraderTests
     }
 
     [Fact]
-    public void One_proposal_is_in_progress_and_is_tried_again_after_an_election_timeout()
+    public void Upgrade_is_proposed_again_only_after_the_last_attempt_failed_and_an_election_timeout_passed()
     {
         var keeper = Keeper(3);
         Assert.NotNull(keeper.Next(Three, levelInForce: 1, leads: true, tick: 1));

@@ -64,7 +64,7 @@ public sealed class LaggardTests
     // The lagging member's disk is slow. The leader abandons the transfer, and a second snapshot arrives before the
     // first one's marker is durable.
     [Fact]
-    public void Second_snapshot_takes_the_place_of_one_whose_marker_is_not_durable_yet()
+    public void Follower_catches_up_if_a_second_snapshot_arrives_before_the_first_is_durably_installed()
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 5);
         var laggard = cluster[3];
@@ -125,7 +125,7 @@ public sealed class LaggardTests
 
     // The member retains one snapshot, and the second arrives before the apply loop has loaded the first.
     [Fact]
-    public void Snapshot_that_waits_to_be_loaded_stays_when_a_newer_one_is_received()
+    public void Snapshot_waiting_to_be_loaded_is_not_deleted_when_a_newer_one_arrives()
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 9);
         cluster.UntilLed();

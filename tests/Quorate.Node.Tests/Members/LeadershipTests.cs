@@ -8,7 +8,7 @@ public sealed class LeadershipTests
     private const int ElectionTicks = 100;
 
     [Fact]
-    public void Leadership_goes_to_the_voter_that_was_named_without_a_timeout()
+    public void Leadership_transfer_to_a_chosen_voter_completes_within_one_election_timeout()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

@@ -6,7 +6,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class LostDirectoryTests
 {
     [Fact]
-    public void Member_that_lost_its_directory_detects_it_and_rejoins_with_one_change()
+    public void Member_that_lost_its_data_directory_rejoins_after_a_member_replace()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -34,7 +34,7 @@ public sealed class LostDirectoryTests
     }
 
     [Fact]
-    public void Node_that_left_during_bootstrap_stays_inactive_when_the_missing_members_connect()
+    public void Node_being_reset_during_bootstrap_starts_no_election_when_its_peer_connects()
     {
         using var cluster = new TestCluster { TakesSteps = false };
         StartMember[] list = [new("n1", [TestCluster.UrlOf(1)]), new("n2", [TestCluster.UrlOf(2)])];
@@ -54,7 +54,7 @@ public sealed class LostDirectoryTests
     }
 
     [Fact]
-    public void Unreachable_members_are_distinguished_from_rejecting_ones()
+    public void Status_reports_a_stopped_peer_as_unreachable_without_a_rejection_reason()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

@@ -57,7 +57,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Puts_forwarded_before_a_change_succeed_along_with_it()
+    public void Puts_and_a_member_removal_all_succeed_when_forwarded_concurrently()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -78,7 +78,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Isolated_leader_does_not_report_a_change_as_a_no_op()
+    public void Isolated_leader_rejects_a_member_update_even_if_it_would_change_nothing()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -99,7 +99,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void No_change_is_reported_done_while_the_previous_one_is_uncommitted()
+    public void Repeated_member_add_is_rejected_while_the_first_is_uncommitted()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -125,7 +125,7 @@ public sealed class MemberChangeTests
     }
 
     [Fact]
-    public void Uncommitted_configuration_makes_no_node_join()
+    public void New_node_does_not_join_while_the_configuration_that_adds_it_is_uncommitted()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
