@@ -20,7 +20,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void A_node_without_a_configuration_never_campaigns_and_says_so()
+    public void A_node_without_a_configuration_stays_a_follower_and_rejects_proposals()
     {
         var core = new RaftCore(new RaftOptions { Self = N1 }, new RaftStart(), new NoJitter());
         for (var i = 0; i < 1000; i++)
@@ -128,7 +128,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void Leader_gone_hint_is_ignored_if_repeated_or_from_another_term()
+    public void Notification_that_the_leader_exited_is_ignored_if_repeated_or_from_another_term()
     {
         var solo = new Solo().Step(Beat(N2, 2)).Persist();
 
@@ -152,7 +152,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void An_outcome_says_which_entries_of_an_append_were_new()
+    public void Step_reports_which_entries_of_an_append_request_were_new()
     {
         var solo = new Solo([2, 2]);
 
@@ -162,7 +162,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void Forward_sequences_are_tracked_per_boot_and_the_least_recently_used_is_evicted()
+    public void Deduplication_of_forwarded_proposals_evicts_the_least_recently_seen_sender_process()
     {
         var memory = new ForwardMemory();
         Assert.Equal(0, memory.CountJudgedAndNote([Proposal(boot: 1, sequence: 5)]));

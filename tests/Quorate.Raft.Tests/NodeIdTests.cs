@@ -9,7 +9,7 @@ public sealed class NodeIdTests
     [InlineData("1f", 0x1f)]
     [InlineData("000000000000001F", 0x1f)]
     [InlineData("nffffffffffffffff", ulong.MaxValue)]
-    public void Id_is_parsed_in_its_common_spellings(string text, ulong value)
+    public void Id_is_parsed_in_its_common_formats(string text, ulong value)
     {
         Assert.True(NodeId.TryParse(text, out var id));
         Assert.Equal(new NodeId(value), id);

@@ -149,7 +149,7 @@ public class TermGateTests
     }
 
     [Fact]
-    public void A_heartbeat_is_echoed_before_the_term_is_durable()
+    public void Follower_responds_to_a_heartbeat_without_waiting_to_persist_the_new_term()
     {
         var solo = new Solo().Step(Beat(N2, 7, round: 3));
 

@@ -67,7 +67,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_3_5_an_append_needs_the_entry_before_it()
+    public void Thesis_3_5_a_follower_rejects_an_append_if_it_lacks_the_preceding_entry()
     {
         var solo = new Solo([1, 1]).Step(Append(N2, 2, Id(5, 2), 0, Entry(6, 2))).Persist();
 
@@ -76,7 +76,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_3_5_only_a_conflict_truncates()
+    public void Thesis_3_5_an_append_without_a_conflict_does_not_truncate_the_log()
     {
         var solo = new Solo().Step(Append(N2, 2, Id(1, 1), 0, Entry(2, 2), Entry(3, 2), Entry(4, 2)));
 
@@ -110,7 +110,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_3_6_2_each_term_begins_with_an_entry_of_its_own()
+    public void Thesis_3_6_2_a_new_leader_appends_a_no_op_entry()
     {
         var solo = new Solo([1]).Lead();
 
@@ -283,7 +283,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_6_4_a_read_needs_a_round_that_started_after_it()
+    public void Thesis_6_4_a_read_is_confirmed_only_by_heartbeats_sent_after_it_arrived()
     {
         var solo = new Solo().LeadAndCommit();
         solo.Do(core => core.ReadIndex(new ReadId(1))).Do(core => core.ReadIndex(new ReadId(2)));
@@ -318,7 +318,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_10_2_1_the_leader_writes_in_parallel_and_commits_without_its_own_disk()
+    public void Thesis_10_2_1_the_leader_can_commit_before_its_own_disk_write_completes()
     {
         var solo = new Solo().Lead();
         Assert.Equal(1, solo.Disk.PendingCount);

@@ -5,7 +5,7 @@ public class WritesInFlightTests
     private static readonly HardState State = new(new Term(1), new NodeId(1));
 
     [Fact]
-    public void An_acknowledgement_covers_every_write_up_to_it()
+    public void Acknowledging_a_write_also_marks_all_earlier_writes_as_durable()
     {
         var writes = new WritesInFlight(default, LogIndex.Zero);
         writes.HandOut(State, new LogIndex(3), bytes: 30, tick: 1, installs: false);
@@ -39,7 +39,7 @@ public class WritesInFlightTests
     }
 
     [Fact]
-    public void A_write_does_not_make_replaced_entries_durable()
+    public void Completed_write_does_not_advance_the_durable_index_if_its_entries_were_truncated()
     {
         var writes = new WritesInFlight(default, new LogIndex(9));
         var first = writes.HandOut(State, new LogIndex(10), bytes: 10, tick: 1, installs: false);

@@ -94,7 +94,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Address_of_a_member_is_not_reassigned_unless_the_probe_proves_the_move()
+    public void Member_cannot_take_the_url_of_another_unless_it_is_verified_to_respond_there()
     {
         var found = Found(NodeState.Member, Cluster, member: 2, directory: 200);
 
@@ -155,7 +155,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Announced_member_gets_the_newly_requested_settings()
+    public void Replace_request_applies_its_settings_to_the_unstarted_member_at_that_url()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
         var replace = new MemberChange.Replace(new NodeId(3), "heir", [Url4]);
@@ -168,7 +168,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Announced_member_is_in_no_quorum_until_it_responds()
+    public void Member_added_before_it_starts_is_in_no_quorum_until_it_responds()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
 
@@ -212,7 +212,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Announced_replacement_may_reuse_the_name_of_the_old_member()
+    public void Unstarted_member_may_take_the_name_of_the_member_that_it_replaces()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
         var replace = new MemberChange.Replace(new NodeId(3), "n3", [Url4]);
@@ -223,7 +223,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Announced_member_that_is_replaced_at_its_own_address_simply_joins()
+    public void Replacing_an_unstarted_member_at_its_own_url_keeps_its_member_id()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
         var replace = new MemberChange.Replace(NewId, "n4", [Url4]);
@@ -237,7 +237,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Announced_member_that_is_replaced_at_another_address_leaves_when_its_replacement_votes()
+    public void Unstarted_member_is_removed_when_its_replacement_at_another_url_is_promoted()
     {
         var announced = Changer().Plan(new MemberChange.Announce(["http://127.0.0.1:9"], false), null, NewId).Target!;
         var (replace, heir) = (new MemberChange.Replace(NewId, "n4", [Url4]), new NodeId(100));
@@ -304,7 +304,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void New_address_must_respond_with_the_directory_id_of_the_member()
+    public void Url_update_is_rejected_unless_the_node_at_the_new_url_has_the_members_data_directory()
     {
         var update = new MemberChange.Update(new NodeId(3), [Url4]);
 
@@ -353,7 +353,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Announced_member_is_gone_when_it_is_removed()
+    public void Unstarted_member_can_be_removed()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
 

@@ -22,7 +22,7 @@ public sealed class MemberListTests
     }
 
     [Fact]
-    public void Token_and_addresses_change_the_ids()
+    public void Different_cluster_tokens_give_different_cluster_and_member_ids()
     {
         var one = MemberList.FromStartList("token", List);
         var other = MemberList.FromStartList("another", List);

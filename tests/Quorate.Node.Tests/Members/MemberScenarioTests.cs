@@ -41,7 +41,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Announced_member_joins_when_it_answers_and_becomes_a_voter()
+    public void Member_added_before_it_starts_becomes_a_voter_once_it_is_running()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();

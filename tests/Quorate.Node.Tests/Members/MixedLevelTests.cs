@@ -9,7 +9,7 @@ public sealed class MixedLevelTests
     private static readonly StateMachineOptions Next = new() { FeatureLevel = FeatureLevels.Latest + 1 };
 
     [Fact]
-    public void Level_does_not_rise_while_one_member_supports_no_higher_level()
+    public void Cluster_feature_level_does_not_rise_while_a_member_runs_an_older_build()
     {
         using var cluster = Mixed(3);
         var next = cluster[3];
@@ -26,7 +26,7 @@ public sealed class MixedLevelTests
     }
 
     [Fact]
-    public void Level_rises_by_itself_once_the_last_member_is_upgraded_and_nothing_is_lost()
+    public void Cluster_feature_level_rises_automatically_once_the_last_member_is_upgraded()
     {
         using var cluster = Mixed();
         var written = new List<string>();
@@ -112,7 +112,7 @@ public sealed class MixedLevelTests
     }
 
     [Fact]
-    public void Lone_node_at_a_higher_level_is_still_empty_and_adopts_the_level_of_the_cluster_it_joins()
+    public void Empty_node_adopts_the_lower_feature_level_of_the_cluster_that_it_joins()
     {
         using var cluster = TestCluster.OfList(1);
         var ours = cluster.UntilLed();

@@ -8,7 +8,7 @@ public sealed class ReplacedSystemsTests
     // In EASC raft, servers ran under one name but were added under another. After the leader died, no server found its
     // own name in the member list, so none was ever elected.
     [Fact]
-    public void Nodes_added_under_different_names_elect_a_new_leader_when_theirs_is_gone()
+    public void Nodes_renamed_when_they_joined_elect_a_new_leader_after_the_leader_stops()
     {
         using var cluster = TestCluster.OfList(1);
         var leader = cluster.UntilLed();
@@ -34,7 +34,7 @@ public sealed class ReplacedSystemsTests
     // In hraftd, two unauthenticated join requests could move a member to a dead port and evict the leader. The cluster
     // then never elected a leader again.
     [Fact]
-    public void Stray_join_requests_neither_move_nor_evict_a_member()
+    public void Adding_a_node_under_the_name_of_an_existing_member_leaves_that_member_unchanged()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -58,7 +58,7 @@ public sealed class ReplacedSystemsTests
     // In raftdb, a rejoining member was removed and added again, which briefly shrank the quorum. In Permazen, a new
     // server counted toward the quorum before it had any data.
     [Fact]
-    public void Rejoining_appends_no_entry_and_a_new_server_votes_only_after_catching_up()
+    public void Adding_an_existing_member_or_a_node_that_never_catches_up_leaves_the_voters_unchanged()
     {
         using var cluster = TestCluster.OfList(3, takesSteps: false);
         var leader = cluster.UntilLed();

@@ -54,7 +54,7 @@ public sealed class RosterTests
     }
 
     [Fact]
-    public void New_or_changed_member_is_found()
+    public void FindChanged_returns_the_member_that_was_added_or_modified()
     {
         var one = Three.Find(new NodeId(1))!;
         var moved = Three.With(one with { PeerUrls = ["http://127.0.0.1:42380"] });

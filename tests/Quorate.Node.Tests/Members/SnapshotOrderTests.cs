@@ -4,7 +4,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class SnapshotOrderTests
 {
     [Fact]
-    public void Segment_of_a_checkpoint_that_is_in_progress_at_a_stop_is_removed_after_the_next_start()
+    public void Restart_deletes_the_segment_file_of_an_unfinished_checkpoint()
     {
         using var cluster = TestCluster.OfList(1, snapshotCount: 20);
         var node = cluster.UntilLed();
@@ -27,7 +27,7 @@ public sealed class SnapshotOrderTests
     }
 
     [Fact]
-    public void Fast_snapshot_is_reported_after_the_entries_that_it_covers()
+    public void Writes_succeed_even_if_their_snapshot_finishes_before_they_are_reported_as_applied()
     {
         using var cluster = TestCluster.OfList(1, snapshotCount: 5);
         var node = cluster.UntilLed();

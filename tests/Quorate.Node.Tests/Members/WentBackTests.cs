@@ -98,7 +98,7 @@ public sealed class WentBackTests
     }
 
     [Fact]
-    public void Older_process_stays_the_member_when_another_starts_on_a_copy_of_its_directory()
+    public void Running_member_is_not_displaced_by_a_process_started_on_a_copy_of_its_directory()
     {
         using var cluster = ThreeWithLogs();
         var leader = cluster.UntilLed();

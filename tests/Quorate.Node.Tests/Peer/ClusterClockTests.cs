@@ -51,7 +51,7 @@ public sealed class ClusterClockTests
     [Theory]
     [InlineData(Day)]
     [InlineData(-Day)]
-    public void Two_members_that_start_with_different_clocks_use_the_one_nearer_to_the_last_stamp(long errorMs)
+    public void Two_members_whose_clocks_disagree_at_startup_use_the_clock_nearer_to_the_last_stored_time(long errorMs)
     {
         _lastStampMs = RealMs - 60_000;
 

@@ -8,7 +8,7 @@ public sealed class FeatureLevelLinkTests
     private readonly MemoryNetwork _network = new();
 
     [Fact]
-    public void Peer_shows_its_level_while_a_link_is_up()
+    public void Feature_level_of_a_peer_is_known_only_while_it_is_connected()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, options => Knowing(options, 4));
@@ -24,7 +24,7 @@ public sealed class FeatureLevelLinkTests
     }
 
     [Fact]
-    public void Lower_level_of_a_restarted_peer_counts_while_its_old_link_still_seems_up()
+    public void Downgraded_peer_is_reported_at_its_lower_level_even_while_its_old_connection_is_open()
     {
         var one = new HubMember(_network, 1);
         var before = new HubMember(_network, 2, options => Knowing(options, 4));

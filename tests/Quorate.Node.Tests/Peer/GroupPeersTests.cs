@@ -44,7 +44,7 @@ public sealed class GroupPeersTests
     }
 
     [Fact]
-    public void Only_ticks_of_the_first_group_drive_the_links()
+    public void Peers_are_dialed_only_on_ticks_of_the_first_Raft_group()
     {
         _one.Link.SetPeers([_two.Info]);
 

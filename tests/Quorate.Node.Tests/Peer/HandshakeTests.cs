@@ -64,7 +64,7 @@ public sealed class HandshakeTests
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public void Hello_is_rejected_with_both_sides_named(string why, PeerHello other, RefusedBecause because)
+    public void Rejection_message_contains_the_ids_of_both_members(string why, PeerHello other, RefusedBecause because)
     {
         var refusal = HandshakeValidator.Check(Own, other, Good.DirectoryId);
 
@@ -197,7 +197,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Rejection_for_a_lost_directory_starts_with_the_command_to_run()
+    public void Rejection_of_a_wiped_member_shows_the_replace_command_early_in_its_message()
     {
         var wiped = Good with { DirectoryId = 0xBAD, PeerUrls = ["http://b:2380"] };
 

@@ -41,7 +41,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Every_answer_round_trips()
+    public void Every_membership_change_response_round_trips()
     {
         foreach (var answer in Answers())
         {
@@ -172,7 +172,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Change_in_the_name_of_another_member_is_rejected()
+    public void Change_request_is_rejected_if_its_proposal_id_is_not_from_the_sender()
     {
         var body = BodyOf(new ChangeRequest(
             Samples.Proposal(9) with { Member = new NodeId(7) }, Samples.Changes[0], Force: false, 1));

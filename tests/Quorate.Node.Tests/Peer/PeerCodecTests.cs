@@ -38,7 +38,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Empty_append_is_a_probe()
+    public void Append_request_without_entries_round_trips()
     {
         var body = Samples.BodyOf(Samples.Written(
             buffer => PeerCodec.TryWriteAppend(buffer, Samples.Other, Samples.Append(count: 0), [])));
@@ -92,7 +92,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Largest_command_passes_and_a_longer_frame_is_not_written()
+    public void Encoder_accepts_the_largest_command_and_rejects_an_oversized_frame()
     {
         ReadOnlyMemory<byte>[] largest = [Samples.Record(8, 41, EntryKind.Command, new byte[1536 * 1024])];
         ReadOnlyMemory<byte>[] tooLong = [Samples.Record(8, 41, EntryKind.Command, new byte[PeerFrame.BodyBytesMax])];
@@ -171,7 +171,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void An_http_response_is_recognized()
+    public void Reading_an_http_response_gives_an_error_that_suggests_the_peer_port()
     {
         var fault = PeerFrame.Read("HTTP/1.1 400 Bad Request\r\n"u8, PeerFrame.BodyBytesMax, out _, out _);
 

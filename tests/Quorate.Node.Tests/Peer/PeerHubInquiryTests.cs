@@ -26,7 +26,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Inquiry_at_a_member_of_any_cluster_is_answered_and_changes_no_link()
+    public void Member_of_any_cluster_responds_to_an_identity_query_without_affecting_peer_connections()
     {
         var one = new HubMember(_network, 1);
         var foreign = new HubMember(_network, 2, options => As(options, NodeState.Member, cluster: 0xC9));
@@ -45,7 +45,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Inquiry_at_an_unused_address_fails_once()
+    public void Identity_query_to_an_unused_address_reports_exactly_one_failure()
     {
         var one = new HubMember(_network, 1);
 
@@ -70,7 +70,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Inquiry_that_gets_an_invalid_response_fails_once()
+    public void Identity_query_that_gets_an_invalid_response_reports_exactly_one_failure()
     {
         var one = new HubMember(_network, 1);
         _network.TransportOf("http://web:80").Listen(static connection =>
@@ -124,7 +124,7 @@ public sealed class PeerHubInquiryTests
 
     [Theory]
     [MemberData(nameof(Empty))]
-    public void Empty_node_receives_an_invitation_without_a_logged_rejection(NodeState state, UInt128 cluster)
+    public void Inviting_an_empty_node_to_join_logs_no_handshake_rejection(NodeState state, UInt128 cluster)
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, options => As(options, state, cluster));

@@ -15,7 +15,7 @@ public sealed class PeerHubRefusalTests
 
     [Theory]
     [MemberData(nameof(Strangers))]
-    public void Stranger_is_rejected_counted_and_logged_once_by_each_side(RefusedBecause because, string what)
+    public void Rejection_of_a_mismatched_peer_is_logged_once_by_each_side(RefusedBecause because, string what)
     {
         var one = new HubMember(_network, 1, static options => Known(options));
         var two = new HubMember(_network, 2, options => Stranger(options, what));
@@ -49,7 +49,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Wrong_address_is_rejected_as_misdirected()
+    public void Connection_intended_for_another_member_is_rejected()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2);
@@ -174,7 +174,7 @@ public sealed class PeerHubRefusalTests
     }
 
     [Fact]
-    public void Rejection_before_a_hello_counts_as_invalid_data()
+    public void Inbound_connection_is_closed_if_it_sends_a_rejection_before_the_handshake()
     {
         var one = new HubMember(_network, 1);
         var stranger = Call(one);

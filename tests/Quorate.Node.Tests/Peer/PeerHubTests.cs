@@ -28,7 +28,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Messages_of_a_turn_are_sent_in_one_write_per_peer()
+    public void Flush_sends_all_buffered_messages_for_a_peer_in_one_write()
     {
         var (one, two) = Pair();
         _network.Tick(3, one, two);
@@ -125,7 +125,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Redial_after_a_loss_comes_with_the_next_tick()
+    public void Peer_is_redialed_on_the_next_tick_after_its_connection_is_lost()
     {
         var (one, two) = Pair();
         _network.Tick(200, one, two);
@@ -139,7 +139,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Redials_back_off_to_the_bound_and_are_logged_once()
+    public void Redials_of_an_unreachable_peer_back_off_to_a_maximum_interval()
     {
         var one = new HubMember(_network, 1);
         one.Link.SetPeers([new MemberInfo(new NodeId(2), "n2", [HubMember.UrlOf(2)])]);
@@ -212,7 +212,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Bytes_buffered_per_turn_are_limited()
+    public void Messages_are_dropped_if_the_send_buffer_fills_before_a_flush()
     {
         var one = new HubMember(_network, 1, static options => Bounded(options));
         var two = new HubMember(_network, 2);

@@ -31,7 +31,7 @@ public sealed class PromisesTests
     }
 
     [Fact]
-    public void Only_messages_sent_after_fsync_promise_durability_and_encoding_preserves_the_promise()
+    public void Durable_log_position_of_a_peer_is_inferred_only_from_messages_sent_after_fsync()
     {
         foreach (var message in Samples.Plain)
         {

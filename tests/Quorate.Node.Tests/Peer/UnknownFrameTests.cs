@@ -45,7 +45,7 @@ public sealed class UnknownFrameTests
     }
 
     [Fact]
-    public void Rejection_is_never_answered()
+    public void Rejection_frame_does_not_trigger_another_rejection()
     {
         var (one, two) = Linked();
         var connection = _network.Connections.Single(pair => pair.Dialer.Remote == two.Url);

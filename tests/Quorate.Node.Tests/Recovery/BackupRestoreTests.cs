@@ -35,7 +35,7 @@ public sealed class BackupRestoreTests
     }
 
     [Fact]
-    public void Invalid_last_version_leaves_no_file()
+    public void Restore_leaves_no_file_if_the_last_record_of_the_backup_is_invalid()
     {
         var disk = new CrashingFileSystem();
         var invalid = Backup with { Versions = [.. Backup.Versions, Put("a", 7, version: 0)] };

@@ -135,7 +135,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void Alias_is_kept_and_the_bootstrap_token_is_dropped()
+    public void Recovery_keeps_the_member_alias_and_drops_the_bootstrap_token()
     {
         var files = new MemoryFileSystem();
         var identity = new DirectoryIdentity(LeftDirectory.Cluster, new NodeId(1), 5, "n1")
@@ -188,7 +188,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void Crash_at_any_call_leaves_the_old_directory_or_the_recovered_one_whole()
+    public void Recovery_is_atomic_under_a_crash_at_any_file_operation()
     {
         var (old, done) = (0, 0);
         for (var calls = 0; ; calls++)

@@ -164,7 +164,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Wiped_own_directory_is_detected_from_the_ids_that_peers_recorded()
+    public void Plan_detects_a_wiped_local_directory_from_the_directory_id_that_a_peer_recorded()
     {
         var emptied = new LeftDirectory(1)
         {
@@ -187,7 +187,7 @@ public sealed class RecoveryPlanTests
     [InlineData(2, 3, false)]
     [InlineData(3, 0, false)]
     [InlineData(2, 2, true)]
-    public void Directory_that_lost_its_log_counts_only_if_the_recovered_log_covers_what_it_held(
+    public void Member_that_lost_its_log_counts_toward_a_majority_only_if_the_chosen_log_is_as_up_to_date(
         ulong term, ulong index, bool counts)
     {
         var damaged = new LeftDirectory(2) { LastHeld = new EntryId(new Term(term), new LogIndex(index)) };
@@ -200,7 +200,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Own_directory_that_lost_its_log_does_not_count_toward_a_majority_until_it_catches_up()
+    public void Local_member_that_lost_log_entries_does_not_count_toward_a_majority()
     {
         var own = new LeftDirectory(1) { LastHeld = new EntryId(new Term(2), new LogIndex(9)) }.Puts(2, 2);
 
@@ -235,7 +235,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Majority_of_directories_that_lack_a_committed_entry_are_reported_as_possible_old_copies()
+    public void Plan_warns_of_stale_copies_if_most_directories_lack_a_committed_entry()
     {
         var own = new LeftDirectory(1) { Commit = 3 }.Puts(2, 2);
 
@@ -255,7 +255,7 @@ public sealed class RecoveryPlanTests
 
     // Two disks were replaced, and the nodes were started with their old flags. They have met only each other.
     [Fact]
-    public void Directories_that_were_bootstrapped_again_do_not_vouch_for_each_other()
+    public void Freshly_bootstrapped_members_known_only_to_each_other_do_not_form_a_majority()
     {
         var plan = Judge(Bootstrapped(2, met: 3), Bootstrapped(3, met: 2));
 

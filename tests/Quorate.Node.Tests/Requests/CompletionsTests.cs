@@ -8,7 +8,7 @@ public sealed class CompletionsTests
     private readonly List<string> _told = [];
 
     [Fact]
-    public void Callbacks_run_with_the_other_completions_and_not_earlier()
+    public void Callbacks_do_not_run_until_the_queued_completions_are_delivered()
     {
         _completions.Add(refused => _told.Add($"transfer {refused}"), (TransferRefusal?)TransferRefusal.UnderWay);
         _completions.Add(left => _told.Add($"leave {left}"), true);

@@ -36,7 +36,7 @@ public sealed class PendingReadsTests
     }
 
     [Fact]
-    public void A_read_at_an_index_applied_before_startup_needs_no_further_apply()
+    public void A_read_completes_immediately_if_its_index_was_applied_before_startup()
     {
         var waiter = new Waiter();
 

@@ -33,7 +33,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void Two_proposals_at_one_index_are_both_decided_by_the_applied_entry()
+    public void Applied_proposal_succeeds_and_the_proposal_that_it_replaced_in_the_log_fails()
     {
         var first = new Waiter();
         var second = new Waiter();
@@ -48,7 +48,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void An_entry_of_an_earlier_process_completes_no_waiter()
+    public void Entry_proposed_before_a_restart_does_not_complete_a_new_proposal()
     {
         var waiter = new Waiter();
         var id = _table.Add(waiter, deadlineTick: 100);
@@ -74,7 +74,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void Snapshot_makes_covered_proposals_unknown_and_leaves_later_ones_pending()
+    public void Pending_proposal_gets_an_unknown_outcome_if_a_snapshot_covers_its_index()
     {
         var below = new Waiter();
         var above = new Waiter();

@@ -5,7 +5,7 @@ public sealed class BurstTests
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public void Deferred_work_runs_in_order_at_the_end_of_the_outermost_burst()
+    public void Deferred_work_runs_in_order_when_the_outermost_batching_scope_ends()
     {
         var done = new List<string>();
         using (Burst.Begin())
@@ -24,7 +24,7 @@ public sealed class BurstTests
     }
 
     [Fact]
-    public void Requests_of_one_burst_are_handled_in_a_single_run_of_the_pump()
+    public void Requests_posted_in_one_batching_scope_are_processed_together()
     {
         var (posted, turns) = (0, new List<int>());
         var pump = new SharedPump("test", _ => Turn(), fault => throw fault);
@@ -48,7 +48,7 @@ public sealed class BurstTests
     }
 
     [Fact]
-    public void TakeTurn_removes_the_pump_from_the_burst_and_other_deferred_work_still_runs()
+    public void Caller_can_take_over_the_deferred_work_loop_while_other_deferred_work_still_runs()
     {
         var done = new List<string>();
         var pump = new SharedPump("test", _ => throw new InvalidOperationException("It ran."), fault => throw fault);
@@ -69,7 +69,7 @@ public sealed class BurstTests
     [Theory]
     [InlineData(5)]
     [InlineData(1000)]
-    public async Task Only_requests_started_in_a_burst_are_completed_in_a_burst(int count)
+    public async Task Request_completes_in_a_batching_scope_only_if_it_started_in_one(int count)
     {
         var pool = new WaiterPool<ReadOutcome>();
         var (completions, told) = (new List<ReadCompletion>(), new List<Task<bool>>());

@@ -13,7 +13,7 @@ public sealed class NodeStarterTests
     private readonly TestRandom _random = new(1);
 
     [Fact]
-    public void New_directory_joins_the_initial_cluster_or_starts_alone_or_stays_unconfigured()
+    public void Bootstrap_options_determine_the_identity_of_a_new_data_directory()
     {
         var listed = Open(new Start());
         var lone = Open(new Start { List = ["n1"], At = "/lone" });
@@ -69,7 +69,7 @@ public sealed class NodeStarterTests
     }
 
     [Fact]
-    public void Both_the_assigned_name_and_the_original_name_are_accepted()
+    public void Node_renamed_when_it_joined_can_restart_under_its_old_or_new_name()
     {
         Open(new Start { List = [], StartsUnconfigured = true });
         using (var directory = DataDirectory.Open(_files, Path))

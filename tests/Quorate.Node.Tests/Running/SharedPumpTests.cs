@@ -5,7 +5,7 @@ public sealed class SharedPumpTests
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public void Thread_that_signals_an_idle_pump_runs_it_inline()
+    public void Idle_work_loop_runs_inline_on_the_thread_that_signals_it()
     {
         var worked = new List<int>();
         var work = 1;
@@ -28,7 +28,7 @@ public sealed class SharedPumpTests
     }
 
     [Fact]
-    public void Caller_that_must_not_pump_only_wakes_the_thread()
+    public void Work_runs_on_the_dedicated_thread_if_the_caller_disallows_inline_execution()
     {
         using var pumped = new ManualResetEventSlim();
         var by = 0;
@@ -52,7 +52,7 @@ public sealed class SharedPumpTests
     }
 
     [Fact]
-    public void One_thread_pumps_at_a_time_and_no_work_is_lost()
+    public void Concurrently_signaled_work_is_all_processed_by_one_thread_at_a_time()
     {
         const int Callers = 4;
         const int Each = 20_000;
@@ -88,7 +88,7 @@ public sealed class SharedPumpTests
     }
 
     [Fact]
-    public void Stop_waits_for_the_running_pump_and_prevents_further_runs()
+    public void Stop_waits_for_running_work_and_prevents_further_runs()
     {
         using var entered = new ManualResetEventSlim();
         using var go = new ManualResetEventSlim();

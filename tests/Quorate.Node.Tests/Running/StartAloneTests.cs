@@ -7,7 +7,7 @@ namespace Quorate.Node.Tests;
 public sealed class StartAloneTests
 {
     [Fact]
-    public void Member_without_a_quorum_serves_its_known_committed_state_and_nothing_older()
+    public void Member_restarted_without_a_quorum_serves_reads_only_after_replaying_its_committed_log()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

@@ -4,7 +4,7 @@ public sealed class ChunkSizeTests
 {
     // Chunk arrays on the large object heap would accumulate until a full garbage collection.
     [Fact]
-    public void No_array_for_a_chunk_is_a_large_object()
+    public void Default_snapshot_chunk_stays_off_the_large_object_heap()
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "data", InitialCluster = [] };
 

@@ -70,7 +70,7 @@ public sealed class DiskStoreTests
     }
 
     [Fact]
-    public void Apply_waits_for_a_checkpoint_when_values_pile_up()
+    public void Applying_entries_pauses_while_too_many_values_await_a_checkpoint()
     {
         using var cluster = Start(1);
         var node = cluster.Leader;
@@ -107,7 +107,7 @@ public sealed class DiskStoreTests
     }
 
     [Fact]
-    public void A_large_state_is_dropped_before_a_snapshot_is_loaded_and_is_not_read_meanwhile()
+    public void Follower_rejects_reads_while_its_state_is_unloaded_to_install_a_snapshot()
     {
         using var cluster = Start(3, snapshotCount: 20);
         Fill(cluster, keys: 40);

@@ -8,7 +8,7 @@ namespace Quorate.Node.Tests.Store;
 public sealed class KeptHistoryTests
 {
     [Fact]
-    public void A_damaged_version_is_repaired_from_a_peer()
+    public void A_damaged_historical_value_is_repaired_from_a_peer()
     {
         using var cluster = StartWithKeptVersion(members: 3);
         var node = cluster.Follower;
@@ -21,7 +21,7 @@ public sealed class KeptHistoryTests
     }
 
     [Fact]
-    public void Salvage_reports_a_damaged_version()
+    public void Salvage_reports_a_damaged_historical_value_as_lost()
     {
         using var cluster = StartWithKeptVersion(members: 1);
         using var view = cluster.Leader.Host.OpenView();

@@ -6,7 +6,7 @@ namespace Quorate.Node.Tests.Store;
 public sealed class OpenFileTests
 {
     [Fact]
-    public void Segments_are_closed_beyond_a_bound_and_reopened_when_they_are_read()
+    public void Segment_files_over_the_open_file_limit_are_closed_and_reopened_on_demand()
     {
         using var cluster = new TestCluster();
         var node = cluster.Add(1);

@@ -78,7 +78,7 @@ public sealed class ValueRepairTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_whole_state_is_copied_if_the_peers_have_compacted_what_an_entry_needs(bool hasSpace)
+    public void Repair_falls_back_to_a_snapshot_if_the_peers_have_compacted_the_needed_value(bool hasSpace)
     {
         using var cluster = Filled(3, snapshotCount: 20);
         Fill(cluster, keys: 120);
@@ -102,7 +102,7 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
-    public void The_whole_state_is_copied_from_peers_of_an_older_release()
+    public void Repair_falls_back_to_a_snapshot_if_the_peers_run_an_older_release()
     {
         using var cluster = TestCluster.OfList(3);
         foreach (var node in cluster.Running.ToArray())
@@ -127,7 +127,7 @@ public sealed class ValueRepairTests
     [InlineData(1, 3)]
     [InlineData(1, 4)]
     [InlineData(3, 3)]
-    public void A_compare_with_a_lost_value_has_the_right_result_also_after_a_restart(int members, int operand)
+    public void Txn_compare_is_correct_even_if_the_stored_value_is_damaged_on_every_member(int members, int operand)
     {
         using var cluster = Filled(members);
         Assert.All(cluster.Running, node => Damage(node, key: 3));
@@ -218,7 +218,7 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
-    public void The_only_intact_copy_is_found_in_the_unapplied_log_of_a_member_that_needs_a_snapshot()
+    public void Value_is_repaired_from_the_unapplied_log_of_a_lagging_member_if_no_other_copy_is_intact()
     {
         using var cluster = Start(3, snapshotCount: 20);
         var laggard = cluster.Follower;

@@ -84,7 +84,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Retry_after_a_failed_identity_switch_keeps_the_migrated_files()
+    public void Retry_keeps_the_migrated_files_if_updating_the_identity_file_failed()
     {
         var old = Load(Lone, "n1");
         for (var calls = 1; ; calls++)
@@ -113,7 +113,7 @@ public sealed class MigrationTests
     [InlineData("installed")]
     [InlineData("uncommitted")]
     [InlineData("truncated")]
-    public void Survey_is_read_only_and_gives_the_same_result_before_and_after_migration(string name)
+    public void Inspecting_a_directory_gives_the_same_result_before_and_after_migration(string name)
     {
         var old = Load(Faults, name);
         var disk = old.Copy();
@@ -171,7 +171,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Log_that_ends_before_the_frame_recorded_in_its_slots_is_reported_as_damaged()
+    public void Migration_reports_damage_if_the_log_ends_before_its_recorded_end()
     {
         var disk = Load(Faults, "trimmed");
         var (segment, offset) = Frames(disk)[^1];

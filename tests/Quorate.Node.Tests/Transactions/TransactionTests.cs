@@ -53,7 +53,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Request_id_is_forgotten_after_its_time_and_not_before()
+    public void Request_id_deduplicates_retries_until_its_retention_period_ends()
     {
         using var cluster = TestCluster.OfList(1);
         var node = UntilReady(cluster);
@@ -66,7 +66,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Abandoned_claim_expires_on_time_despite_a_leader_change()
+    public void Revision_pin_of_an_abandoned_transaction_expires_on_time_despite_a_leader_change()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = UntilReady(cluster);
@@ -82,7 +82,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Automatic_compaction_stops_at_a_pin()
+    public void Automatic_compaction_stops_at_a_revision_pinned_by_a_transaction()
     {
         using var cluster = TestCluster.OfList(1);
         var node = UntilReady(cluster);

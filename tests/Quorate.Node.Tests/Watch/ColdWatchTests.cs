@@ -27,7 +27,7 @@ public sealed class ColdWatchTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
-    public void Resuming_watcher_does_not_delay_a_current_one()
+    public void Watcher_that_reads_history_from_disk_does_not_delay_an_up_to_date_watcher()
     {
         Watch(_cold, from: 2);
         Watch(_other);
@@ -43,7 +43,7 @@ public sealed class ColdWatchTests : IDisposable
     }
 
     [Fact]
-    public void Cold_previous_value_delays_only_its_watcher_whose_events_and_progress_stay_in_order()
+    public void Reading_a_previous_value_from_disk_delays_only_the_watcher_that_requested_it()
     {
         var watcher = Watch(_cold, withBefore: true);
         Watch(_other);
@@ -85,7 +85,7 @@ public sealed class ColdWatchTests : IDisposable
     }
 
     [Fact]
-    public void Watcher_with_many_batches_gets_no_more_turns_than_another()
+    public void Disk_reads_are_shared_fairly_between_watchers_with_different_backlogs()
     {
         Watch(_cold, withBefore: true);
         for (var key = 0; key < 40; key += 10)
@@ -103,7 +103,7 @@ public sealed class ColdWatchTests : IDisposable
     }
 
     [Fact]
-    public void Loaded_events_that_the_owner_rejects_are_offered_again()
+    public void Events_read_from_disk_are_delivered_once_a_full_stream_resumes()
     {
         Watch(_cold, withBefore: true);
         Put(key: 0);

@@ -17,7 +17,7 @@ public sealed class WatchCrowdTests : IDisposable
     public void Dispose() => _machine.Dispose();
 
     [Fact]
-    public void Old_watcher_of_a_small_range_does_not_scan_the_history()
+    public void Watching_a_small_range_from_an_old_revision_does_not_scan_the_history()
     {
         Apply(Put("mine/a"));
         Apply(Enumerable.Range(0, History).Select(static at => Put($"other/{at}")));
@@ -31,7 +31,7 @@ public sealed class WatchCrowdTests : IDisposable
     }
 
     [Fact]
-    public void Old_watchers_of_a_large_range_share_one_scan()
+    public void Watchers_of_a_large_range_that_start_at_old_revisions_share_one_history_scan()
     {
         Apply(Enumerable.Range(0, 20_000).Select(static at => Put($"wide/{at}")));
         Apply(Enumerable.Range(0, History).Select(static at => Put($"other/{at}")));
@@ -60,7 +60,7 @@ public sealed class WatchCrowdTests : IDisposable
     }
 
     [Fact]
-    public void Events_are_not_offered_again_to_every_watcher_of_a_full_stream()
+    public void Delivery_to_all_watchers_of_a_stream_pauses_as_soon_as_the_stream_is_full()
     {
         const int Watchers = 1000;
         var owner = new RecordingOwner { Credit = 10 };
@@ -106,7 +106,7 @@ public sealed class WatchCrowdTests : IDisposable
     }
 
     [Fact]
-    public void Batch_exceeds_the_step_size_only_if_it_is_a_single_revision()
+    public void Event_batch_exceeds_the_byte_limit_only_if_it_holds_a_single_revision()
     {
         int[] kibibytes = [1500, 400, 400, 1500, 1500, 100, 100];
         Apply(kibibytes.Select(static (size, at) => Put(at is 0 or 3 ? "a/large" : $"a/{at}", size << 10)));

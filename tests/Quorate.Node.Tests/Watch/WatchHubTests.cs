@@ -98,7 +98,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Slow_owner_is_offered_the_same_events_again_and_delays_no_other()
+    public void Slow_stream_loses_no_events_and_does_not_delay_other_streams()
     {
         var quick = new Owner();
         Watch("a");
@@ -167,7 +167,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Progress_for_all_watchers_does_not_overtake_one_added_after_the_request()
+    public void Stream_progress_notification_waits_for_a_lagging_watcher_added_after_the_progress_request()
     {
         Put("a", "1");
         _hub.Ask(_owner, [Watch("b")], about: null);

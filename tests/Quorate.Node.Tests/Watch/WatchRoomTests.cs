@@ -32,7 +32,7 @@ public sealed class WatchRoomTests
     }
 
     [Fact]
-    public void Resume_is_signaled_only_after_a_rejection()
+    public void Draining_a_buffer_that_never_rejected_events_sends_no_resume_signal()
     {
         _room.Take(12);
 

@@ -51,7 +51,7 @@ public sealed class BackupAuthTests : IDisposable
     }
 
     [Fact]
-    public void Backup_without_users_restores_to_the_state_that_earlier_releases_made()
+    public void Backup_without_users_restores_at_feature_level_2_with_the_same_hash()
     {
         using var empty = new StateMachine(new StateMachineOptions());
         using var view = empty.OpenView();
@@ -63,7 +63,7 @@ public sealed class BackupAuthTests : IDisposable
     }
 
     [Fact]
-    public void Enabled_flag_is_kept_even_if_the_file_has_no_user()
+    public void Restore_keeps_auth_enabled_even_if_the_backup_has_no_users()
     {
         using var restored = Restore([new("key", []), new("auth", [new("authEnabled"u8.ToArray(), new byte[] { 1 })])]);
 
