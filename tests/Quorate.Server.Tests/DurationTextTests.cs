@@ -18,7 +18,7 @@ public sealed class DurationTextTests
     [InlineData(" 5 S\r", 5_000)]
     [InlineData("1H30M", 5_400_000)]
     [InlineData("1 hour 30 min", 5_400_000)]
-    public void Durations_have_numbers_and_units(string text, double milliseconds)
+    public void Duration_is_parsed_from_numbers_with_units(string text, double milliseconds)
     {
         Assert.True(DurationText.TryParse(text, out var duration));
         Assert.Equal(milliseconds, duration.TotalMilliseconds, precision: 3);

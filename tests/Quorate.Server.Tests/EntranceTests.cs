@@ -22,7 +22,7 @@ public sealed class EntranceTests
     [InlineData(Page, "OPTIONS", Status, Page, 200, Page)]
     [InlineData(Page, "OPTIONS", "/key/a", Page, 200, Page)]
     [InlineData(Page, "POST", "/v3/kv/compaction", Page, 403, Page)]
-    public async Task Only_listed_origins_may_read_and_none_may_administer(
+    public async Task Cors_allows_only_configured_origins_and_never_allows_admin_requests(
         string listed, string method, string path, string origin, int status, string? allowed)
     {
         using var response = await AskAsync(
@@ -36,7 +36,7 @@ public sealed class EntranceTests
     [InlineData("DB.example.com:2379", 200)]
     [InlineData("[::1]:2379", 200)]
     [InlineData("rebound.example.net", 421)]
-    public async Task Only_listed_hosts_are_served(string host, int status)
+    public async Task Request_is_served_only_if_its_host_header_is_allowed(string host, int status)
     {
         using var response = await AskAsync(
             new WebAccess { Hosts = ["db.example.com", "::1"] }, "GET", "/version", ("Host", host));
@@ -54,7 +54,7 @@ public sealed class EntranceTests
     }
 
     [Fact]
-    public async Task Version_reports_a_numeric_etcd_version_and_our_own()
+    public async Task Version_route_reports_the_etcd_version_and_the_Quorate_version()
     {
         using var response = await AskAsync(new WebAccess(), "GET", "/version");
 

@@ -52,7 +52,7 @@ public sealed class ListenUrlTests
             Assert.Single(Resolve("http://[::]:2379")).Address);
 
     [Fact]
-    public void A_name_that_is_not_this_machine_is_refused()
+    public void Unresolvable_host_name_is_rejected()
     {
         Assert.Null(ListenUrl.Parse("http://no-such-host.invalid:2379", out var url));
 

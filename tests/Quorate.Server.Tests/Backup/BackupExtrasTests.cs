@@ -18,7 +18,7 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Backup_and_salvage_keep_stamps_policies_and_retained_history(bool salvages)
+    public void Backup_and_salvage_preserve_change_metadata_policies_and_retained_history(bool salvages)
     {
         using var run = Write("app/", compacts: true);
         using var saved = run.State.Machine.OpenView();
@@ -70,7 +70,8 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData("key", "00000000000000085f000000000000000074", "0a03746d70")]
     [InlineData("meta", "7363686564756c6564436f6d70616374526576", "00000000000000075f0000000000000000")]
-    public void Stamps_and_policies_are_ignored_if_etcd_changed_the_file(string bucket, string key, string value)
+    public void Restore_ignores_change_times_and_policies_if_etcd_modified_the_backup(
+        string bucket, string key, string value)
     {
         using var run = Write("app/", compacts: true);
         using var saved = run.State.Machine.OpenView();
@@ -87,7 +88,8 @@ public sealed class BackupExtrasTests : IDisposable
     [InlineData("quorate-stamps", "01", "0000000000000009ff")]
     [InlineData("quorate-floors", "01", "00")]
     [InlineData("quorate-policies", "01", "")]
-    public void Damaged_or_newer_entry_fails_the_restore(string bucket, string key, string value)
+    public void Restore_fails_if_a_backup_entry_is_damaged_or_has_a_newer_format(
+        string bucket, string key, string value)
     {
         using var run = Write("app/", compacts: true);
         using var saved = run.State.Machine.OpenView();

@@ -85,7 +85,7 @@ public sealed class BackupRetentionTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Pruning_spares_other_files_other_members_and_other_data_directories()
+    public void Pruning_deletes_only_the_backups_of_this_member_and_its_current_data_directory()
     {
         _status = StatusOf(member: 0, generation: 0);
         var own = new BackupName(_status.Raft.Self, (uint)_status.DirectoryId, _now, Revision: 1, IsGzip: false);

@@ -88,7 +88,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Embedded_node_rejects_a_url()
+    public async Task Embedded_node_rejects_a_url_as_its_backup_directory()
     {
         var embedded = new EmbeddedNodeOptions { Backup = new BackupOptions { Directory = "s3://bucket/x" } };
         _node.Backup = embedded.ToServerOptions(_temp.Path).Backup;
@@ -97,7 +97,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rolled_back_node_backs_up_at_once_and_keeps_the_earlier_backup_but_not_a_partial_file()
+    public async Task Node_whose_revision_is_behind_its_last_backup_keeps_that_backup_and_takes_a_new_one()
     {
         _node.Backup = _node.Backup with { Interval = TimeSpan.FromDays(1), Keep = 1, Gzip = true };
         await _node.StartAsync();

@@ -19,7 +19,7 @@ public sealed class PassingDamageTests : IAsyncLifetime
     public Task DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
-    public async Task Read_waits_for_the_repair()
+    public async Task Read_of_an_unreadable_value_succeeds_after_the_background_repair()
     {
         // Disk reads for clients fail, but the background read that repairs the value succeeds.
         _cluster.Disk.Fails = true;
@@ -28,7 +28,7 @@ public sealed class PassingDamageTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Backup_with_a_damaged_old_version_is_compacted_to_the_revision_that_overwrote_it()
+    public async Task Backup_omits_a_damaged_old_value_by_compacting_history_up_to_its_overwrite()
     {
         var overwritten = (await _cluster.Kv.PutAsync(new() { Key = Bytes("page/07") })).Header.Revision;
         await _cluster.Kv.PutAsync(new() { Key = Bytes("page/08") });
@@ -62,7 +62,7 @@ public sealed class PassingDamageTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Range_that_is_cut_short_resumes_at_the_damaged_key()
+    public async Task Range_that_stops_at_a_damaged_value_returns_a_cursor_that_resumes_at_that_key()
     {
         // This key is in the middle of the response's second piece. The flipped bit is in the padding, so the value can
         // be found again.

@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests.ColdReads;
 public sealed class SegmentStoreTests
 {
     [Fact]
-    public void Damage_is_reported_for_as_long_as_its_file_is_in_use()
+    public void Damaged_segment_is_reported_until_it_is_disposed()
     {
         var identity = new DirectoryIdentity(1, new NodeId(1), 7, "n1");
         using var directory = DataDirectory.Create(

@@ -28,7 +28,7 @@ public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<C
 
     [Theory]
     [MemberData(nameof(Apis))]
-    public async Task Cold_read_waits_on_a_thread_that_may_block(string api)
+    public async Task Read_that_waits_for_the_disk_does_not_block_other_requests(string api)
     {
         var reading = ValueReaders.ReadAsync(cluster, api);
         await Eventually.HoldsAsync(() => Task.FromResult(cluster.Disk.Blocked > 0 || reading.IsCompleted));

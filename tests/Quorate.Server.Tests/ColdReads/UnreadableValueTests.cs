@@ -33,7 +33,7 @@ public sealed class UnreadableValueTests(ColdCluster.OfOne cluster) : IClassFixt
 
     [Theory]
     [MemberData(nameof(Writes))]
-    public async Task Write_whose_response_is_unreadable_is_reported_as_applied(string api)
+    public async Task Write_is_reported_as_applied_even_if_a_value_in_its_response_is_damaged(string api)
     {
         var probe = new RangeRequest { Key = Bytes("warm") };
         var before = (await cluster.Kv.RangeAsync(probe)).Header.Revision;
@@ -46,7 +46,7 @@ public sealed class UnreadableValueTests(ColdCluster.OfOne cluster) : IClassFixt
     }
 
     [Fact]
-    public async Task Write_that_needs_a_lost_value_is_rejected_but_a_compare_and_swap_succeeds()
+    public async Task Write_that_must_read_a_damaged_value_is_rejected_but_an_equality_compare_succeeds()
     {
         var (key, value) = (Bytes("page/07"), Bytes("page-7.".PadRight(4096)));
         var equal = new Compare { Key = key, Target = Compare.Types.CompareTarget.Value, Value = value };

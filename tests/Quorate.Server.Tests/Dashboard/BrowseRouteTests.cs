@@ -72,7 +72,7 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task Retained_history_of_a_deleted_key_is_searchable_and_has_authors_after_a_compaction()
+    public async Task Deleted_key_with_retained_history_is_still_searchable_after_a_compaction()
     {
         var user = await node.AddUserAsync("trash");
         await new Protocol.V1.Policies.PoliciesClient(node.Channel).SetAsync(
@@ -97,7 +97,7 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task Limited_user_sees_only_leases_whose_keys_it_may_all_read()
+    public async Task User_sees_a_lease_only_with_read_permission_for_all_of_its_keys()
     {
         var user = await node.AddUserAsync("leased");
         await GrantAsync(0x20);
@@ -119,7 +119,7 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task Locks_list_their_oldest_key_first_for_users_who_may_read_the_queue()
+    public async Task Lock_list_shows_only_readable_locks_with_each_queue_in_arrival_order()
     {
         var user = await node.AddUserAsync("jobs");
         var locks = new Protocol.Lock.LockClient(node.Channel);
@@ -170,7 +170,7 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
     [InlineData("keys/history", "key is required")]
     [InlineData("keys/value?key=YQ&revision=9223372036854775807", "revision must be")]
     [InlineData("leases?id=xyz", "id must be a lease id")]
-    public async Task Invalid_parameter_is_named(string target, string message)
+    public async Task Error_names_the_invalid_parameter(string target, string message)
     {
         using var response = await SendAsync(target, node.Root);
 

@@ -16,7 +16,7 @@ public sealed class BrowserRequestsTests
     [InlineData($"{Browser}|Origin: http://localhost:1")]
     [InlineData($"{Browser}|Origin: null")]
     [InlineData(Browser)]
-    public async Task A_page_of_another_origin_reaches_no_route_that_writes(string headers)
+    public async Task Cross_origin_page_is_forbidden_on_every_write_route(string headers)
     {
         await using var api = await ApiUnderTest.StartAsync(
             new ServerOptions { ListenClientUrls = ["http://127.0.0.1:0"], InsecureAdmin = true });
@@ -44,7 +44,7 @@ public sealed class BrowserRequestsTests
     [InlineData("Origin: http://localhost")]
     [InlineData($"{Browser}|Sec-Fetch-Site: none")]
     [InlineData($"{Browser}|Sec-Fetch-Site: cross-site|Origin: https://ops.example.com")]
-    public async Task Other_clients_the_address_bar_and_listed_origins_may_write(string headers)
+    public async Task Writes_are_allowed_from_non_browser_clients_the_address_bar_and_allowed_origins(string headers)
     {
         await using var api = await ApiUnderTest.StartAsync(new ServerOptions
         {

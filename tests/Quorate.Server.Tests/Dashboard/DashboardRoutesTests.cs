@@ -53,7 +53,7 @@ public sealed class DashboardRoutesTests
     }
 
     [Fact]
-    public async Task Streams_are_limited_and_end_when_the_node_stops()
+    public async Task Event_streams_are_limited_in_number_and_close_when_the_node_stops()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var streams = await Task.WhenAll(

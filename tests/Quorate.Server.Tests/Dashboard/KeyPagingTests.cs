@@ -15,7 +15,7 @@ public sealed class KeyPagingTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Pages_of_folders_and_searches_have_exactly_the_readable_keys(int seed)
+    public void Paged_folder_listings_and_searches_return_exactly_the_keys_that_the_user_may_read(int seed)
     {
         var random = new Random(seed);
         using var store = new StoreDriver();
@@ -120,7 +120,7 @@ public sealed class KeyPagingTests
     }
 
     [Fact]
-    public void Recent_changes_are_the_latest_ones_and_report_what_is_left_out()
+    public void Recent_changes_list_has_the_newest_changes_and_reports_whether_it_is_complete()
     {
         using var store = new StoreDriver();
         store.Put("quiet/a", "1");

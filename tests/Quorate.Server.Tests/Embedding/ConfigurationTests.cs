@@ -12,7 +12,7 @@ public sealed class ConfigurationTests
     private static readonly string Root = Path.GetFullPath("app");
 
     [Fact]
-    public void Without_settings_a_node_is_a_cluster_of_one_on_its_own_ports()
+    public void Default_settings_give_a_single_node_cluster_on_ports_2379_and_2380()
     {
         var options = Bind("{}");
 

@@ -51,7 +51,7 @@ public sealed class LifetimeTests
     [Theory]
     [InlineData("/kill")]
     [InlineData("/shutdown")]
-    public async Task A_request_to_stop_stops_only_the_node_which_can_start_again(string path)
+    public async Task A_stop_request_leaves_the_host_running_and_the_node_can_be_restarted(string path)
     {
         await using var host = await EmbeddedHost.StartAsync(static app => app.MapQuorate());
         await host.WaitForHealthAsync(HealthStatus.Healthy);
@@ -66,7 +66,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public async Task A_fatal_error_stops_only_the_node()
+    public async Task A_fatal_error_stops_the_node_but_not_its_host()
     {
         var transport = new BreakingTransport();
         await using var host = await EmbeddedHost.StartAsync(
@@ -82,7 +82,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public async Task A_node_joins_through_configuration_and_its_host_outlives_its_removal()
+    public async Task The_host_keeps_running_after_its_node_is_removed_from_the_cluster()
     {
         await using var first = await EmbeddedHost.StartAsync(
             settings: ["Name=a", $"ListenPeerUrls=http://{FreePorts.TakeAddress()}"]);

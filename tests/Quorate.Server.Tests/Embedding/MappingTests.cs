@@ -17,7 +17,7 @@ namespace Quorate.Server.Tests.Embedding;
 public sealed class MappingTests
 {
     [Fact]
-    public async Task A_route_group_serves_the_APIs_and_no_process_control()
+    public async Task A_route_group_serves_the_APIs_but_not_process_control_routes_such_as_kill()
     {
         await using var host = await EmbeddedHost.StartAsync(static app =>
         {
@@ -105,7 +105,7 @@ public sealed class MappingTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_redirect_to_the_leader_keeps_the_prefix_if_the_leader_publishes_it(bool hasOwnPort)
+    public async Task A_redirect_keeps_the_route_prefix_if_the_published_URL_of_the_leader_includes_it(bool hasOwnPort)
     {
         const string Target = "/key/a%2Fb?timeout=9s";
         var members = $"InitialCluster=a=http://{FreePorts.TakeAddress()},b=http://{FreePorts.TakeAddress()}";

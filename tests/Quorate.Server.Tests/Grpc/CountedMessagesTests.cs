@@ -9,7 +9,7 @@ public sealed class CountedMessagesTests
     // If the reservation were released earlier, other reads could reserve that memory while the response piece is still
     // being copied, which would exceed the budget.
     [Fact]
-    public async Task Memory_of_a_range_piece_stays_reserved_until_the_transport_has_copied_it()
+    public async Task Memory_for_a_streamed_range_message_stays_reserved_until_it_is_sent()
     {
         var budget = new MemoryBudget(MemoryBudget.MinBytes);
         using var account = new MemoryAccount(budget);

@@ -64,7 +64,7 @@ public sealed class DirectMethodTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Theory]
     [InlineData(10)]
     [InlineData(100_000)]
-    public async Task Get_is_counted_once_on_either_path(int valueBytes)
+    public async Task Get_is_counted_once_in_the_metrics_regardless_of_its_value_size(int valueBytes)
     {
         await node.PutAsync("counted", new string('v', valueBytes));
         var before = await ReadCountersAsync();

@@ -10,7 +10,7 @@ namespace Quorate.Server.Tests.Grpc;
 public sealed class DirectWriteTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]
-    public async Task Writes_keep_their_bytes_while_others_fail_or_are_cancelled()
+    public async Task Concurrent_writes_are_stored_intact_while_other_writes_fail_or_are_cancelled()
     {
         var written = await Task.WhenAll(Enumerable.Range(0, 16).Select(WriteManyAsync));
 

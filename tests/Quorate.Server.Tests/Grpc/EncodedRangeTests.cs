@@ -41,7 +41,7 @@ public sealed class EncodedRangeTests
     }
 
     [Fact]
-    public void First_key_always_fits_and_later_keys_only_within_the_limit()
+    public void Only_the_first_key_of_a_range_may_exceed_the_byte_limit()
     {
         var range = new EncodedRange(bytesMax: 100);
 

@@ -14,7 +14,7 @@ public sealed class ExpensiveReadTests(GrpcNode node) : IClassFixture<GrpcNode>
     private const int Keys = 640;
 
     [Fact]
-    public async Task Renewals_probes_and_small_reads_go_ahead_of_expensive_reads()
+    public async Task Lease_renewals_health_probes_and_small_reads_do_not_wait_for_expensive_reads()
     {
         foreach (var some in Enumerable.Range(0, Keys).Chunk(128))
         {

@@ -17,7 +17,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(2));
 
     [Fact]
-    public void Every_method_of_etcd_but_range_stream_has_a_path()
+    public void Every_etcd_method_except_RangeStream_has_a_gateway_path()
     {
         var methods =
             from type in typeof(KV).Assembly.GetExportedTypes()
@@ -47,7 +47,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     }
 
     [Fact]
-    public void Spaces_and_quotes_in_strings_stay()
+    public void Json_response_preserves_spaces_and_quotes_inside_strings()
     {
         var json = JsonResponses.Of(new StatusResponse { Errors = { "a \" b\\", " c" } }, isStream: false);
 
@@ -58,7 +58,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     [InlineData("""{"range_end":"+/8=","limit":"9007199254740993","sort_order":"DESCEND"}""")]
     [InlineData("""{"rangeEnd":"-_8","limit":9007199254740993,"sortOrder":2,"key":null,"other":[{}]}""")]
     [InlineData("""{"range_end":"+\/8","limit":9.007199254740993e15,"sort_order":2.0}""")]
-    public void Requests_are_accepted_in_every_form_and_numbers_keep_full_precision(string text)
+    public void Alternative_json_encodings_of_a_request_parse_to_the_same_message(string text)
     {
         using var json = JsonDocument.Parse(text);
 
@@ -68,7 +68,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     }
 
     [Fact]
-    public async Task Values_are_parsed_wherever_the_input_is_split()
+    public async Task Json_values_are_parsed_wherever_the_input_is_split()
     {
         var bytes = Encoding.UTF8.GetBytes("""{"a":["}\"é",12]} {}""" + "\n");
         for (var cut = 0; cut <= bytes.Length; cut++)
@@ -101,7 +101,8 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     [InlineData("kv/put", """{"lease":1.5}""", 400, 3, "\"lease\" of PutRequest must be an integer")]
     [InlineData("kv/range", """{"sort_order":"UP"}""", 400, 3, "\"sort_order\" of RangeRequest must be one of NONE")]
     [InlineData("kv/txn", """{"compare":[{"version":1,"lease":1}]}""", 400, 3, "Compare can have \"version\" or")]
-    public async Task Errors_have_old_and_new_fields(string path, string body, int status, int code, string text)
+    public async Task Error_response_has_the_same_text_in_its_error_and_message_fields(
+        string path, string body, int status, int code, string text)
     {
         var answer = await PostAsync($"/v3/{path}", body);
 
@@ -124,7 +125,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     }
 
     [Fact]
-    public async Task Other_methods_and_paths_are_refused_in_plain_text()
+    public async Task Unsupported_http_method_or_unknown_path_gets_a_plain_text_error()
     {
         var (get, unknown) = (await node.Node.GetAsync("/v3/kv/range"), await PostAsync("/v3/kv/rangestream", "{}"));
 
@@ -164,7 +165,8 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     [Theory]
     [InlineData("nonsense", "1H", StatusCode.InvalidArgument, HttpStatusCode.BadRequest)]
     [InlineData("", "20m", StatusCode.DeadlineExceeded, HttpStatusCode.GatewayTimeout)]
-    public async Task Stream_ends_with_its_error(string body, string timeout, StatusCode code, HttpStatusCode status)
+    public async Task Failed_stream_ends_with_a_json_error_object(
+        string body, string timeout, StatusCode code, HttpStatusCode status)
     {
         using var request = NewPost("/v3/watch", body);
         request.Headers.Add("Grpc-Timeout", timeout);

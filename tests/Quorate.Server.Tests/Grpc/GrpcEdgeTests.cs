@@ -142,7 +142,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Renewal_waits_during_overload_and_a_put_does_not()
+    public async Task Overloaded_node_retries_a_lease_renewal_but_rejects_a_put()
     {
         var refusals = 3;
         _api.Member.Propose = () => refusals-- > 0
@@ -204,7 +204,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Timeout_waiting_for_apply_has_a_specific_error_for_lease_reads_but_not_for_ranges()
+    public async Task Apply_timeout_error_mentions_the_applied_index_for_lease_reads_but_not_for_ranges()
     {
         _api.Member.ReadIndex = static () => new ReadOutcome(Confirmed: false, Refused: null, new LogIndex(50));
 

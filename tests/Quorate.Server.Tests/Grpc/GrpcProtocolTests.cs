@@ -69,7 +69,7 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Direct_call_ends_at_its_deadline_wherever_it_waits()
+    public async Task Put_fails_with_deadline_exceeded_if_it_arrives_expired_or_its_body_never_arrives()
     {
         using var wire = await ConnectAsync(node.Node.ClientUrl);
 
@@ -87,7 +87,7 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Stop_sends_two_goaways_and_serves_what_was_sent_between_them()
+    public async Task Shutdown_sends_two_goaway_frames_and_serves_requests_that_arrive_between_them()
     {
         using var directory = new TempDirectory();
         await using var stopped = RunningNode.Cluster(directory.Path, "n1")[0];
@@ -130,7 +130,7 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Error_message_of_the_grpc_package_that_quotes_a_header_is_bounded()
+    public async Task Error_message_that_quotes_a_long_request_header_is_truncated()
     {
         // The bytes 0x7f, 0x80, 64 encode the length of the header's value: 127 + 64 * 128 = 8319.
         byte[] encoding = [.. Header("grpc-encoding", "")[..^1], 0x7f, 0x80, 64, .. Enumerable.Repeat((byte)'e', 8319)];

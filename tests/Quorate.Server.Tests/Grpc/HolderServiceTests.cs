@@ -31,7 +31,7 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Lock_that_is_taken_twice_with_one_lease_changes_nothing()
+    public async Task Locking_again_with_the_same_lease_writes_nothing()
     {
         var request = new LockRequest { Name = Bytes("twice"), Lease = await GrantAsync() };
         var held = await node.Lock.LockAsync(request);
@@ -92,7 +92,7 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Retry_that_is_abandoned_too_removes_the_key()
+    public async Task Waiter_key_is_deleted_when_both_a_lock_call_and_its_retry_are_cancelled()
     {
         await node.Lock.LockAsync(new LockRequest { Name = Bytes("both"), Lease = await GrantAsync() });
         var request = new LockRequest { Name = Bytes("both"), Lease = await GrantAsync() };

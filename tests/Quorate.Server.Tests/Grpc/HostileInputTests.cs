@@ -59,7 +59,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Headers_without_end_close_the_connection()
+    public async Task Endless_header_block_closes_the_connection()
     {
         using var wire = await ConnectAsync(node.Node.ClientUrl);
         await wire.SendAsync(Frame(Headers, 0, 1, HeadersOf(Put)));
@@ -148,7 +148,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Writer_that_stops_within_a_frame_holds_up_only_itself()
+    public async Task Client_that_stalls_mid_frame_does_not_block_other_clients()
     {
         byte[] call = [.. Frame(Headers, EndHeaders, 1, HeadersOf(Put)), .. Frame(Data, EndStream, 1, Message(Small))];
         using var slow = await ConnectAsync(node.Node.ClientUrl);
@@ -178,7 +178,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Theory]
     [MemberData(nameof(Reads))]
     [Trait("Tier", "System")]
-    public async Task Reads_of_every_kind_and_api_wait_for_a_stalled_reader(string way)
+    public async Task Every_read_api_applies_backpressure_to_a_client_that_stops_reading(string way)
     {
         var (headers, body) = RequestOf(way, await node.PutAsync("unread", new string('x', 1 << 20)));
         using var wire = await ConnectAsync(node.Node.ClientUrl, window: 0);
@@ -228,7 +228,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Unread_write_responses_are_dropped_with_an_unknown_outcome()
+    public async Task Too_many_unread_write_responses_reset_a_stream_with_a_non_retryable_code()
     {
         var read = new RequestOp { RequestRange = new RangeRequest { Key = Bytes("unread") } };
         var txn = new TxnRequest { Success = { read, new RequestOp { RequestPut = new() { Key = Bytes("w") } } } };
@@ -252,7 +252,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Requests_that_are_never_finished_are_bounded_and_small_ones_still_pass()
+    public async Task Unfinished_requests_over_the_buffer_limit_are_reset_while_a_small_request_succeeds()
     {
         var piece = new byte[16 << 10];
         using var wire = await ConnectAsync(node.Node.ClientUrl);

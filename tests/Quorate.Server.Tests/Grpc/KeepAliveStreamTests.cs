@@ -12,7 +12,7 @@ public sealed class KeepAliveStreamTests(GrpcNode node) : IClassFixture<GrpcNode
     private const string KeepAlive = "/etcdserverpb.Lease/LeaseKeepAlive";
 
     [Fact]
-    public async Task Renewals_on_one_stream_share_entries_and_keep_their_order()
+    public async Task Renewals_on_one_stream_are_batched_into_log_entries_and_get_responses_in_order()
     {
         // Far more than the flow-control window of a stream.
         const int Renewals = 30_000;

@@ -18,7 +18,7 @@ public sealed class KeptValueQuotaTests
     [InlineData(false, 1)]
     [InlineData(true, 1)]
     [InlineData(false, 50)]
-    public async Task Store_stays_within_the_quota(bool inTxn, int atOnce)
+    public async Task Puts_with_ignore_value_cannot_grow_the_store_beyond_the_quota(bool inTxn, int atOnce)
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];

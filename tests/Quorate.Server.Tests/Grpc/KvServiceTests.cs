@@ -169,7 +169,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Large_requests_are_rejected_by_the_service_and_larger_ones_by_the_transport()
+    public async Task Oversized_request_gets_the_etcd_error_or_the_grpc_error_depending_on_its_size()
     {
         var large = new PutRequest { Key = Bytes("a"), Value = ByteString.CopyFrom(new byte[1_600_000]) };
         var larger = new PutRequest { Key = Bytes("a"), Value = ByteString.CopyFrom(new byte[2_200_000]) };

@@ -63,7 +63,7 @@ public sealed class LeaderRelayTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Forwarded_write_keeps_its_id()
+    public async Task Write_relayed_to_the_leader_keeps_its_deduplication_id()
     {
         await Kv.PutAsync(Put, [new("quorate-write-id", $"{10:x16}{11:x16}{12:x16}")]);
 
@@ -99,7 +99,7 @@ public sealed class LeaderRelayTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Relay_forwards_no_admin_call_and_nothing_to_another_cluster()
+    public async Task Follower_does_not_relay_admin_calls_or_relay_to_a_leader_of_another_cluster()
     {
         var compact = await RefusalOfAsync(Kv.CompactAsync(new CompactionRequest { Revision = 1 }));
         _full.Member.Status = _full.Member.Status with { ClusterId = _leader.Member.Status.ClusterId + 1 };

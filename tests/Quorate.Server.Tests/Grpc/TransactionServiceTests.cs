@@ -13,7 +13,7 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
     private readonly Transactions.TransactionsClient _client = new(node.Channel);
 
     [Fact]
-    public async Task Second_conflicting_commit_fails_and_is_recorded_with_both_labels()
+    public async Task Conflicting_commit_fails_and_is_recorded_with_the_labels_of_both_transactions()
     {
         var read = (await _client.BeginAsync(new BeginRequest())).Basis.Revision;
         var check = new CheckRequest { BaseRevision = read, Reads = { Prefix("skew") } };
@@ -41,7 +41,7 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
     }
 
     [Fact]
-    public async Task Reads_use_the_base_revision_and_stop_at_the_limit_or_at_one_mebibyte()
+    public async Task Reads_see_the_transaction_snapshot_and_stop_at_the_key_limit_or_one_mebibyte()
     {
         foreach (var key in "abc")
         {
@@ -57,7 +57,7 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
     }
 
     [Fact]
-    public async Task Etcd_put_waits_for_a_reservation_to_end()
+    public async Task Etcd_put_waits_until_a_transaction_reservation_on_its_key_expires()
     {
         await _client.ReserveAsync(new ReserveRequest { TransactionId = 5, Spans = { Prefix("hot") }, TtlMs = 200 });
 
@@ -101,7 +101,7 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
     }
 
     [Fact]
-    public async Task Requests_that_break_a_rule_are_invalid()
+    public async Task Invalid_requests_are_rejected()
     {
         var refusals = await Task.WhenAll(
             RefusalOfAsync(_client.BeginAsync(new() { Isolation = (Isolation)9 })),

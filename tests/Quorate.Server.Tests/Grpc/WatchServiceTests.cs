@@ -65,7 +65,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Invalid_watchers_are_created_and_cancelled_with_a_reason()
+    public async Task Invalid_watch_request_gets_a_response_marked_created_and_cancelled_with_a_reason()
     {
         using var stream = new Stream(node);
         await stream.CreateAsync(new WatchCreateRequest { Key = Bytes("a"), WatchId = 3 });

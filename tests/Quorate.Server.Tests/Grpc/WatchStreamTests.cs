@@ -35,7 +35,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public async Task Each_snapshot_install_cancels_the_watchers_of_a_stream_that_opted_in()
+    public async Task Installing_a_snapshot_cancels_watchers_if_their_stream_enabled_that_option()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var (client, hub) = (new Client(), api.Member.Watches);

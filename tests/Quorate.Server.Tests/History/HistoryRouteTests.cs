@@ -37,7 +37,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     [Theory]
     [InlineData(false, HttpStatusCode.OK, "b/1 b/2 b/3")]
     [InlineData(true, HttpStatusCode.Conflict, "a/1 a/2 a/3")]
-    public async Task Conflicting_move_is_retried_only_if_it_was_not_previewed(
+    public async Task Key_move_is_retried_after_a_conflicting_write_unless_the_client_previewed_the_move(
         bool hasPreview, HttpStatusCode status, string keys)
     {
         var target = hasPreview ? await PreviewAsync(Move) : Move;
@@ -47,7 +47,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Previewed_move_succeeds_despite_a_compaction_just_before_it_is_applied()
+    public async Task Key_move_succeeds_if_history_is_compacted_between_its_preview_and_its_apply()
     {
         _beforeApply.Enqueue(() => Member.Apply(new CompactCommand(Member.Execute(Put("z")).Revision.Value)));
 
@@ -57,7 +57,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Revert_skips_a_key_whose_lease_was_just_revoked_and_its_retry_is_deduplicated()
+    public async Task Revert_skips_a_key_whose_lease_is_revoked_concurrently()
     {
         Member.Apply(new DeleteRangeCommand("a"u8.ToArray(), "b"u8.ToArray()));
         _beforeApply.Enqueue(() => Member.Apply(new LeaseRevokeCommand(7)));
@@ -72,7 +72,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Retry_returns_the_result_of_the_first_attempt_if_that_is_applied_late()
+    public async Task Retried_key_move_returns_the_result_of_a_first_attempt_that_was_applied_late()
     {
         var apply = Member.Propose;
         Member.Propose = static () => ProposeOutcome.Unknown();
@@ -89,7 +89,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Binary_change_without_a_stamp_is_base64_and_has_no_author()
+    public async Task History_shows_a_binary_key_as_base64_and_an_unrecorded_author_as_unknown()
     {
         Member.Store([0, 255], "v"u8.ToArray());
 

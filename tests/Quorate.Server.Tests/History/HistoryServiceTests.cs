@@ -44,7 +44,7 @@ public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<Secure
     }
 
     [Fact]
-    public async Task Undoing_a_revision_needs_a_prefix_if_some_of_its_keys_are_forbidden_or_compacted()
+    public async Task Reverting_a_whole_revision_fails_if_some_of_its_keys_are_forbidden_or_compacted()
     {
         var bob = await node.AddUserAsync("bob");
         await KeepAsync("bob/");
@@ -90,7 +90,7 @@ public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<Secure
     }
 
     [Fact]
-    public async Task Move_of_ten_thousand_keys_may_exceed_the_request_size_but_one_more_key_is_rejected()
+    public async Task Moving_a_prefix_is_limited_to_ten_thousand_keys_and_not_by_the_request_size()
     {
         var embedded = new History.HistoryClient(node.Node.Server.CallInvoker);
         foreach (var keys in Enumerable.Range(0, 10_000).Select(static i => $"from/{i}").Chunk(5000))

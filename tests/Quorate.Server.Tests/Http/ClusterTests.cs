@@ -83,7 +83,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Name_shared_with_a_replacement_still_refers_to_the_old_member()
+    public async Task Name_shared_by_a_member_and_its_replacement_resolves_to_the_old_member()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var before = new MemberInfo(new NodeId(1), "n2", ["http://127.0.0.1:1"]) { Replaces = Other };
@@ -178,7 +178,7 @@ public sealed class ClusterTests
     [InlineData(ChangeRefusal.NoLeader, 503, "no_leader", "no_leader", true)]
     [InlineData(ChangeRefusal.Unconfigured, 503, "unconfigured", "unconfigured", true)]
     [InlineData(ChangeRefusal.NoSuchMember, 404, "not_found", "no_such_member", false)]
-    public async Task Rejection_has_a_code_a_status_and_a_reason(
+    public async Task Rejected_membership_change_returns_an_http_status_an_error_code_and_a_reason(
         ChangeRefusal why, int status, string code, string word, bool retryable)
     {
         await using var api = await ApiUnderTest.StartAsync();
@@ -193,7 +193,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Unknown_outcome_is_reported_as_unknown()
+    public async Task Membership_change_with_an_unknown_outcome_returns_504()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Change = _ => ChangeOutcome.Unknown(Other);
@@ -224,7 +224,7 @@ public sealed class ClusterTests
     [InlineData("/setup")]
     [InlineData("/leader/step-down")]
     [InlineData("/election")]
-    public async Task Page_in_a_browser_may_change_nothing(string target)
+    public async Task Cross_origin_request_cannot_change_the_cluster(string target)
     {
         await using var api = await ApiUnderTest.StartAsync();
         var method = target.StartsWith("/members", StringComparison.Ordinal) ? HttpMethod.Delete : HttpMethod.Post;
@@ -320,7 +320,7 @@ public sealed class ClusterTests
     [Theory]
     [InlineData(TransferRefusal.NoSuchVoter, 412, "no_such_voter")]
     [InlineData(TransferRefusal.UnderWay, 409, "under_way")]
-    public async Task Transfer_that_is_refused_says_why(TransferRefusal why, int status, string word)
+    public async Task Rejected_leadership_transfer_returns_the_reason(TransferRefusal why, int status, string word)
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Transfer = _ => why;

@@ -134,7 +134,7 @@ public sealed class EdgeTests
     [InlineData("/key/a%2F%2fb", "a//b")]
     [InlineData("/key/a%2520", "a%20")]
     [InlineData("http://h/key/a%2Fb", "a/b")]
-    public async Task Keys_are_passed_on_unchanged(string target, string key)
+    public async Task Key_in_the_url_path_is_not_normalized(string target, string key)
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Store(System.Text.Encoding.UTF8.GetBytes(key), "1"u8.ToArray());
@@ -257,7 +257,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task Request_that_waits_for_a_leader_is_answered_when_the_node_stops()
+    public async Task Request_waiting_for_a_leader_gets_503_when_the_node_stops()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var waits = new TaskCompletionSource();

@@ -49,7 +49,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Raftdb_sends_a_write_to_the_leader_with_path_and_query()
+    public async Task Follower_in_raftdb_mode_redirects_a_write_to_the_leader_with_its_path_and_query()
     {
         await using var api = await StartAsync(Compat.Raftdb);
         api.Member.Status = FakeMember.StatusOf(FakeMember.Other) with
@@ -65,7 +65,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Balsa_does_not_store_at_a_follower()
+    public async Task Follower_rejects_a_write_in_balsa_compatibility_mode()
     {
         await using var api = await StartAsync(Compat.Balsa);
         api.Member.Status = FakeMember.StatusOf(FakeMember.Other);
@@ -100,7 +100,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Info_says_where_the_leader_is()
+    public async Task Info_route_returns_the_leader_address()
     {
         await using var api = await ApiUnderTest.StartAsync();
         Assert.Equal("""{"leaderAddr":"127.0.0.1:2380"}""", (await api.GetAsync("/info")).Text);
@@ -144,7 +144,8 @@ public sealed class OtherSystemsTests
     // An outdated or mistyped address may belong to an unrelated node.
     [Theory]
     [MemberData(nameof(Strangers))]
-    public async Task Shutdown_skips_and_reports_foreign_nodes(string who, string words)
+    public async Task Cluster_shutdown_skips_and_reports_a_node_with_an_unexpected_cluster_or_member_id(
+        string who, string words)
     {
         await using var other = await ApiUnderTest.StartAsync();
         await using var api = await LeaderBesideAsync(other);
@@ -166,7 +167,7 @@ public sealed class OtherSystemsTests
     [Theory]
     [InlineData("n7", "127.0.0.1:2380")]
     [InlineData("n1", "127.0.0.1:9")]
-    public async Task Shutdown_with_the_body_of_another_cluster_stops_no_node(string id, string raftAddress)
+    public async Task Shutdown_request_that_describes_another_cluster_is_rejected(string id, string raftAddress)
     {
         await using var other = await ApiUnderTest.StartAsync();
         await using var api = await LeaderBesideAsync(other);
@@ -188,7 +189,7 @@ public sealed class OtherSystemsTests
     [InlineData("""{"clusterId":"00000000000000000000000000000063"}""", 409)]
     [InlineData("""{"memberId":"00000000000000b2"}""", 409)]
     [InlineData("""{"memberID":"00000000000000a1"}""", 400)]
-    public async Task Kill_for_another_node_stops_no_node(string body, int status)
+    public async Task Kill_request_addressed_to_another_node_is_rejected(string body, int status)
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -199,7 +200,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Setup_adds_only_the_nodes_that_it_has_checked()
+    public async Task Setup_adds_a_node_with_the_data_directory_id_that_the_node_reported()
     {
         await using var other = await ApiUnderTest.StartAsync();
         other.Member.Status = FakeMember.StatusOfOther() with { NodeState = NodeState.Unconfigured };
@@ -274,7 +275,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Setup_with_a_step_of_unknown_outcome_is_not_reported_as_not_done()
+    public async Task Setup_reports_an_unknown_outcome_if_one_member_add_fails_and_another_is_indeterminate()
     {
         await using var second = await ApiUnderTest.StartAsync();
         await using var third = await ApiUnderTest.StartAsync();

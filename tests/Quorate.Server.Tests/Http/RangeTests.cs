@@ -92,7 +92,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Long_range_is_written_in_pieces_of_one_revision()
+    public async Task Large_range_is_returned_in_full_with_chunked_encoding()
     {
         await using var api = await StartAsync([.. Enumerable.Range(0, 5_000).Select(number => $"key{number:d5}")]);
         using var response = await api.Client.GetAsync("/range?verbose", HttpCompletionOption.ResponseHeadersRead);
@@ -124,7 +124,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Compaction_ends_a_read_in_progress_and_the_next_request_says_why()
+    public async Task Next_page_request_fails_if_the_revision_of_its_cursor_was_compacted()
     {
         await using var api = await StartAsync("a", "b", "c");
         var page = (await api.GetAsync("/range?limit=1")).Json;

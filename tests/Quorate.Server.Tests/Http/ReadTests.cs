@@ -67,7 +67,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Read_with_wait_survives_the_loss_of_the_leader()
+    public async Task Read_with_the_wait_parameter_is_retried_while_there_is_no_leader()
     {
         await using var api = await StartAsync("a", "1"u8.ToArray());
         var (refusals, confirmed) = (2, api.Member.ReadIndex);
@@ -229,7 +229,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Status_of_a_follower_and_of_a_leaderless_member_names_the_others()
+    public async Task Status_identifies_the_other_member_as_leader_or_as_follower_if_there_is_no_leader()
     {
         await using var api = await ApiUnderTest.StartAsync();
 

@@ -28,7 +28,7 @@ public sealed class RequestTargetTests
     [InlineData("")]
     [InlineData("host:80")]
     [InlineData("://x")]
-    public void Forms_without_a_resource_are_refused(string target) =>
+    public void Target_without_a_resource_path_is_rejected(string target) =>
         Assert.False(RequestTarget.TryParse(target, out _));
 
     [Theory]
@@ -49,7 +49,7 @@ public sealed class RequestTargetTests
     [InlineData("/readyz/linearizable_read", "Readyz", "linearizable_read")]
     [InlineData("/livez/", "Livez", "")]
     [InlineData("/livezz", "None", "")]
-    public async Task Routes_are_exact(string path, string route, string rest)
+    public async Task Paths_must_match_a_route_exactly(string path, string route, string rest)
     {
         await using var api = await ApiUnderTest.StartAsync();
 

@@ -9,7 +9,7 @@ namespace Quorate.Server.Tests.Http;
 public sealed class TransactionTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]
-    public async Task Transaction_commits_once_and_then_names_its_conflict()
+    public async Task Repeating_a_committed_transaction_returns_a_conflict_that_names_the_key()
     {
         var read = await node.PutAsync("t/old", "1");
         var body = $$"""
@@ -69,7 +69,7 @@ public sealed class TransactionTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Entity_tags_give_compare_and_set()
+    public async Task Conditional_requests_with_an_etag_implement_compare_and_set()
     {
         Assert.Equal(412, await StatusAsync("PUT /key/cas", "If-Match: *"));
         Assert.Equal(200, await StatusAsync("PUT /key/cas", "If-None-Match: *"));
@@ -85,7 +85,7 @@ public sealed class TransactionTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Watch_sends_whole_revisions_and_resumes_after_the_last_id_unless_compacted()
+    public async Task Watch_resumes_after_the_last_event_id_unless_that_revision_is_compacted()
     {
         var start = await node.PutAsync("elsewhere", "1");
         using var live = await WatchAsync(header: null);

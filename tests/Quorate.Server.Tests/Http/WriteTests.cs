@@ -103,7 +103,8 @@ public sealed class WriteTests
     [InlineData(RefusalReason.Unconfigured, 503, "unconfigured")]
     [InlineData(RefusalReason.ShuttingDown, 503, "shutting_down")]
     [InlineData(RefusalReason.Overloaded, 429, "too_many_requests")]
-    public async Task Rejected_write_is_not_done_and_retryable(RefusalReason reason, int status, string code)
+    public async Task Temporary_rejection_is_reported_as_retryable_and_not_applied(
+        RefusalReason reason, int status, string code)
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = () => ProposeOutcome.NotDone(reason);
@@ -121,7 +122,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Removed_node_says_so_and_what_to_do()
+    public async Task Removed_node_rejects_a_write_and_suggests_the_reset_command()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => ProposeOutcome.NotDone(RefusalReason.Removed);
@@ -136,7 +137,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Write_dropped_by_a_new_leader_is_not_done()
+    public async Task Write_dropped_by_a_new_leader_is_reported_as_not_applied()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => ProposeOutcome.NotDone(refused: null);
@@ -178,7 +179,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Write_waits_for_a_leader_first_only_if_there_is_none()
+    public async Task Wait_parameter_delays_a_write_only_if_there_is_no_leader()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -258,7 +259,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Redirect_without_a_known_address_says_so()
+    public async Task Redirect_request_returns_503_if_the_leader_or_its_address_is_unknown()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -290,7 +291,7 @@ public sealed class WriteTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Ten_mebibytes_are_refused_with_and_without_a_length(bool chunked)
+    public async Task Ten_mebibyte_body_is_rejected_with_or_without_a_content_length(bool chunked)
     {
         await using var api = await ApiUnderTest.StartAsync();
         using var request = new HttpRequestMessage(HttpMethod.Post, "/key")

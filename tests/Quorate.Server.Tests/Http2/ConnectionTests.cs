@@ -83,7 +83,7 @@ public sealed class ConnectionTests : IDisposable
 
     // Clients of etcd 3.4 send a full URL in the :authority header.
     [Fact]
-    public async Task Url_in_place_of_a_host_is_accepted()
+    public async Task Authority_header_may_contain_a_full_url()
     {
         using var wire = await OpenAsync();
 
@@ -93,7 +93,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Request_may_come_in_any_pieces_and_with_padding()
+    public async Task Padded_request_is_parsed_when_it_arrives_byte_by_byte()
     {
         using var wire = await OpenAsync();
 
@@ -184,7 +184,7 @@ public sealed class ConnectionTests : IDisposable
 
     // A client retries streams above the id in GOAWAY, so none of them may have started.
     [Fact]
-    public async Task Drain_names_the_last_accepted_stream_and_serves_it()
+    public async Task Draining_connection_finishes_accepted_streams_and_rejects_new_ones()
     {
         using var wire = await OpenAsync();
         await wire.SendAsync(Get(5, "/hold"));
@@ -217,7 +217,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_a_connection_without_a_stream_is_idle()
+    public async Task Idle_timeout_closes_a_connection_only_if_it_has_no_open_stream()
     {
         using var wire = await OpenAsync();
         await wire.SendAsync(Get(1, "/hold"));
@@ -233,7 +233,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Unread_response_is_dropped_only_if_it_blocks_another()
+    public async Task Unread_response_is_reset_only_if_it_blocks_another_response()
     {
         using var wire = await OpenAsync(window: 0);
         await wire.SendAsync(Get(1, $"/bytes?{SendBacklog.CrowdedBytes}"), Get(3, "/hold"));

@@ -8,7 +8,7 @@ public sealed class HeaderCodingTests
 
     // The header blocks are the examples in RFC 7541, appendix C.4.
     [Fact]
-    public void Later_blocks_refer_to_earlier_ones()
+    public void Header_block_can_reference_table_entries_added_by_earlier_blocks()
     {
         const string First = ":method=GET :scheme=http :path=/ :authority=www.example.com";
 

@@ -7,7 +7,7 @@ public sealed class SocketThreadQueueTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Work_from_several_threads_is_never_left_waiting_and_runs_in_a_burst()
+    public async Task Work_queued_from_several_threads_runs_without_a_lost_wakeup()
     {
         using var queue = new SocketThreadQueue();
 

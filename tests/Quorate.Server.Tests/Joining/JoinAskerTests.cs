@@ -26,7 +26,8 @@ public sealed class JoinAskerTests : IDisposable
     [InlineData(409, "{\"message\":\"?\",\"refusal\":\"unreachable\"}", JoinAnswerKind.Unreachable, "?")]
     [InlineData(404, "[1]", JoinAnswerKind.Refused, "HTTP status 404")]
     [InlineData(400, "{\"message\":7,\"retryable\":\"x\"}", JoinAnswerKind.Refused, "HTTP status 400")]
-    public void Join_responses_are_classified_by_the_next_action(int status, string body, object kind, string words) =>
+    public void Join_response_is_classified_from_its_http_status_and_body(
+        int status, string body, object kind, string words) =>
         Assert.Equal(
             new JoinAnswer((JoinAnswerKind)kind, words),
             JoinCall.Judge((HttpStatusCode)status, Encoding.UTF8.GetBytes(body)));
@@ -37,7 +38,7 @@ public sealed class JoinAskerTests : IDisposable
     [InlineData("[::1]:11000", "http://[::1]:11000/join")]
     [InlineData("http://host:11000/", "http://host:11000/join")]
     [InlineData("https://:11000", "https://127.0.0.1:11000/join")]
-    public void A_target_may_leave_its_host_out(string target, string url)
+    public void Join_target_may_omit_the_host(string target, string url)
     {
         Assert.Null(JoinOptions.ParseTarget(target, out var parsed));
 
@@ -71,7 +72,7 @@ public sealed class JoinAskerTests : IDisposable
     }
 
     [Fact]
-    public async Task Unreachable_node_tries_its_next_address()
+    public async Task Joining_node_offers_its_next_address_if_the_cluster_cannot_reach_the_first()
     {
         const string Answer = "{\"message\":\"nobody there\",\"retryable\":true,\"refusal\":\"unreachable\"}";
         using var target = new JoinTarget(1, 409, Answer, () => Become(NodeState.Member));
@@ -95,7 +96,7 @@ public sealed class JoinAskerTests : IDisposable
     }
 
     [Fact]
-    public async Task Member_keeps_sending_its_address_until_it_has_a_leader()
+    public async Task Member_without_a_leader_keeps_sending_its_address_to_the_join_target()
     {
         const string Answer = "{\"message\":\"no leader\",\"retryable\":true}";
         _member.Status = FakeMember.StatusOf(leader: 0) with { Name = "n1" };

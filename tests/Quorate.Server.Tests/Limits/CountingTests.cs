@@ -11,7 +11,7 @@ public sealed class CountingTests
     private readonly Clock _clock = new();
 
     [Fact]
-    public void Rate_allows_a_burst_of_one_second_and_then_its_average()
+    public void Throttle_refills_at_its_rate_and_stores_at_most_one_second_of_tokens()
     {
         var throttle = new Throttle(_clock);
 
@@ -26,7 +26,7 @@ public sealed class CountingTests
     }
 
     [Fact]
-    public void Delays_are_staggered_and_bounded_in_time_and_memory()
+    public void Throttle_staggers_its_delays_and_limits_their_length_and_number()
     {
         var throttle = new Throttle(_clock);
 
@@ -94,7 +94,7 @@ public sealed class CountingTests
     }
 
     [Fact]
-    public void Heavy_keys_that_start_late_are_found_among_many_light_ones()
+    public void Heavy_hitters_are_detected_even_if_they_appear_after_many_rarely_used_keys()
     {
         var table = new HeavyHitters<int>();
         for (var light = 0; light < 100_000; light++)
@@ -123,7 +123,7 @@ public sealed class CountingTests
     [InlineData("cache:user:7", "cache: cache:user:")]
     [InlineData("flat", "flat")]
     [InlineData("\0", "*")]
-    public void Keys_count_under_their_first_two_folders(string key, string prefixes)
+    public void Load_on_a_key_is_attributed_to_its_first_two_prefix_levels(string key, string prefixes)
     {
         var tracker = new LoadTracker(_clock);
 

@@ -140,7 +140,7 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Top_counts_the_bytes_of_requests_and_responses_by_user_and_prefix()
+    public async Task Top_route_reports_request_and_response_bytes_by_user_and_prefix()
     {
         var (user, value) = (await node.AddUserAsync("big"), new string('v', 100_000));
 

@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests.Nodes;
 public sealed class AvailabilityTests
 {
     [Fact]
-    public async Task Wiped_member_is_unavailable_until_it_is_replaced_and_again_after_its_removal()
+    public async Task Member_is_unavailable_while_wiped_and_not_yet_replaced_or_once_removed()
     {
         using var directory = new TempDirectory();
         var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");

@@ -24,7 +24,7 @@ public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
     }
 
     [Fact]
-    public async Task Keys_of_one_body_share_a_revision()
+    public async Task Keys_written_in_one_request_share_a_revision()
     {
         var written = await cluster.Nodes[0].PostAsync("/key?verbose&wait=1m", "{\"t1\":\"a\",\"t2\":\"b\"}");
 
@@ -106,7 +106,7 @@ public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
     }
 
     [Fact]
-    public async Task All_are_ready_and_live()
+    public async Task All_nodes_pass_the_readiness_and_liveness_checks()
     {
         foreach (var node in cluster.Nodes)
         {

@@ -37,7 +37,7 @@ public sealed class LargeRangeTests(MemoryLimitTests.SmallNode node) : IClassFix
     }
 
     [Fact]
-    public async Task Slow_client_holds_little_memory_and_gets_one_revision_despite_a_compaction()
+    public async Task Range_for_a_slow_client_uses_little_memory_and_stays_consistent_across_a_compaction()
     {
         var last = new PutRequest { Key = Bytes("large/last"), Value = Bytes("old") };
         await node.Kv.PutAsync(last);
@@ -65,7 +65,7 @@ public sealed class LargeRangeTests(MemoryLimitTests.SmallNode node) : IClassFix
     }
 
     [Fact]
-    public async Task Transaction_that_can_never_fit_is_advised_to_read_in_pages()
+    public async Task Transaction_with_an_oversized_response_fails_with_advice_to_read_in_pages()
     {
         var error = await Assert.ThrowsAsync<RpcException>(
             async () => await node.Kv.TxnAsync(new() { Success = { new RequestOp { RequestRange = All } } }));

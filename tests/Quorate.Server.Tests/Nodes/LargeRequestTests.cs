@@ -14,7 +14,7 @@ public sealed class LargeRequestTests
     private static readonly GrpcChannelOptions Unlimited = new() { MaxReceiveMessageSize = null };
 
     [Fact]
-    public async Task Value_of_32_MiB_is_replicated_and_recovered_despite_a_lower_request_limit()
+    public async Task Value_of_32_MiB_is_replicated_and_recovered_by_nodes_with_a_lower_request_limit()
     {
         using var directory = new TempDirectory();
         var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");

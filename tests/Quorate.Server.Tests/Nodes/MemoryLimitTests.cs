@@ -36,7 +36,8 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     [InlineData("empty watch streams", 600)]
     [InlineData("empty keep-alive streams", 600)]
     [Trait("Tier", "System")]
-    public async Task Greedy_connections_stay_within_the_budget_and_others_are_served(string kind, int streams)
+    public async Task Stalled_connections_stay_within_the_memory_budget_while_other_clients_are_served(
+        string kind, int streams)
     {
         var watch = new WatchRequest { CreateRequest = new() { Key = One.Key, StartRevision = 1 } };
         var (headers, body, ends) = kind switch
@@ -98,7 +99,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
 
     [Fact]
     [Trait("Tier", "System")]
-    public async Task Json_range_that_can_never_fit_is_rejected_and_grpc_still_serves_it()
+    public async Task Range_too_large_for_the_memory_budget_fails_as_json_but_succeeds_over_grpc()
     {
         await node.WaitUntilIdleAsync();
 
@@ -112,7 +113,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     [Fact]
-    public async Task Reads_and_watchers_wait_for_memory_and_miss_nothing()
+    public async Task Reads_and_watches_wait_while_memory_is_exhausted_and_then_return_all_their_data()
     {
         await node.WaitUntilIdleAsync();
         using var other = new MemoryAccount(Budget);
@@ -137,7 +138,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     [Fact]
-    public async Task Requests_that_do_not_fit_get_the_error_of_their_api_and_are_not_applied()
+    public async Task Requests_over_the_memory_budget_are_rejected_and_not_applied()
     {
         await node.WaitUntilIdleAsync();
         var put = new PutRequest { Key = Bytes("rejected"), Value = Bytes(new string('x', 100 << 10)) };
@@ -206,7 +207,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     [Fact]
-    public async Task Revision_that_can_never_fit_cancels_only_the_watchers_that_want_it()
+    public async Task Watcher_is_cancelled_only_if_its_events_for_one_revision_exceed_the_memory_budget()
     {
         var delete = new DeleteRangeRequest { Key = Bytes("gone/"), RangeEnd = Bytes("gone0") };
         await node.FillAsync("gone/", 14);

@@ -34,7 +34,7 @@ public sealed class MinorityTests
     }
 
     [Fact]
-    public async Task Node_answers_before_there_ever_was_a_leader()
+    public async Task Bootstrapping_node_rejects_requests_and_names_the_members_it_is_waiting_for()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1", "n2", "n3")[0];

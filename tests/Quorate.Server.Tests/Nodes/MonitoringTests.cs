@@ -49,7 +49,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Leases_are_counted_under_the_names_of_etcd()
+    public async Task Lease_metrics_use_the_etcd_metric_names()
     {
         var revoked = await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 1000 });
         var expired = await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 1 });
@@ -114,7 +114,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Traced_write_has_a_span_for_each_step_under_its_caller()
+    public async Task Traced_write_continues_the_client_trace_with_a_child_span_for_each_step()
     {
         var (trace, spans) = (ActivityTraceId.CreateRandom(), new ConcurrentQueue<Activity>());
         using var listener = new ActivityListener

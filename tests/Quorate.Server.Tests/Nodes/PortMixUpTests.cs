@@ -28,7 +28,7 @@ public sealed class PortMixUpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Client_at_the_peer_port_gets_the_client_urls_and_is_logged_once()
+    public async Task Client_that_connects_to_the_peer_port_by_mistake_gets_an_error_with_the_client_url()
     {
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         var answers = new List<Answer>();
@@ -54,7 +54,7 @@ public sealed class PortMixUpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Member_at_the_client_port_gets_the_peer_urls()
+    public async Task Peer_that_connects_to_the_client_port_by_mistake_gets_an_error_with_the_peer_url()
     {
         using var directory = new TempDirectory();
         await using var second = RunningNode.Cluster(directory.Path, "n2")[0];
@@ -86,7 +86,7 @@ public sealed class PortMixUpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Node_is_added_by_its_raft_port_only_and_the_refusal_names_it()
+    public async Task Adding_a_member_by_its_client_address_fails_with_an_error_that_gives_its_peer_address()
     {
         using var directory = new TempDirectory();
         await using var second = RunningNode.Cluster(directory.Path, "n2")[0];
@@ -100,7 +100,7 @@ public sealed class PortMixUpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Join_at_the_peer_port_explains_which_port_to_use()
+    public async Task Join_request_sent_to_the_peer_port_gets_an_error_that_explains_which_port_to_use()
     {
         using var directory = new TempDirectory();
         await using var second = RunningNode.Cluster(directory.Path, "n2")[0];

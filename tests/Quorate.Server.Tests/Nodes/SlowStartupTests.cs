@@ -23,7 +23,7 @@ public sealed class SlowStartupTests : IDisposable
     private string Metrics => $"http://127.0.0.1:{_ports[2]}";
 
     [Fact]
-    public async Task Probes_get_the_progress_while_other_clients_wait()
+    public async Task Health_probes_report_loading_progress_while_client_requests_wait_for_startup()
     {
         var starting = await StartAsync();
 

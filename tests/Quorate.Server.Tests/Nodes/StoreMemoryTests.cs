@@ -9,7 +9,7 @@ namespace Quorate.Server.Tests.Nodes;
 public sealed class StoreMemoryTests
 {
     [Fact]
-    public async Task Status_metrics_and_rejected_puts_report_the_limits()
+    public async Task Memory_shortage_is_reported_in_the_status_the_metrics_and_put_errors()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
@@ -32,7 +32,7 @@ public sealed class StoreMemoryTests
     }
 
     [Fact]
-    public async Task Puts_take_no_space_in_the_log_during_a_shortage()
+    public async Task Put_rejected_for_low_memory_is_not_written_to_the_wal()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
@@ -70,7 +70,7 @@ public sealed class StoreMemoryTests
 
     // The heap may use all physical memory, or three quarters of a container's limit.
     [Fact]
-    public void Process_limit_agrees_with_the_heap_limit()
+    public void GC_heap_limit_is_75_or_100_percent_of_the_detected_process_memory_limit()
     {
         var heap = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 

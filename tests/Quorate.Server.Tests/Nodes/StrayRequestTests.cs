@@ -39,7 +39,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Two_stray_joins_neither_move_a_member_nor_evict_the_leader()
+    public async Task Invalid_join_requests_neither_change_a_member_address_nor_evict_the_leader()
     {
         var (first, second, third) = await JoinedAsync(Compat.None);
 
@@ -88,7 +88,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Wrong_address_does_not_cost_a_single_node_its_quorum()
+    public async Task Single_node_keeps_its_quorum_when_asked_to_add_an_unreachable_member()
     {
         var nodes = await StartLoneAsync(Compat.None, "n1");
 
