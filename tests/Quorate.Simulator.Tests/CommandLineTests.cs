@@ -29,7 +29,7 @@ public sealed class CommandLineTests
 
     [Fact]
     [Trait("Tier", "Simulator")]
-    public void The_hash_is_the_last_line_and_the_same_each_time()
+    public void Hash_flag_prints_the_same_hash_for_every_run_of_a_seed()
     {
         Assert.Equal(LastLine(), LastLine());
 

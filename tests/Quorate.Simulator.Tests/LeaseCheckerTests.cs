@@ -41,7 +41,7 @@ public sealed class LeaseCheckerTests
     }
 
     [Fact]
-    public void An_expiry_that_predates_the_last_renewal_does_nothing()
+    public void Lease_survives_an_expiry_that_was_proposed_before_its_last_renewal()
     {
         var granted = Commit(OperationKind.LeaseGrant);
         Pass(seconds: 11);

@@ -34,7 +34,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void Seeds_in_which_all_machines_move_at_once_are_clean()
+    public void Seeds_pass_when_all_members_change_their_addresses_at_once()
     {
         Assert.True(Workload.TryLoad("moves", out var scenario, out var error), error);
         var faults = new FaultTable();

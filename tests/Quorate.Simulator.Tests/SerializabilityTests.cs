@@ -18,7 +18,7 @@ public sealed class SerializabilityTests
         Assert.Contains("at its turn", Judge(FoundEmpty("r/", puts: "r/1", 2), FoundEmpty("r/", puts: "r/2", 3)));
 
     [Fact]
-    public void Conflict_without_a_cause_is_rejected() => Assert.Contains(
+    public void Reported_conflict_is_rejected_if_nothing_that_the_transaction_read_has_changed() => Assert.Contains(
         "changed nothing", Judge(FoundEmpty("a", puts: "a", 2), FoundEmpty("b", puts: "b", 2, TxnEnd.Conflict)));
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class SerializabilityTests
         Assert.Contains("lead to revision 1", Judge(FoundEmpty("a", puts: "a", 3)));
 
     [Fact]
-    public void Stale_read_is_rejected_only_if_it_had_to_be_current()
+    public void Stale_read_is_rejected_only_if_its_transaction_required_the_latest_data()
     {
         var write = FoundEmpty("a", puts: "a", 2);
         var read = new TxnRecord { Invoked = 20, Returned = 30, Base = 1, Reads = { (TxnSpan.Key("a"), []) } };

@@ -5,7 +5,7 @@ namespace Quorate.Simulator.Tests;
 public sealed class ServiceSeedTests
 {
     [Fact]
-    public void Members_grant_only_what_the_model_permits_in_every_state()
+    public void Members_in_any_state_serve_only_requests_that_the_reference_model_permits()
     {
         var faults = new FaultTable();
         static bool IsWanted(FaultKind kind) => kind is >= FaultKind.CallServed and <= FaultKind.CallAtRemoved;

@@ -3,7 +3,7 @@ namespace Quorate.Simulator.Tests;
 public sealed class SimRandomTests
 {
     [Fact]
-    public void A_fork_does_not_depend_on_earlier_random_numbers()
+    public void Forked_generator_does_not_depend_on_numbers_already_drawn_from_its_parent()
     {
         var fresh = new SimRandom(7);
         var used = new SimRandom(7);

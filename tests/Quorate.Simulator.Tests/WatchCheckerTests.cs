@@ -54,7 +54,7 @@ public sealed class WatchCheckerTests : IWatchOwner, IDisposable
     }
 
     [Fact]
-    public void Progress_that_overtakes_an_event_is_rejected()
+    public void Progress_notification_that_skips_an_undelivered_event_is_rejected()
     {
         _checker.Changed(_told[0].Changes, _told[0].UpTo);
 

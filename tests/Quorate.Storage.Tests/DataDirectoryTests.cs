@@ -68,7 +68,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void A_new_log_holds_its_first_frame_and_is_not_taken_for_a_lost_one()
+    public void Newly_created_log_is_not_mistaken_for_a_lost_log()
     {
         Create().Dispose();
 
@@ -305,7 +305,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Recorded_addresses_are_kept_until_the_identity_changes()
+    public void Saved_peer_addresses_are_discarded_when_the_directory_gets_a_new_identity()
     {
         MemberAddress[] noted = [new("n 1", ["http://a:1", "http://b:1"]), new("n=2", ["http://c:1"])];
         using var directory = Create();
@@ -340,7 +340,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Peer_directory_ids_are_persisted_and_replaced_per_member()
+    public void Latest_data_directory_id_of_each_peer_survives_a_crash()
     {
         using (var directory = Create())
         {

@@ -64,7 +64,7 @@ public sealed class DirectoryStepTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Crash_while_replacing_a_lost_log_keeps_the_term_vote_and_last_held_entry(bool keepsCache)
+    public void Term_is_preserved_if_a_crash_interrupts_the_replacement_of_a_damaged_log(bool keepsCache)
     {
         for (var (calls, hasEnded) = (0, false); !hasEnded; calls++)
         {
@@ -102,7 +102,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Replacing_a_lost_log_needs_both_slots()
+    public void ReadRemains_returns_null_if_one_hard_state_slot_is_damaged()
     {
         var disk = MakeOld();
         disk.Damage("data/wal/slots", 16, 77);
@@ -119,7 +119,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Takeover_keeps_the_directory_id_and_forgets_recorded_peers()
+    public void Assigning_a_new_member_identity_keeps_the_directory_id_and_clears_the_saved_peers()
     {
         var disk = MakeOld();
 
@@ -138,7 +138,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Every_identity_change_starts_a_new_generation_and_removes_the_old_one()
+    public void Every_identity_change_creates_a_new_WAL_directory_and_deletes_the_old_one()
     {
         var disk = MakeOld();
         for (ulong i = 1; i < 5; i++)
@@ -183,7 +183,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Second_recovery_keeps_both_identities_and_reports_the_newest()
+    public void Each_recovery_keeps_its_own_backup_of_the_identity_file()
     {
         var disk = MakeOld();
         Take(disk, Step.Recover);

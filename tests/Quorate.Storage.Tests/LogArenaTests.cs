@@ -7,7 +7,7 @@ public sealed class LogArenaTests
     private readonly LogArena _arena = new(new LogArenaOptions { ChunkBytes = 256, CacheBytes = 0, FreeChunksMax = 2 });
 
     [Fact]
-    public void Record_is_found_by_its_id_only()
+    public void Lookup_by_entry_id_finds_a_record_only_if_both_index_and_term_match()
     {
         Fill(1, 3, term: 2);
 
@@ -83,7 +83,7 @@ public sealed class LogArenaTests
     }
 
     [Fact]
-    public void Shrinking_drops_the_cache_but_not_what_apply_still_needs()
+    public void Shrink_frees_cached_records_except_those_that_are_still_being_applied()
     {
         var arena = new LogArena(new LogArenaOptions { ChunkBytes = 256, CacheBytes = 1 << 20 });
         for (ulong index = 1; index <= 20; index++)

@@ -9,7 +9,7 @@ public sealed class OverlayFileSystemTests
     private readonly CrashingFileSystem _below = new();
 
     [Fact]
-    public void Directory_is_read_as_it_is_and_not_a_byte_of_it_changes()
+    public void Using_a_data_directory_through_the_overlay_leaves_the_underlying_files_unchanged()
     {
         MakeDirectory();
         _below.Create("data/peers.tmp").Dispose();

@@ -74,7 +74,7 @@ public sealed class UndialableAddressTests : IDisposable
     [Theory]
     [InlineData("line\nbreak", 1)]
     [InlineData("n", 300)]
-    public async Task Setup_under_an_invalid_name_leaves_the_directory_usable(string part, int times)
+    public async Task Node_can_restart_after_rejecting_a_setup_request_with_an_invalid_name(string part, int times)
     {
         await using var node = await StartAsync();
         var leaderId = string.Concat(Enumerable.Repeat(part, times));

@@ -27,7 +27,7 @@ public sealed class OddRequestTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Seeds))]
     [Trait("Tier", "System")]
-    public async Task Cluster_survives_odd_requests_and_its_members_stay_equal(int seed)
+    public async Task Members_have_identical_state_after_fuzzed_requests(int seed)
     {
         var targets = await FindTargetsAsync();
         await using var cluster = new OddCluster(seed, "n1", "n2", "n3");
@@ -58,7 +58,7 @@ public sealed class OddRequestTests(ITestOutputHelper output)
     // Only a node without data accepts a new name, address or cluster.
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task Empty_node_survives_odd_setups_and_restarts(int seed)
+    public async Task Unconfigured_node_can_restart_after_fuzzed_setup_requests(int seed)
     {
         var all = (await FindTargetsAsync()).ToDictionary(static target => target.Name);
         OddTarget[] targets = [all["POST /setup"] with { Weight = 24 }, all["POST /init"] with { Weight = 1 }];

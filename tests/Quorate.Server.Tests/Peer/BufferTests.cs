@@ -3,7 +3,7 @@ namespace Quorate.Server.Tests.Peer;
 public sealed class BufferTests
 {
     [Fact]
-    public void Output_buffers_during_a_send_and_respects_its_limit()
+    public void Output_buffer_accepts_bytes_up_to_its_limit_while_a_send_is_in_progress()
     {
         var output = new OutputBuffer(bytesMax: 10);
         Assert.True(output.TryAdd([1, 2, 3]));
@@ -40,7 +40,7 @@ public sealed class BufferTests
     }
 
     [Fact]
-    public void Input_keeps_unconsumed_bytes_when_it_moves_them()
+    public void Input_buffer_preserves_unconsumed_bytes_when_it_reclaims_space()
     {
         var input = new InputBuffer(bytesMax: InputBuffer.FirstBytes);
         byte next = 0;

@@ -40,7 +40,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Stalled_handshakes_do_not_keep_a_member_out()
+    public async Task Peer_can_connect_when_stalled_handshakes_have_reached_the_limit()
     {
         await using var server = Bind(AnyPort, _ca.Node(), limit: 4);
         await using var client = Bind(AnyPort, _ca.Node());
@@ -90,7 +90,7 @@ public sealed class PeerTlsTests : IDisposable
     [Theory]
     [InlineData(false, "example.test")]
     [InlineData(true, "localhost")]
-    public async Task The_discovery_domain_is_the_server_name_unless_a_ca_is_given(bool hasCa, string expected)
+    public async Task TLS_server_name_is_the_DNS_discovery_domain_unless_a_CA_is_set(bool hasCa, string expected)
     {
         using var listener = UnixSocket.Bind(new UnixDomainSocketEndPoint($"{_ca.Directory}/s"));
         listener.Listen();
@@ -106,7 +106,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task A_missing_socket_file_means_that_the_process_is_gone()
+    public async Task Dial_to_a_missing_unix_socket_is_reported_as_connection_refused()
     {
         await using var client = TcpParts.Bind();
         var dialed = new Recorder();

@@ -26,7 +26,7 @@ public sealed class TcpHubTests
     }
 
     [Fact]
-    public async Task Large_and_largest_appends_arrive()
+    public async Task Append_messages_up_to_the_maximum_request_size_are_delivered()
     {
         await using var one = new TcpHub(1, Cluster);
         await using var two = new TcpHub(2, Cluster);
@@ -45,7 +45,7 @@ public sealed class TcpHubTests
     [Theory]
     [InlineData(0xC2, 1, RefusedBecause.ForeignCluster)]
     [InlineData(0xC1, 2, RefusedBecause.NewerProtocol)]
-    public async Task Foreign_peer_is_rejected_and_both_sides_report_it(
+    public async Task Peer_with_another_cluster_id_or_protocol_version_is_rejected(
         int cluster, ushort protocol, RefusedBecause because)
     {
         await using var one = new TcpHub(1, Cluster);

@@ -273,7 +273,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Disposing_ends_everything()
+    public async Task Disposing_the_transport_closes_its_connections()
     {
         var transport = TcpParts.Bind();
         var (near, far, nearEnd, _) = await PairAsync(transport);

@@ -15,7 +15,7 @@ public sealed class AuditLogTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Flood_of_denials_is_counted_and_hides_no_admin_call()
+    public async Task Admin_call_is_logged_even_when_denials_exceed_the_rate_limit()
     {
         await using (var log = new AuditLog(LogFile, new ManualClock(), NullLogger.Instance))
         {
@@ -32,7 +32,7 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
-    public void File_that_cannot_be_opened_names_the_flag()
+    public void Error_names_the_audit_log_flag_if_the_file_cannot_be_opened()
     {
         var error = Assert.Throws<IOException>(
             () => new AuditLog(_directory.Path, TimeProvider.System, NullLogger.Instance));

@@ -63,7 +63,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task Watch_that_loses_its_permission_is_a_denial()
+    public async Task Watch_that_loses_its_permission_is_audited_as_denied()
     {
         var user = await node.AddUserAsync("w");
         using var events = await node.SendAsync("GET", "/watch?prefix=w/", user);
@@ -78,7 +78,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task Cross_origin_write_is_a_denial()
+    public async Task Cross_origin_write_is_audited_as_denied()
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, "/set?key=page&value=classified");
         request.Headers.Add("Origin", "http://other.test");

@@ -14,7 +14,7 @@ public sealed class ForwardedCallerTests
     [InlineData("Bearer token.1", "token.1", null)]
     [InlineData("Basic YTpi", null, "YTpi")]
     [InlineData(null, null, null)]
-    public void Token_or_password_arrives_without_the_members_certificate(string? sent, string? token, string? basic)
+    public void Forwarded_credentials_exclude_the_member_certificate(string? sent, string? token, string? basic)
     {
         var arrived = Forward(Credentials.Of(IPAddress.Loopback, certificate: null, sent), Member);
 

@@ -49,7 +49,7 @@ public sealed class NonInterferenceTests : IAsyncLifetime
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public Task Responses_stay_independent_in_a_long_run(int seed) => RunAsync(seed, rounds: 40);
+    public Task Responses_reveal_nothing_about_other_users_in_a_long_run(int seed) => RunAsync(seed, rounds: 40);
 
     private async Task RunAsync(int seed, int rounds)
     {

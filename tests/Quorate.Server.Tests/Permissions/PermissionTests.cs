@@ -51,7 +51,7 @@ public sealed class PermissionTests(SecuredNode node) : IClassFixture<SecuredNod
     }
 
     [Fact]
-    public async Task User_sees_itself_its_roles_and_alarms_but_no_claims()
+    public async Task User_can_read_its_own_account_but_not_the_transactions_of_other_users()
     {
         var user = await node.AddUserAsync("self");
         var transactions = new Transactions.TransactionsClient(node.Channel);
@@ -89,7 +89,7 @@ public sealed class PermissionTests(SecuredNode node) : IClassFixture<SecuredNod
     }
 
     [Fact]
-    public async Task Watch_survives_other_changes_but_not_a_new_password()
+    public async Task Watch_is_cancelled_when_its_user_gets_a_new_password_but_not_when_a_user_is_added()
     {
         var user = await node.AddUserAsync("kept");
         using var watch = new Watch.WatchClient(node.Channel).Watch(user);
@@ -107,7 +107,7 @@ public sealed class PermissionTests(SecuredNode node) : IClassFixture<SecuredNod
     }
 
     [Fact]
-    public async Task Waiter_that_loses_its_role_fails_and_leaves_the_queue()
+    public async Task Waiting_lock_call_is_denied_and_dequeued_when_its_user_loses_permission()
     {
         var user = await node.AddUserAsync("waiter");
         var locks = new Protocol.Lock.LockClient(node.Channel);
@@ -158,7 +158,7 @@ public sealed class PermissionTests(SecuredNode node) : IClassFixture<SecuredNod
     [Theory]
     [InlineData(true, "Y2xhc3NpZmllZA==")]
     [InlineData(false, "user name is empty")]
-    public async Task WebSocket_offers_its_token_as_a_protocol(bool hasToken, string expected)
+    public async Task WebSocket_client_can_send_its_auth_token_as_a_subprotocol(bool hasToken, string expected)
     {
         using var socket = new ClientWebSocket();
         foreach (var protocol in hasToken ? ["Bearer", node.Root.GetValue("token")!] : Array.Empty<string>())

@@ -15,7 +15,7 @@ public sealed class PolicyApiTests(SecuredNode node) : IClassFixture<SecuredNode
     private readonly V1.Policies.PoliciesClient _policies = new(node.Channel);
 
     [Fact]
-    public async Task Every_api_names_the_prefix_and_the_limit()
+    public async Task Error_for_an_exceeded_prefix_limit_names_the_prefix_and_the_limit_in_every_api()
     {
         const string expected = "quorate: limit exceeded: prefix \"full/\" has max-keys 1; ";
         var (user, key) = (await node.AddUserAsync("full"), Bytes("full/b"));

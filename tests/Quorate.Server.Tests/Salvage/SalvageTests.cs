@@ -31,7 +31,7 @@ public sealed class SalvageTests
     [InlineData(CompareRelation.Equal, "precious", "b=2 c=1", "")]
     [InlineData(CompareRelation.Equal, "other", "b=1 c=1", "")]
     [InlineData(CompareRelation.Greater, "other", "c=1", "b")]
-    public void Compare_on_a_damaged_value_is_decided_by_its_checksum_or_is_uncertain(
+    public void Replayed_compare_on_a_damaged_value_uses_its_checksum_or_marks_the_write_uncertain(
         CompareRelation relation, string operand, string kept, string uncertain)
     {
         _node.Write(Put("a", "old"), Put("a", "precious"), Put("b", "1"), Put("c", "1")).Checkpoint();
@@ -105,7 +105,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void Segments_are_readable_without_their_root()
+    public void Keys_are_salvaged_from_segments_when_the_checkpoint_file_is_damaged()
     {
         _node.Write(new LeaseGrantCommand(5, 60), Put("a", "1") with { Lease = 5 }, Put("b", "1")).Checkpoint();
         var truth = _node.Write(Put("b", "2")).Checkpoint().Write(Put("c", "1") with { Lease = 5 }).Stop();
@@ -118,7 +118,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void Generation_that_a_member_has_set_aside_can_be_salvaged()
+    public void Old_files_that_a_member_kept_after_detecting_damage_can_be_salvaged()
     {
         _node.Write(Put("a", "1")).Checkpoint().Stop();
         using (var directory = DataDirectory.Open(_files, Root))

@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests.Service;
 public sealed class AttemptsTests
 {
     [Fact]
-    public async Task Low_feature_level_is_retried_and_then_reported_before_the_deadline()
+    public async Task Request_rejected_for_a_low_cluster_feature_level_is_retried_but_returns_before_its_deadline()
     {
         using var member = new FakeMember();
         var (clock, limit) = (new Clock(), TimeSpan.FromSeconds(10));

@@ -13,7 +13,7 @@ public sealed class AuthorTests
     private const long Start = 1_800_000_000_000, Hour = 3_600_000;
 
     [Fact]
-    public async Task Writes_locks_revokes_and_expiries_have_authors_from_the_first_revision()
+    public async Task Author_is_recorded_for_every_write_lock_lease_revocation_and_lease_expiry()
     {
         using var temp = new TempDirectory();
         await using var node = RunningNode.Lone(temp.Path, Compat.None, "n1")[0];

@@ -33,7 +33,7 @@ public sealed class IsolationLevelTests : IAsyncLifetime
     [InlineData("Eventual", 3, "ab")]
     [InlineData("EventualCommitted", 2, "a")]
     [InlineData("BoundedStaleness", 2, "a")]
-    public async Task Weak_level_needs_no_quorum_and_reads_a_stable_snapshot(string name, long revision, string keys)
+    public async Task Weak_isolation_reads_a_stable_snapshot_without_a_quorum(string name, long revision, string keys)
     {
         var (basis, served) = (await BeginAsync(Enum.Parse<IsolationLevel>(name))).Value;
         _api.Member.Append(Put("c"));
@@ -46,7 +46,7 @@ public sealed class IsolationLevelTests : IAsyncLifetime
     [Theory]
     [InlineData(false, "ab")]
     [InlineData(true, "BasisLost")]
-    public async Task Eventual_transaction_fails_only_if_the_next_leader_replaces_its_entries(
+    public async Task Transaction_with_eventual_isolation_fails_only_if_log_entries_it_read_are_overwritten(
         bool isReplaced, string read)
     {
         var basis = (await BeginAsync(IsolationLevel.Eventual)).Value.Basis;

@@ -14,7 +14,7 @@ public sealed class KvReadTests
     [InlineData(SortOrder.None, 4, "d c b a", false)]
     [InlineData(SortOrder.None, 0, "d c b a", false)]
     [InlineData(SortOrder.Ascend, 2, "d c", true)]
-    public async Task Without_an_order_the_limit_applies_before_sorting_as_in_etcd(
+    public async Task Range_with_a_sort_target_but_no_sort_order_is_limited_before_sorting_as_in_etcd(
         SortOrder order, int limit, string keys, bool more)
     {
         await using var api = await ApiUnderTest.StartAsync();
@@ -42,7 +42,7 @@ public sealed class KvReadTests
     }
 
     [Fact]
-    public async Task Hash_reports_its_revision_range_or_an_error()
+    public async Task Hash_is_computed_at_the_requested_revision_and_fails_for_a_future_one()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Apply(new PutCommand(Bytes("a"), Bytes("1")));

@@ -10,7 +10,7 @@ public sealed class MemoryBudgetTests
     private readonly MemoryBudget _budget = new(64 * MiB);
 
     [Fact]
-    public void Each_greedy_connection_gets_half_of_what_is_left_and_a_modest_one_still_fits()
+    public void Connection_can_reserve_only_half_of_the_remaining_data_budget()
     {
         var shares = Enumerable.Range(0, 50).Select(_ => Fill(new MemoryAccount(_budget), MemoryUse.Data)).ToArray();
 
@@ -46,7 +46,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void Closed_connection_holds_nothing_whatever_its_requests_do_afterwards()
+    public void Closed_connection_uses_no_budget_even_if_its_reservation_grows_later()
     {
         var account = new MemoryAccount(_budget);
         var response = new MemoryReservation(account);

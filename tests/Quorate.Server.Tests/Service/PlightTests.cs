@@ -47,7 +47,7 @@ public sealed class PlightTests
 
     [Theory]
     [MemberData(nameof(Outages))]
-    public async Task Every_api_reports_the_cause_and_the_command_to_run(string outage, string word, string[] words)
+    public async Task Every_api_reports_the_cause_of_an_outage_and_its_fix(string outage, string word, string[] words)
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = StatusOf(outage);
@@ -74,7 +74,7 @@ public sealed class PlightTests
     }
 
     [Fact]
-    public async Task Unknown_outcome_stays_unknown_and_says_that_the_quorum_is_lost()
+    public async Task Write_that_times_out_without_a_quorum_reports_an_unknown_outcome_and_the_lost_quorum()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -109,7 +109,7 @@ public sealed class PlightTests
     }
 
     [Fact]
-    public async Task Unconfigured_node_reports_its_state_once_with_all_ways_to_join()
+    public async Task Unconfigured_node_rejects_a_write_and_explains_how_to_join_a_cluster()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = FakeMember.StatusOf(leader: 0) with { NodeState = NodeState.Unconfigured, Members = [] };

@@ -7,7 +7,7 @@ public sealed class PriorityGateTests
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public void Does_not_pause_without_urgent_work()
+    public void Background_work_is_not_paused_when_no_urgent_work_is_running()
     {
         var gate = new PriorityGate(new Clock(), Long);
         gate.Enter();
@@ -17,7 +17,7 @@ public sealed class PriorityGateTests
     }
 
     [Fact]
-    public async Task Pause_ends_with_the_last_urgent_work()
+    public async Task Background_work_resumes_when_all_urgent_work_has_finished()
     {
         var clock = new Clock();
         var gate = new PriorityGate(clock, TimeSpan.FromHours(1));
@@ -36,7 +36,7 @@ public sealed class PriorityGateTests
 
     // Each reading of the clock takes one tick, so a pause lasts one tick.
     [Fact]
-    public void Constant_urgent_work_pauses_a_tenth_of_the_time_at_most()
+    public void Background_work_is_paused_at_most_a_tenth_of_the_time_under_constant_urgent_work()
     {
         var clock = new Clock();
         var gate = new PriorityGate(clock, TimeSpan.Zero);

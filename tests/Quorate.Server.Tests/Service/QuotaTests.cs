@@ -11,7 +11,7 @@ public sealed class QuotaTests
     private const string Exceeded = "etcdserver: mvcc: database space exceeded";
 
     [Fact]
-    public async Task Puts_are_refused_by_size_and_raise_an_alarm_once()
+    public async Task Puts_that_exceed_the_quota_are_rejected_and_raise_only_one_alarm()
     {
         await using var api = await ApiUnderTest.StartAsync(quotaBytes: 1000);
         api.Member.Propose = () => ProposeOutcome.Done(default, default);
@@ -52,7 +52,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public async Task Corruption_fails_the_probes_unless_it_is_that_of_another_member()
+    public async Task Health_probes_fail_if_the_local_member_is_corrupt_but_not_if_another_member_is()
     {
         await using var api = await ApiUnderTest.StartAsync();
         const string health = "/health?serializable=true";

@@ -19,7 +19,7 @@ public sealed class RestartingMemberTests
     }
 
     [Fact]
-    public async Task Completed_change_is_still_reported_as_successful()
+    public async Task Completed_membership_change_is_reported_as_successful_while_the_member_restarts()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.IsRestarting = true;
@@ -43,7 +43,7 @@ public sealed class RestartingMemberTests
     }
 
     [Fact]
-    public async Task Node_stops_even_if_the_requester_has_disconnected()
+    public async Task Stop_request_is_executed_even_if_its_sender_has_disconnected()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var member = new Caller(new Credentials(IPAddress.Parse("192.0.2.1")));

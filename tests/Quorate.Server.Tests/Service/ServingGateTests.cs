@@ -29,7 +29,7 @@ public sealed class ServingGateTests
     [InlineData(nameof(CatchUp.ConfirmingAuth), NodeState.Member)]
     [InlineData(nameof(CatchUp.Done), NodeState.Removed)]
     [InlineData(nameof(CatchUp.Done), NodeState.WentBack)]
-    public async Task Member_serves_no_data_but_is_alive(string catchUp, NodeState state)
+    public async Task Unready_member_rejects_data_requests_but_passes_liveness_probes(string catchUp, NodeState state)
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Store("secret"u8.ToArray(), "value"u8.ToArray());
@@ -56,7 +56,7 @@ public sealed class ServingGateTests
     [InlineData(nameof(CatchUp.Restoring), true, false)]
     [InlineData(nameof(CatchUp.ConfirmingAuth), false, false)]
     [InlineData(nameof(CatchUp.Replaying), false, false)]
-    public async Task Member_that_may_have_enforced_auth_accepts_no_admin_request(
+    public async Task Member_that_is_catching_up_rejects_admin_requests_if_auth_may_be_enabled(
         string catchUp, bool hasStatus, bool hasAdmin)
     {
         await using var api = await ApiUnderTest.StartAsync();
@@ -75,7 +75,7 @@ public sealed class ServingGateTests
     [InlineData(RefusedBecause.ForeignCluster, false, true)]
     [InlineData(RefusedBecause.Twin, false, true)]
     [InlineData(null, true, false)]
-    public void Wiped_member_is_rejected_but_its_surviving_peer_is_not(
+    public void Status_reports_rejection_by_peers_on_a_wiped_member_but_not_on_an_intact_one(
         RefusedBecause? cause, bool isBootstrapping, bool isRejected)
     {
         var status = FakeMember.StatusOf(leader: 0) with

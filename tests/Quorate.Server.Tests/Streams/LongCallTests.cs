@@ -99,7 +99,7 @@ public sealed class LongCallTests
     }
 
     [Fact]
-    public async Task Pending_renewal_with_hasleader_fails_without_waiting_for_a_timeout()
+    public async Task Lease_renewal_that_requires_a_leader_fails_immediately_when_there_is_none()
     {
         await using var api = await StartAsync(electionTimeout: TimeSpan.FromHours(1));
         using var client = new LongCallClient(api.Url, api.Grpc.InProcess);

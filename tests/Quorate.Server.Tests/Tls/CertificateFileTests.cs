@@ -153,7 +153,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
-    public async Task Auto_TLS_keeps_its_certificate_and_verifies_nothing()
+    public async Task Auto_TLS_reuses_its_stored_certificate_and_does_not_verify_peers()
     {
         var options = new TlsOptions { AutoTls = true, SelfSignedCertValidityYears = 3, TrustedCaFile = _ca.CaFile };
         var stored = new SelfSignedCertificate(Path.Join(_ca.Directory, "fixtures", "peer"), ["example.test"]);

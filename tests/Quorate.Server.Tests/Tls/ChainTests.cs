@@ -19,7 +19,7 @@ public sealed class ChainTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public void Each_root_with_the_same_name_is_tried()
+    public void Certificate_is_accepted_from_either_of_two_trusted_CAs_with_the_same_name()
     {
         var name = _root.Certificate.Subject;
         var (second, third) = (Create(name, null, Ca), Create(name, null, Ca));

@@ -24,7 +24,7 @@ public sealed class ClientIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Common_name_counts_only_with_client_cert_auth()
+    public async Task Common_name_identifies_the_user_only_if_client_cert_auth_is_on()
     {
         var alice = _clients.Client("alice");
 
@@ -33,7 +33,7 @@ public sealed class ClientIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Peer_certificate_from_another_CA_is_accepted_without_a_user()
+    public async Task Client_port_accepts_a_certificate_from_the_peer_CA_but_maps_it_to_no_user()
     {
         var node = _peers.Node("root");
         var revoked = _peers.Revoke(node.Certificate);
@@ -84,7 +84,7 @@ public sealed class ClientIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Certificate_from_a_host_application_counts_only_if_it_passes_our_rules()
+    public async Task Client_certificate_passed_by_a_host_application_is_ignored_unless_its_CA_is_trusted()
     {
         using var node = Open(ClientPort, new());
         var host = new HostCertificates(node);

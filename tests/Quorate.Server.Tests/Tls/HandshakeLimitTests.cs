@@ -126,7 +126,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public async Task CheckNotInline_throws_in_a_burst_and_outside_the_thread_pool()
+    public async Task CheckNotInline_throws_during_inline_request_handling_and_outside_the_thread_pool()
     {
         await Assert.ThrowsAsync<InvariantViolationException>(static () => Task.Run(static () =>
         {

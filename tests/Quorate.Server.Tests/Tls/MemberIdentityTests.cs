@@ -30,7 +30,7 @@ public sealed class MemberIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_a_certificate_identity_seen_at_a_peer_URL_may_forward_requests_for_a_user()
+    public async Task Forwarded_user_name_is_trusted_only_if_the_sender_certificate_names_a_known_member()
     {
         var (shop, member) = (_ca.Node("shop"), _ca.Node("n2"));
         Assert.Null(await ForwardedUserAsync(member));
@@ -65,7 +65,7 @@ public sealed class MemberIdentityTests : IDisposable
     [Theory]
     [InlineData("127.0.0.1", true)]
     [InlineData("127.0.0.2", false)]
-    public async Task DNS_is_queried_only_for_a_request_that_needs_a_peer(string resolved, bool mayJoin)
+    public async Task Certificate_host_name_is_resolved_only_for_peer_only_requests(string resolved, bool mayJoin)
     {
         var lookups = 0;
         _peer.Context.Verifier.Names = new PeerNames((_, _) =>

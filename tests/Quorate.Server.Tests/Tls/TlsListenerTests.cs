@@ -156,7 +156,7 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
     }
 
     [Fact]
-    public async Task Stalled_handshakes_use_no_connection_slot_and_a_TLS_connection_is_charged_more()
+    public async Task Stalled_handshake_does_not_count_toward_the_connection_limit()
     {
         var budget = new MemoryBudget(1L << 30);
         var connections = new ConnectionLimit(budget, max: 1);

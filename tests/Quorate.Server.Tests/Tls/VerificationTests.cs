@@ -177,7 +177,7 @@ public sealed class VerificationTests : IDisposable
     }
 
     [Fact]
-    public async Task Names_from_the_other_side_are_escaped_and_a_repeated_failure_is_logged_once()
+    public async Task Handshake_failure_log_escapes_certificate_names_and_suppresses_repeats()
     {
         var server = new TlsEnd(TlsEnd.Options(_ca.Node(), _ca) with { AllowedCommonNames = ["node"] });
         var client = new TlsEnd(TlsEnd.Options(_ca.Client("a\n\u001b[2Jb"), _ca));

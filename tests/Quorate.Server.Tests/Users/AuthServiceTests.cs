@@ -33,7 +33,7 @@ public sealed class AuthServiceTests(GrpcNode node) : IClassFixture<GrpcNode>, I
     public Task DisposeAsync() => Task.CompletedTask;
 
     [Fact]
-    public async Task Status_counts_changes_but_not_logins()
+    public async Task Auth_revision_increases_when_a_role_is_added_but_not_on_login()
     {
         var before = await _auth.AuthStatusAsync(new());
 

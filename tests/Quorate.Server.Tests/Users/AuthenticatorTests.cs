@@ -74,7 +74,7 @@ public sealed class AuthenticatorTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Token_in_use_at_another_member_is_valid_here_until_a_ttl_after_its_last_use(bool byStream)
+    public async Task Using_a_token_at_one_member_extends_its_lifetime_at_other_members(bool byStream)
     {
         var (token, other) = (CommitLogin(), new SimpleTokenTracker(Ttl, _clock));
         var caller = await CheckAsync(token);
@@ -117,7 +117,7 @@ public sealed class AuthenticatorTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Lagging_member_catches_up_before_it_decides(bool knowsThatAuthIsOn)
+    public async Task Lagging_member_catches_up_before_it_validates_an_unknown_token(bool knowsThatAuthIsOn)
     {
         if (knowsThatAuthIsOn)
         {

@@ -42,7 +42,7 @@ public sealed class JwtTests : IDisposable
     }
 
     [Fact]
-    public void Keys_are_found_in_bundles_certificates_and_windows_files()
+    public void Keys_load_from_PEM_bundles_even_with_a_BOM_and_CRLF_line_endings()
     {
         using var certificate = new CertificateRequest("CN=jwt", _ec, HashAlgorithmName.SHA256)
             .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1));
@@ -102,7 +102,7 @@ public sealed class JwtTests : IDisposable
     [InlineData("""{"username":["root"],"revision":7}""", false)]
     [InlineData("""{"username":"","revision":7}""", false)]
     [InlineData("[]", false)]
-    public async Task Claims_of_other_issuers_are_validated(string claims, bool isValid)
+    public async Task Externally_issued_JWT_is_accepted_only_if_its_payload_is_valid(string claims, bool isValid)
     {
         var tokens = new JwtTokens(Load("HS256", Secret), TimeSpan.FromMinutes(5), new ManualClock());
 

@@ -41,7 +41,7 @@ public sealed class PasswordTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Work_runs_on_a_hashing_thread_and_its_caller_does_not(bool isLowPriority)
+    public async Task Hashing_runs_on_a_dedicated_thread_and_its_continuation_runs_elsewhere(bool isLowPriority)
     {
         var (name, isPool) = ("", true);
 

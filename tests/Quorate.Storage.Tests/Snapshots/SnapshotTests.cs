@@ -126,7 +126,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Damaged_snapshots_stay_in_place_until_SetDamagedAside_which_keeps_the_newest_two()
+    public void Damaged_snapshots_stay_in_place_until_SetDamagedAside_is_called()
     {
         for (ulong index = 1; index <= 4; index++)
         {
@@ -206,7 +206,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Snapshots_newer_than_the_state_are_neither_counted_nor_removed()
+    public void Retention_limit_ignores_snapshots_newer_than_the_given_index()
     {
         var snapshots = Open();
         for (ulong index = 1; index <= 5; index++)

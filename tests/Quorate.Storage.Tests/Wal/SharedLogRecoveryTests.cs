@@ -51,7 +51,7 @@ public sealed class SharedLogRecoveryTests
     }
 
     [Fact]
-    public void Torn_frame_of_two_groups_is_cut_from_both()
+    public void Recovery_discards_a_torn_frame_for_both_groups_that_share_it()
     {
         var log = Started();
         log.Begin(A, 1).Add(A, 2, 1).Begin(B, 1).Add(B, 2, 1);
@@ -85,7 +85,7 @@ public sealed class SharedLogRecoveryTests
     }
 
     [Fact]
-    public void Slot_records_every_group_even_if_it_is_not_in_the_frame()
+    public void Hard_state_slot_includes_groups_that_were_not_part_of_the_last_write()
     {
         var log = Started();
         log.Begin(A, 1).Add(A, 2, 1).Write();

@@ -86,7 +86,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Seal_records_the_state_of_every_group()
+    public void Sealing_the_log_persists_the_commit_index_of_every_group()
     {
         var log = new SharedLog();
         log.Begin(A, 1).Begin(B, 1).Write();

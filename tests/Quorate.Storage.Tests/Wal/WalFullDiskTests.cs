@@ -12,7 +12,7 @@ public sealed class WalFullDiskTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    public void Recovery_opens_the_log_and_makes_the_last_frame_durable_before_any_new_one(int callsUntilFull)
+    public void Log_recovered_on_a_full_disk_accepts_no_writes_until_its_last_frame_is_durable(int callsUntilFull)
     {
         var log = new WalHarness(segmentBytes: 65_536, wholePages: true);
         log.WriteOne(1, 1);
@@ -39,7 +39,7 @@ public sealed class WalFullDiskTests
     // The hard state slot may already record the frame as durable, so a torn rewrite of the frame would look like
     // damage.
     [Fact]
-    public void Retry_after_a_failed_slot_write_leaves_the_frame_alone()
+    public void Retry_of_a_failed_hard_state_write_does_not_rewrite_the_synced_frame()
     {
         var log = new WalHarness(segmentBytes: 65_536, wholePages: true);
         var write = log.Begin(term: 1).Add(1, 1).Frame();

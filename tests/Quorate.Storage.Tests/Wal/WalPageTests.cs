@@ -78,7 +78,7 @@ public sealed class WalPageTests
     }
 
     [Fact]
-    public void Log_with_small_blocks_stays_writable_and_switches_to_pages()
+    public void Log_written_without_page_alignment_uses_the_page_aligned_format_for_new_segments()
     {
         var small = new WalHarness(segmentBytes: 16_384);
         for (ulong index = 1; index <= 20; index++)

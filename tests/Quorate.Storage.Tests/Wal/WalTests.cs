@@ -57,7 +57,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Records_side_by_side_in_memory_become_one_buffer()
+    public void Records_adjacent_in_memory_are_written_as_one_buffer()
     {
         var log = new WalHarness();
         var memory = new byte[400];
@@ -78,7 +78,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Only_a_new_term_or_vote_is_written_twice()
+    public void Frame_is_written_twice_only_if_it_changes_the_term_or_vote()
     {
         var log = new WalHarness();
 
@@ -130,7 +130,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Install_marker_keeps_the_suffix_that_it_is_told_to_keep()
+    public void Snapshot_install_with_keepSuffix_keeps_the_entries_after_the_snapshot()
     {
         var log = new WalHarness();
         log.Begin(term: 1).Add(1, 1).Add(2, 1).Add(3, 1).Add(4, 1).Write();
@@ -201,7 +201,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Commit_hint_is_stored_with_the_frame_and_bounded_by_the_log()
+    public void Recovered_commit_index_is_capped_at_the_last_log_index()
     {
         var log = new WalHarness();
         log.Begin(term: 1).Add(1, 1).Add(2, 1);
@@ -212,7 +212,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Commit_hint_saved_by_sealing_the_log_is_recovered_and_never_lowered()
+    public void Commit_index_saved_by_sealing_the_log_survives_later_writes_and_restarts()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -325,7 +325,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Log_needs_sealing_once_after_a_frame_without_a_new_term_or_vote()
+    public void SealNeeded_is_set_by_a_write_that_changes_neither_term_nor_vote()
     {
         var log = new WalHarness();
         Assert.False(log.Wal.SealNeeded);

@@ -6,7 +6,7 @@ namespace Quorate.Storage.Tests;
 public sealed class WalTornSegmentTests
 {
     [Fact]
-    public void A_power_failure_does_not_change_a_torn_frame_that_recovery_has_read()
+    public void Recovery_syncs_a_torn_frame_so_that_a_later_power_failure_cannot_change_it()
     {
         var log = new WalHarness();
         var whole = log.WriteOne(1, 1, payloadLength: 2000);
@@ -25,7 +25,7 @@ public sealed class WalTornSegmentTests
     }
 
     [Fact]
-    public void Recovery_also_syncs_an_undetectable_torn_frame_in_a_recycled_segment()
+    public void Recovery_syncs_a_recycled_segment_even_if_it_detects_no_torn_frame()
     {
         var log = new WalHarness(spares: 1);
         for (ulong index = 1; index < 20; index++)
