@@ -131,8 +131,8 @@ internal sealed class SnapshotTaker(
             _rewriteBackOff.Succeeded();
         }
 
-        // Older checkpoints keep the replaced segments on disk, so drop them if that frees much space, if space is low,
-        // or if a purge is being erased.
+        // Older checkpoints keep the replaced segments on disk. Delete those checkpoints if that frees much space, if
+        // space is low, or if purged values must be erased.
         var freesMuch = checkpoint.ReplacedBytes >= store.StateOptions.SegmentBytes / 4
             || space.Pressure != DiskPressure.None || eraser.IsErasing;
         var before = freesMuch ? metadata.Last.Index : SecondNewest(metadata);

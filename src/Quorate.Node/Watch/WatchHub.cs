@@ -70,7 +70,7 @@ public sealed class WatchHub
     internal int GraceTicks { get; init; }
 
     /// <summary>
-    /// Reads values from disk. If the loader has no callback to wake a reader thread, <see cref="Pump"/> runs the
+    /// Reads values from disk. If the host provides no reader threads, <see cref="Pump"/> runs this
     /// loader between its own steps.
     /// </summary>
     internal BatchLoader Loader { get; }

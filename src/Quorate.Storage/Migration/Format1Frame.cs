@@ -23,7 +23,7 @@ internal readonly record struct Format1Frame
     /// <summary>The hash that the next frame is chained to; the same for both copies.</summary>
     public ulong Hash { get; private init; }
 
-    /// <summary>What the frame does to the log. Format 1 has one Raft group, and so one part.</summary>
+    /// <summary>The frame's changes to the log of the only Raft group that format 1 supports.</summary>
     public FramePart Part { get; private init; }
 
     /// <summary>Where the first copy begins.</summary>
