@@ -5,7 +5,7 @@ using Quorate.Server.Tests.Nodes;
 namespace Quorate.Server.Tests.Service;
 
 /// <summary>The service layer works with a new frontend.</summary>
-public sealed class LineDoorTests
+public sealed class CustomFrontendTests
 {
     [Fact]
     public async Task Put_get_and_members_work_through_a_line_protocol_frontend()

@@ -6,7 +6,7 @@ using Quorate.Server.Tests.Http;
 namespace Quorate.Server.Tests.Service;
 
 /// <summary>Every API gives the same reason for a node being unavailable, and the command to run.</summary>
-public sealed class PlightTests
+public sealed class UnavailableNodeTests
 {
     private static readonly NodeId Other = new(FakeMember.Other);
 

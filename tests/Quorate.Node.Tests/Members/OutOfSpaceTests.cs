@@ -3,7 +3,7 @@ using Quorate.Raft;
 namespace Quorate.Node.Tests.Members;
 
 /// <summary>A full disk does not affect the cluster, and its member recovers once there is free space.</summary>
-public sealed class NoRoomTests
+public sealed class OutOfSpaceTests
 {
     [Theory]
     [InlineData(false)]

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Peer;
 
-public sealed class PeerHubRefusalTests
+public sealed class PeerHubRejectionTests
 {
     private readonly MemoryNetwork _network = new();
 

@@ -1,6 +1,6 @@
 namespace Quorate.Node.Tests;
 
-public sealed class WatchRoomTests
+public sealed class WatchBackpressureTests
 {
     private readonly WatchRoom _room = new(max: 10);
 
