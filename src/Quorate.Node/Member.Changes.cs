@@ -6,8 +6,8 @@ namespace Quorate.Node;
 public sealed partial class Member
 {
     /// <summary>
-    /// Called once, from a pump, when this node has no data and is invited into another cluster. The host then stops
-    /// it, gives the data directory its new identity, and restarts it. Set this before the first pump.
+    /// Called once, from the node loop, when this node has no data and is invited into another cluster. The host then
+    /// stops it, gives the data directory its new identity, and restarts it. Set this before the loop first runs.
     /// </summary>
     public Action<Invitation>? TakenOver
     {

@@ -6,11 +6,11 @@ namespace Quorate.Node;
 
 /// <summary>
 /// One member of a cluster: the resources of its process and its first Raft group. It has no threads of its own; a
-/// <see cref="NodeHost"/> calls its pumps.
+/// <see cref="NodeHost"/> runs its loops by calling the <c>Pump…</c> methods.
 /// </summary>
 /// <remarks>
-/// Each request completes exactly once: from a pump, or synchronously if it is rejected. All methods work before a
-/// leader is elected: proposals and reads are rejected, and views and status show the local state.
+/// Each request completes exactly once: from one of the loops, or synchronously if it is rejected. All methods work
+/// before a leader is elected: proposals and reads are rejected, and views and status show the local state.
 /// </remarks>
 public sealed partial class Member : IDisposable
 {
@@ -134,7 +134,7 @@ public sealed partial class Member : IDisposable
             [.. raft.Config.Voters, .. raft.Config.OutgoingVoters, .. raft.Config.Learners],
             id => id == raft.Self || _process.Hub.FeatureLevelOf(id) >= Stamp.FirstLevel);
 
-    /// <summary>Recovers the data directory and creates a member. It contacts no peer until it is pumped.</summary>
+    /// <summary>Recovers the data directory and creates a member. It contacts no peer until its loops run.</summary>
     /// <exception cref="MemberStartException">The settings do not fit the directory.</exception>
     /// <exception cref="StorageException">The directory cannot be used; the message says why.</exception>
     public static Member Start(MemberOptions options, MemberSeams seams)
@@ -147,7 +147,7 @@ public sealed partial class Member : IDisposable
         return member;
     }
 
-    /// <summary>Runs up to <paramref name="max"/> turns of the node loop. Returns how many did work.</summary>
+    /// <summary>Runs up to <paramref name="max"/> node loop iterations. Returns how many did work.</summary>
     public int PumpNode(int max) => _group.Pump(max);
 
     /// <summary>Runs up to <paramref name="max"/> steps of the apply loop. Returns how many did work.</summary>
@@ -283,7 +283,7 @@ public sealed partial class Member : IDisposable
     }
 
     /// <summary>
-    /// Stops accepting requests, closes the peer links and completes all waiters. Do not pump afterwards.
+    /// Stops accepting requests, closes the peer links and completes all waiters. Do not run any loop afterwards.
     /// </summary>
     public void Stop()
     {
@@ -293,7 +293,7 @@ public sealed partial class Member : IDisposable
     }
 
     /// <summary>
-    /// Waits for the WAL write in progress, closes files and frees memory. Call it after all pumps have stopped.
+    /// Waits for the WAL write in progress, closes files and frees memory. Call it after all loops have stopped.
     /// </summary>
     public void Dispose()
     {

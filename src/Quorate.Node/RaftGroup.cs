@@ -90,7 +90,7 @@ internal sealed class RaftGroup : IDisposable
         Repairer.Progressed = Apply.Retry;
 
         // Create the node loop's components in dependency order, then the loop. A bootstrapping member with peers also
-        // counts as having come back, because its address may have changed before it first contacted them.
+        // counts as restarted (cameBack), because its address may have changed before it first contacted them.
         var cameBack = core.Last.Index > LogIndex.Zero
             && (!start.IsFirstStart || core.Config.Config.Voters.Length > 1);
         var queue = new ChangeQueue(_context, view, waiters.Proposals, hub, link, standing, process.Seams.Random);
@@ -183,7 +183,7 @@ internal sealed class RaftGroup : IDisposable
         set => _ready.FactHappened = value;
     }
 
-    /// <summary>Runs up to <paramref name="max"/> turns of the node loop. Returns how many did work.</summary>
+    /// <summary>Runs up to <paramref name="max"/> node loop iterations. Returns how many did work.</summary>
     public int Pump(int max) => _loop.Pump(max);
 
     /// <summary>Stops accepting requests.</summary>
@@ -193,7 +193,9 @@ internal sealed class RaftGroup : IDisposable
         Watches.Close();
     }
 
-    /// <summary>Completes the remaining waiters and aborts snapshots in progress. Do not pump afterwards.</summary>
+    /// <summary>
+    /// Completes the remaining waiters and aborts snapshots in progress. Do not run any loop afterwards.
+    /// </summary>
     public void Stop()
     {
         _loop.Stop();

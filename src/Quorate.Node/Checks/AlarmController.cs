@@ -9,8 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class AlarmController(ILogger logger) : IProposalWaiter
 {
-    // How many rounds a hash mismatch without a majority may last before it raises the alarm. A member that could break
-    // the tie may be restarting.
+    // How many health check rounds a hash mismatch without a majority may last before it raises the alarm. A member
+    // that could break the tie may be restarting.
     private const int DeadlockRoundsMax = 20;
     private (long KeptBytes, long LiveBytes) _size;
     private bool _hasGrownByPuts;
@@ -30,7 +30,9 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
         _hasGrownByPuts &= !view.Alarms.StopsPuts;
     }
 
-    /// <summary>Returns the alarm commands to propose in this round. Report each outcome to this object.</summary>
+    /// <summary>
+    /// Returns the alarm commands to propose in this round of health checks. Use this object as their waiter.
+    /// </summary>
     public IReadOnlyList<AlarmCommand> Next(ClusterVitals cluster, Vitals own, ReadView view, bool isExtraRound)
     {
         if (Volatile.Read(ref _underWay) > 0)
@@ -87,8 +89,8 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
                 && (cluster.HasRoom || cluster.Of(member) is { IsShortOfRoom: false }));
     }
 
-    // As in etcd, a member's quota also applies to puts received by other members. Deletes also grow the state until
-    // they are compacted, but they raise no alarm.
+    // Raises NOSPACE when puts grow the state to any member's quota, whichever member received them, as in etcd.
+    // Deletes also grow the state until they are compacted, but they raise no alarm.
     private void WatchQuotas(ClusterVitals cluster, List<AlarmCommand> commands)
     {
         if (_hasGrownByPuts && cluster.All.FirstOrDefault(vitals => _size.KeptBytes >= vitals.QuotaBytes) is { } full)

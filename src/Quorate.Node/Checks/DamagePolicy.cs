@@ -17,7 +17,9 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
     private int _dispensableRounds;
     private long _nextTransferTick;
 
-    /// <summary>Does one round of the health check. Returns the damage if the member must withdraw now.</summary>
+    /// <summary>
+    /// Does one round of the health check. Returns the damage if the member must now stop participating in Raft.
+    /// </summary>
     public string? Check(ClusterVitals cluster)
     {
         var damage = repairer.FullCopyReason;

@@ -18,7 +18,7 @@ internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IPr
     private (long Tick, long Revisions) _next;
     private volatile bool _isUnderWay;
 
-    /// <summary>The command to propose in this round, or null. Report its outcome to this object.</summary>
+    /// <summary>The command to propose now, or null. Use this object as the proposal's waiter.</summary>
     public CompactCommand? Next(ClusterVitals cluster, ReadView view)
     {
         var compact = view.Root.LastCompaction;

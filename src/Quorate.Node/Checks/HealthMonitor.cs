@@ -52,7 +52,7 @@ internal sealed class HealthMonitor(
     /// <summary>Tracks the store's memory.</summary>
     public required MemoryMonitor Memory { get; init; }
 
-    /// <summary>Called once, within the turn in which the state is found corrupt.</summary>
+    /// <summary>Called once, from the node loop, as soon as the state is found corrupt.</summary>
     public required Action Withdraw { get; init; }
 
     /// <summary>
@@ -78,7 +78,7 @@ internal sealed class HealthMonitor(
     }
 
     /// <summary>
-    /// Runs a round of checks if one is due, and adds any resulting commands to this turn's proposals.
+    /// Runs a round of checks if one is due, and adds any resulting commands to the proposal queue.
     /// </summary>
     public void Tick(Queue<ProposalRequest> proposals)
     {

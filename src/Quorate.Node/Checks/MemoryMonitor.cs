@@ -19,7 +19,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     // followers.
     private const long MemoryWalBytes = 96 << 20;
 
-    // A burst of writes leaves up to this much unflushed for a moment, which must not raise the alarm.
+    // A spike in writes briefly leaves up to this many bytes waiting for a checkpoint. They must not raise the alarm.
     private const long BurstBytesMax = 64 << 20;
 
     private const int WarningPercent = 80;
@@ -28,7 +28,8 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     // An early compaction is worthwhile only if history takes at least 1/10 of the memory in use.
     private const int HistoryShareMin = 10;
 
-    // If the store's size changes by 1/16 of the alarm threshold, it is measured without waiting for the next round.
+    // If the store's size changes by 1/16 of the alarm threshold, it is measured at once instead of at the next health
+    // check.
     private const int GrowthShare = 16;
 
     // A memory warning or shortage ends only when usage falls to this percentage of its threshold, to avoid flapping.
@@ -48,7 +49,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     /// <inheritdoc cref="Vitals.WantsCompaction"/>
     public bool WantsCompaction { get; private set; }
 
-    /// <summary>The result of the last round; null before the first, or without a limit. Thread-safe.</summary>
+    /// <summary>The last measurement; null if there is none yet or no memory limit. Thread-safe.</summary>
     public StoreMemory? Status => _status;
 
     /// <summary>Whether the store has grown or shrunk so much that it should be measured again now.</summary>

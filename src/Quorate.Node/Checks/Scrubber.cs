@@ -73,7 +73,7 @@ internal sealed class Scrubber : IDisposable
         ];
     }
 
-    /// <summary>The last complete run over the records, or null.</summary>
+    /// <summary>The result of the last complete scrub of the records, or null.</summary>
     public RecordAudit? Audit => _audit;
 
     /// <summary>Describes how records have changed in memory since an earlier pass, or null if they have not.</summary>

@@ -87,7 +87,7 @@ internal sealed class ValueRepairer(
         }
     }
 
-    // Retries back off until something changes that could give another result.
+    // Failed repairs are retried with backoff. A change that could help, such as a peer connecting, resets the backoff.
     private bool IsPassDue()
     {
         if (segments.Damaged.Count == 0)

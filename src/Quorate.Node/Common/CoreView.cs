@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>A read-only view of the Raft core for the node loop's components. Use it only within a turn.</summary>
+/// <summary>A read-only view of the Raft core for the node loop's components. Use it only on that loop.</summary>
 internal readonly struct CoreView(RaftCore core)
 {
     /// <inheritdoc cref="RaftCore.Leader"/>

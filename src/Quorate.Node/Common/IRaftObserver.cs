@@ -16,6 +16,6 @@ internal interface IRaftObserver
     /// <summary>The core reported an event. Called by the node loop, before it sends the resulting messages.</summary>
     void OnFact(RaftFact fact, CoreView core);
 
-    /// <summary>A turn of the node loop has ended. There is one for each tick, even when the node is idle.</summary>
+    /// <summary>Called after each node loop iteration. Each tick causes one, even on an idle node.</summary>
     void OnTurnEnded(CoreView core);
 }

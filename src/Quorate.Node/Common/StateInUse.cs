@@ -30,13 +30,16 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     /// <summary>The replicated state. Views of it may be opened on any thread.</summary>
     public StateMachine Machine => Volatile.Read(ref _machine);
 
-    /// <summary>The newest root, for its tables. It is not pinned, so its keys must not be read.</summary>
+    /// <summary>
+    /// The latest published state of the store, for reading its tables. Do not read keys through it: unlike a read
+    /// view, it does not keep their memory alive.
+    /// </summary>
     public StoreRoot Root => Look(static store => store.Board.Current);
 
     /// <summary>The replicated members.</summary>
     public MemberTable Members => Look(static store => store.Members);
 
-    /// <summary>The replicated pins and reservations.</summary>
+    /// <summary>The replicated compaction pins and key reservations of transactions.</summary>
     public ClaimTable Claims => Look(static store => store.Claims);
 
     /// <summary>The cluster's feature level, as applied on this member.</summary>

@@ -65,7 +65,7 @@ internal sealed class DiskSpace(
     /// <summary>How aggressively the member should free disk space.</summary>
     public DiskPressure Pressure { get; private set; }
 
-    /// <summary>The free space, including the ballast.</summary>
+    /// <summary>The free space, including the space that the ballast file reserves.</summary>
     public long AvailableBytes { get; private set; }
 
     /// <summary>About how much a checkpoint may rewrite. It is always enough to merge two small segments.</summary>
@@ -173,8 +173,9 @@ internal sealed class DiskSpace(
         wal.Limit(Pressure == DiskPressure.None ? null : isWalFirst ? disk.FreeBytes : spare, _isExhausted);
     }
 
-    // The ballast must cover one checkpoint: the unflushed values, a tombstone for every key, and a root file. A small
-    // store needs none, because the space of a preallocated WAL segment is enough.
+    // The ballast file must reserve space for one checkpoint: the unflushed values, a tombstone for every key, and the
+    // file that lists the segments. A small store needs no ballast, because the space of a preallocated WAL segment is
+    // enough.
     private long ComputeBallastBytes(StateMachineStats stats, DiskRoom disk)
     {
         var stored = stats.SegmentBytes + stats.UnflushedBytes;

@@ -19,7 +19,7 @@ internal sealed record GroupContext(
     public LoopClock Clock { get; } = new();
 
     /// <summary>
-    /// The waiters to complete at the end of the current turn. Only code on the node loop adds to it.
+    /// The waiters to complete at the end of this node loop iteration. Only that loop adds to them.
     /// </summary>
     public Completions Completions { get; } = new(Dispatcher);
 

@@ -34,13 +34,13 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
     private volatile bool _isCrowded;
 
     /// <summary>
-    /// Called outside the lock for the first input since the last turn. The argument is true if the posting thread
-    /// holds no lock and may run the loop inline.
+    /// Called outside the lock for the first input since the node loop last ran. The argument is true if the posting
+    /// thread holds no lock and may run the loop inline.
     /// </summary>
     public Action<bool>? Signal { get; set; }
 
     /// <summary>
-    /// Whether several requests are pending. If so, posting another does not run the loop inline: the next turn is
+    /// Whether several requests are pending. If so, posting another does not run the loop inline: its next iteration is
     /// scheduled after the requests that are still to be read, and handles them as one batch.
     /// </summary>
     public bool IsCrowded
@@ -203,7 +203,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
     }
 
     /// <summary>
-    /// Moves one turn's worth of input into <paramref name="turn"/>. Returns false if there was none.
+    /// Moves the input for one node loop iteration into <paramref name="turn"/>. Returns false if there was none.
     /// </summary>
     public bool TryTake(InboxTurn turn)
     {
@@ -300,8 +300,9 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         }
     }
 
-    // Wakes the node loop. Under load the wake-up is deferred, so that one turn handles many requests; an open Burst
-    // already does that. Ticks and frames wake the loop directly, so a backlogged dispatcher cannot stall it.
+    // Wakes the node loop. Under load the wake-up is deferred, so that one iteration handles many requests. Inside a
+    // Burst (the work for one socket read or fsync), the loop is deferred anyway. Ticks and frames wake the loop
+    // directly, so a backlogged dispatcher cannot stall it.
     private void WakeForRequest()
     {
         if (!_isCrowded || dispatcher is null || Burst.IsOpen)
@@ -333,7 +334,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
 }
 
 /// <summary>
-/// The inputs of one turn of the node loop; reused between turns. A request is dequeued when it is handled, so at
+/// The inputs of one node loop iteration. The object is reused. A request is dequeued when it is handled, so at
 /// shutdown the remaining ones are exactly those that still need an outcome.
 /// </summary>
 /// <param name="ticksMax">

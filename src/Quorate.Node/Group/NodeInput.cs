@@ -103,7 +103,7 @@ internal abstract record NodeInput
     /// <summary>Requests log entries, committed or not; see <see cref="Member.ReadTail"/>.</summary>
     public sealed record TailAsked(LogIndex After, LogIndex UpTo, Action<CommittedEntry[]?> Told) : NodeInput;
 
-    /// <summary>A fatal error, which the next turn throws.</summary>
+    /// <summary>A fatal error, which the node loop throws in its next iteration.</summary>
     public sealed record Fatal(Exception Cause) : NodeInput;
 }
 

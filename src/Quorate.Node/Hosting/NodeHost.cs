@@ -6,12 +6,13 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Owns the running member and performs its identity changes: bootstrap, joining a cluster, starting a single-node
-/// cluster, and reset. It has no threads: a <see cref="HostRunner"/> or the simulator calls the pumps.
+/// cluster, and reset. It has no threads: a <see cref="HostRunner"/> or the simulator runs its loops by calling the
+/// <c>Pump…</c> methods.
 /// </summary>
 /// <remarks>
-/// Invariants: one member runs at a time, on one directory; no pump runs in the member during an identity change; each
-/// request for a change completes exactly once; a failed node makes no more changes. A failed change stops the node,
-/// and leaves either the old or the new directory intact for the next startup.
+/// Invariants: one member runs at a time, on one directory; none of the member's loops runs during an identity change;
+/// each request for a change completes exactly once; a failed node makes no more changes. A failed change stops the
+/// node, and leaves either the old or the new directory intact for the next startup.
 /// </remarks>
 public sealed partial class NodeHost : IHostedMember, IDisposable
 {
@@ -60,10 +61,10 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         }
     }
 
-    /// <summary>Called after an identity change with the new member, before that member is first pumped.</summary>
+    /// <summary>Called after an identity change with the new member, before that member's loops first run.</summary>
     internal Action<Member, IdentityStep> MemberReplaced { get; set; } = static (_, _) => { };
 
-    /// <summary>Recovers the data directory and starts its member. It contacts no peer until it is pumped.</summary>
+    /// <summary>Recovers the data directory and starts its member. It contacts no peer until its loops run.</summary>
     /// <exception cref="MemberStartException">The settings do not fit the directory.</exception>
     /// <exception cref="StorageException">The directory cannot be used; the message says why.</exception>
     public static NodeHost Start(MemberOptions options, MemberSeams seams, TimeProvider time)
@@ -73,7 +74,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         return new NodeHost(options, seams, time);
     }
 
-    /// <summary>Runs up to <paramref name="max"/> turns of the node loop. Returns how many did work.</summary>
+    /// <summary>Runs up to <paramref name="max"/> node loop iterations. Returns how many did work.</summary>
     public int PumpNode(int max) => Pump(_nodePump, static (member, turns) => member.PumpNode(turns), max);
 
     /// <summary>Runs up to <paramref name="max"/> steps of the apply loop. Returns how many did work.</summary>
@@ -145,7 +146,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     public void BecomeUnconfigured(IChangeWaiter waiter) =>
         Become(new IdentityStep.LeaveAll(), Status.NodeState == NodeState.Unconfigured, waiter);
 
-    /// <summary>Stops accepting requests and completes all waiters. Do not pump afterwards.</summary>
+    /// <summary>Stops accepting requests and completes all waiters. Do not run any loop afterwards.</summary>
     public void Stop()
     {
         PendingStep? untaken;
@@ -162,7 +163,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         }
     }
 
-    /// <summary>Closes files and frees memory. Call it after all pumps have stopped.</summary>
+    /// <summary>Closes files and frees memory. Call it after all loops have stopped.</summary>
     public void Dispose()
     {
         if (!_isWithoutMember)
@@ -187,7 +188,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         return _member.ApplyHasWork;
     }
 
-    /// <summary>Sets the callbacks that wake idle pumps, for the current member and later ones.</summary>
+    /// <summary>Sets the callbacks that wake idle loops, for the current member and later ones.</summary>
     internal void OnSignals(HostSignals signals)
     {
         _signals = signals;
@@ -210,8 +211,8 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
 
     private int Pump(Lock pump, Func<Member, int, int> turns, int max)
     {
-        // An identity change holds this lock, and signals all pumps when it is done. Do not block here, because the
-        // caller may hold another pump's lock.
+        // An identity change holds this lock, and wakes all loops when it is done. Do not block here, because the
+        // caller may hold another loop's lock.
         if (!pump.TryEnter())
         {
             return 0;

@@ -15,7 +15,8 @@ namespace Quorate.Node;
 /// </remarks>
 internal sealed class ApplyLoop : IApplySink, IDisposable
 {
-    // A chunk is rewritten when a quarter of it is garbage, so compaction must scan four bytes per byte written.
+    // Compaction rewrites a chunk of the store's memory once a quarter of it is garbage. To keep up, it must therefore
+    // scan four bytes for each byte that clients write.
     private const int LookedAtPerWritten = 4;
     private const int LowMemorySpeedup = 8;
     private const int StallElectionsUnlogged = 3;

@@ -38,7 +38,7 @@ internal sealed class BackgroundLoop(
 
     private bool HasNote => _notes.Count > 0 && _noteBackOff.IsOver;
 
-    /// <summary>Registers a group's background work. Call it before the loop is pumped.</summary>
+    /// <summary>Registers a group's background work. Call it before the loop first runs.</summary>
     public void Open(GroupBackground group)
     {
         _groups = [.. _groups, group];

@@ -4,7 +4,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// The event loop around the Raft core. It defines the order of a turn, and delegates each step to a component.
+/// The event loop around the Raft core. It defines the order of the steps in one iteration (a "turn"), and delegates
+/// each step to a component.
 /// </summary>
 /// <remarks>
 /// Only the loop changes the core; its components see a <see cref="CoreView"/> and return the actions to take. It never
@@ -54,7 +55,7 @@ internal sealed partial class NodeLoop
     /// <summary>A fatal error that <see cref="Stop"/> found in the inbox, or null.</summary>
     public Exception? Fault { get; private set; }
 
-    /// <summary>Does up to <paramref name="max"/> turns and returns how many found something to do.</summary>
+    /// <summary>Runs up to <paramref name="max"/> iterations and returns how many found something to do.</summary>
     public int Pump(int max)
     {
         var done = 0;
@@ -67,7 +68,7 @@ internal sealed partial class NodeLoop
         return done;
     }
 
-    /// <summary>Completes the remaining waiters. Do not pump afterwards.</summary>
+    /// <summary>Completes the remaining waiters. Do not run the loop afterwards.</summary>
     public void Stop()
     {
         do

@@ -8,7 +8,8 @@ namespace Quorate.Node;
 /// and committed entries go to the apply loop. Owned by the node loop.
 /// </summary>
 /// <remarks>
-/// Invariant: a received snapshot is installed once its marker is durable, and before any later entry is applied.
+/// Invariant: a received snapshot is installed once the WAL marker that records it is durable, and before any later
+/// entry is applied.
 /// </remarks>
 internal sealed class ReadyExecutor
 {

@@ -116,7 +116,7 @@ internal sealed class RequestRouter
         }
     }
 
-    /// <summary>Batches this turn's reads into one read index request.</summary>
+    /// <summary>Batches the queued reads into one read index request.</summary>
     public bool TryBeginReads(Queue<ReadRequest> asked, out ReadId question)
     {
         question = default;
@@ -136,7 +136,7 @@ internal sealed class RequestRouter
         return refused is null;
     }
 
-    /// <summary>Expires requests, and checks for lost forwards and a full disk.</summary>
+    /// <summary>Expires requests, and checks for lost forwarded proposals and a full disk.</summary>
     public void Tick()
     {
         _waiters.Proposals.Advance(_context.Clock.Now, _context.Completions);

@@ -5,7 +5,8 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Creates the proposals that do not come from clients: publishing this member's name and client URLs, raising the
-/// feature level, auto-compaction, and expiring leases, claims and request ids. Owned by the node loop.
+/// feature level, auto-compaction, and expiring leases, request ids and claims (transactions' compaction pins and key
+/// reservations). Owned by the node loop.
 /// </summary>
 /// <param name="context">The group's shared context.</param>
 /// <param name="core">A read-only view of the Raft core.</param>
@@ -37,7 +38,7 @@ internal sealed class InternalProposals(
     /// <summary>Updates the cluster clock. Called at startup and at each tick.</summary>
     public void TickClock() => clusterClock.Tick(core.Config.Config, store.Root.LastStampMs);
 
-    /// <summary>Adds the internal commands that are due to this turn's proposals.</summary>
+    /// <summary>Adds the internal commands that are due to the proposal queue.</summary>
     public void AddTo(Queue<ProposalRequest> proposals)
     {
         var now = context.Clock.Now;

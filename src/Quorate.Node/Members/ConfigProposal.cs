@@ -3,7 +3,7 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// A configuration to propose. The node loop passes it to the core at the right point in the turn, and reports the
+/// A configuration to propose. The node loop passes it to the core at the right point in its iteration, and reports the
 /// result to the component that planned it.
 /// </summary>
 /// <param name="Proposal">The id of the requested change; none for an automatic change.</param>

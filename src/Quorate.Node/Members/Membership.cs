@@ -183,8 +183,8 @@ internal sealed class Membership
     }
 
     /// <summary>
-    /// Returns the next configuration to propose in this turn, or null. Report the core's result to
-    /// <see cref="Proposed"/> before the next call.
+    /// Returns the next configuration to propose now, or null. Report the core's result to <see cref="Proposed"/>
+    /// before the next call.
     /// </summary>
     public ConfigProposal? NextProposal() =>
         _wentBack || _isCorrupt ? null : _reconciler.NextProposal() ?? _queue.NextProposal();
@@ -202,7 +202,7 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>Reacts to the configuration and leadership changes of this turn.</summary>
+    /// <summary>Reacts to the configuration and leadership changes of this node loop iteration.</summary>
     public void EndTurn()
     {
         FollowConfig();

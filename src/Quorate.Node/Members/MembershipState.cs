@@ -19,8 +19,8 @@ internal sealed class MembershipState(PeerNotes notes, StateInUse store)
     }
 
     /// <summary>
-    /// This node's membership state, which may lag by one turn. Whether the node has data is read directly from the
-    /// store, so a client whose write succeeded never sees the node reported as empty.
+    /// This node's membership state, which may lag by one node loop iteration. Whether the node has data is read
+    /// directly from the store, so a client whose write succeeded never sees the node reported as empty.
     /// </summary>
     public NodeState State
     {

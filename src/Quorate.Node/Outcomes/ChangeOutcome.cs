@@ -26,7 +26,8 @@ public readonly record struct ChangeOutcome(OutcomeKind Kind, ChangeRefusal? Ref
 }
 
 /// <summary>
-/// Receives the outcome of a membership change exactly once: from a pump, or synchronously on rejection.
+/// Receives the outcome of a membership change exactly once: from one of the member's loops, or synchronously on
+/// rejection.
 /// </summary>
 public interface IChangeWaiter
 {

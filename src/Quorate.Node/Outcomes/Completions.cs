@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Collects waiters and their outcomes during a turn or under a lock, and completes them afterwards, so that no waiter
-/// runs inside a critical section.
+/// Collects waiters and their outcomes during a loop iteration or under a lock, and completes them afterwards, so that
+/// no waiter runs inside a critical section.
 /// </summary>
 internal sealed class Completions(ICompletionDispatcher dispatcher)
 {

@@ -76,7 +76,9 @@ public interface IWaiter
     bool IsBrief => false;
 }
 
-/// <summary>Receives the outcome of a proposal exactly once: from a pump, or synchronously on rejection.</summary>
+/// <summary>
+/// Receives the outcome of a proposal exactly once: from one of the member's loops, or synchronously on rejection.
+/// </summary>
 public interface IProposalWaiter : IWaiter
 {
     /// <summary>Whether the waiter completes and disposes <see cref="ApplyResult.Pending"/> itself.</summary>
@@ -87,7 +89,8 @@ public interface IProposalWaiter : IWaiter
 }
 
 /// <summary>
-/// Receives the outcome of a read index request exactly once: from a pump, or synchronously on rejection.
+/// Receives the outcome of a read index request exactly once: from one of the member's loops, or synchronously on
+/// rejection.
 /// </summary>
 public interface IReadWaiter : IWaiter
 {

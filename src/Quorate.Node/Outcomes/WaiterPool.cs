@@ -16,7 +16,8 @@ internal sealed class WaiterPool<T>
         {
             var waiter = _free.TryPop(out var free) ? free : new Waiter(this);
 
-            // A request that starts in a Burst always has a short continuation, so it may be completed inline.
+            // A request that starts in a Burst (the work for one socket read or fsync) always has a short continuation,
+            // so it may be completed inline.
             waiter.IsBrief = Burst.IsOpen;
             return waiter;
         }

@@ -4,7 +4,7 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Sends one group's messages over the process's peer links. A turn's messages are buffered until
+/// Sends one group's messages over the process's peer links. The messages of one node loop iteration are buffered until
 /// <see cref="FlushTurn"/>. The <c>…Now</c> and snapshot methods may be called on any thread. A send returns false if
 /// the link is down or full; the message is then dropped and counted.
 /// </summary>
@@ -47,7 +47,7 @@ public sealed class GroupLink
     internal bool NeedsSmallFrames(ClusterConfig config) =>
         Array.Exists([.. config.Voters, .. config.OutgoingVoters, .. config.Learners], _hub.NeedsSmallFrames);
 
-    /// <summary>Buffers a message until the end of the turn.</summary>
+    /// <summary>Buffers a message until the end of the node loop iteration.</summary>
     public bool Send(Message message)
     {
         _hub.Promise(_group, message);
@@ -65,7 +65,7 @@ public sealed class GroupLink
     public bool SendForward(Message.ForwardedProposals forward, IReadOnlyList<ReadOnlyMemory<byte>> payloads) =>
         Observe(forward, _hub.OutputOf(forward.To) is { } output && output.SendForward(_group, forward, payloads));
 
-    /// <summary>Sends the turn's buffered messages, with one write per peer, in member id order.</summary>
+    /// <summary>Sends the buffered messages, with one write per peer, in member id order.</summary>
     public void FlushTurn() => _hub.Flush();
 
     /// <summary>Sends a message at once.</summary>
@@ -98,7 +98,7 @@ public sealed class GroupLink
     public bool SendChangeAnswer(NodeId to, ChangeAnswer answer) =>
         _hub.OutputOf(to) is { } output && output.SendChangeAnswer(_group, _self, to, answer);
 
-    /// <summary>Buffers this member's health report until the end of the turn.</summary>
+    /// <summary>Buffers this member's health report until the end of the node loop iteration.</summary>
     internal bool SendVitals(NodeId to, Vitals vitals) =>
         _hub.OutputOf(to) is { } output && output.AddVitals(_group, to, vitals);
 

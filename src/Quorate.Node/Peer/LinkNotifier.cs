@@ -3,7 +3,7 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>Notifies the sink of link changes in order, one at a time, without holding a lock.</summary>
-/// <remarks>The sink may pump the node on this very thread, and the node may send: so no lock is held.</remarks>
+/// <remarks>No lock is held because the sink may run the node loop inline, which may send messages.</remarks>
 internal sealed class LinkNotifier
 {
     private readonly Lock _gate = new();

@@ -4,10 +4,10 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <content>
-/// What members tell each other about their states and disks.
+/// Encodes the health reports that members exchange.
 /// <code>
-/// | head | applied entry id | corrupt bool | allows repair bool | short of room bool | quota i64 |
-/// | marks of entries | compact revision i64 | marks of records | flags u8, omitted if 0 |
+/// | head | applied entry id | corrupt bool | allows repair bool | low disk space bool | quota i64 |
+/// | entry hashes | compact revision i64 | record hashes | flags u8, omitted if 0 |
 /// </code>
 /// </content>
 public static partial class PeerCodec

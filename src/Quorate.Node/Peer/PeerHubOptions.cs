@@ -89,7 +89,9 @@ public sealed class PeerHubOptions
     /// <summary>How long the link to a removed member stays open. Default 1000.</summary>
     public int FarewellTicks { get; init; } = 1000;
 
-    /// <summary>The maximum bytes buffered per peer in one turn. Further frames are dropped. Default 16 MiB.</summary>
+    /// <summary>
+    /// The maximum bytes buffered per peer in one node loop iteration. Further frames are dropped. Default 16 MiB.
+    /// </summary>
     public int TurnBytesMax { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>

@@ -4,8 +4,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// The output to one peer. A turn's frames are buffered and sent in one write; other frames are sent immediately.
-/// Thread-safe and bounded: if the link is down or full, a frame is dropped and counted, and Raft resends it.
+/// The output to one peer. The frames of one node loop iteration are buffered and sent in one write; other frames are
+/// sent immediately. Thread-safe and bounded: if the link is down or full, a frame is dropped and counted, and Raft
+/// resends it.
 /// </summary>
 internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
 {

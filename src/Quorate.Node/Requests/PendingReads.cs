@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Tracks linearizable reads until their read index is applied. The reads of one turn share one read index request. The
-/// node loop starts, confirms and rejects them; the apply loop reports its progress.
+/// Tracks linearizable reads until their read index is applied. The reads of one node loop iteration share one read
+/// index request. The node loop starts, confirms and rejects them; the apply loop reports its progress.
 /// </summary>
 /// <param name="applied">The applied index at startup, which the apply loop may never report again.</param>
 /// <param name="readsMax">The maximum number of pending reads.</param>

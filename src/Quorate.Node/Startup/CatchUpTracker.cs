@@ -24,8 +24,8 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
     public CatchUp Current => _isDone ? CatchUp.Done : Update();
 
     /// <summary>
-    /// The last change of users or roles after the log's commit hint, or zero. The hint is written late, so the member
-    /// may have applied that entry before it stopped.
+    /// Finds the last entry that changes users or roles after the commit index stored in the WAL; zero if there is
+    /// none. The stored index lags behind the real one, so the member may have applied that entry before it stopped.
     /// </summary>
     public static EntryId FindLastAuthChange(GroupLog log, LogIndex applied)
     {

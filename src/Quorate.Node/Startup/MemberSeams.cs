@@ -48,7 +48,8 @@ public sealed class MemberSeams
     public TimeProvider? Stopwatch { get; init; }
 
     /// <summary>
-    /// The clock for leases and claims. Null uses <see cref="Stopwatch"/>, or counts ticks if that is null too.
+    /// The clock for leases, compaction pins and key reservations. Null uses <see cref="Stopwatch"/>, or counts ticks
+    /// if that is null too.
     /// </summary>
     internal TimeProvider? Clock { get; init; }
 

@@ -51,7 +51,7 @@ public sealed record MemberStatus
     /// <summary>How much history is retained before it is compacted automatically.</summary>
     public HistoryKept History { get; init; } = HistoryKept.All;
 
-    /// <summary>The pins and reservations of open transactions.</summary>
+    /// <summary>The compaction pins and key reservations of open transactions.</summary>
     public ClaimTable Claims { get; init; } = ClaimTable.Empty;
 
     /// <summary>

@@ -20,7 +20,7 @@ internal static class BlockingReads
     /// </summary>
     public static Scope Forbid() => new(forbids: true);
 
-    /// <summary>Marks a turn of a loop that must never wait for the disk; see <see cref="IsStrict"/>.</summary>
+    /// <summary>Marks an iteration of a loop that must never wait for the disk; see <see cref="IsStrict"/>.</summary>
     public static Scope ForbidIfStrict() => new(forbids: IsStrict);
 
     /// <summary>Restores the previous rule when it is disposed.</summary>

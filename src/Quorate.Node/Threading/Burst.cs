@@ -4,8 +4,8 @@ namespace Quorate.Node;
 
 /// <summary>
 /// The work that one thread does for one event: a socket read or a finished fsync. Work deferred during a burst runs at
-/// its end, on the same thread and with no lock held. So all requests of one read share a turn of the node loop, and
-/// all responses to one client share a write, without waking another thread.
+/// its end, on the same thread and with no lock held. So all requests of one read share one iteration of the node loop,
+/// and all responses to one client share a write, without waking another thread.
 /// </summary>
 /// <remarks>
 /// Only short work may start in a burst, because its thread may serve all sockets. A burst never spans an await.

@@ -1,7 +1,7 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// The callbacks that wake idle pumps. The argument of <c>Node</c> says whether the node loop may run on the calling
+/// The callbacks that wake idle loops. The argument of <c>Node</c> says whether the node loop may run on the calling
 /// thread.
 /// </summary>
 internal sealed record HostSignals(
@@ -14,7 +14,7 @@ internal sealed record HostSignals(
     /// <inheritdoc cref="ApplyLoop.BriefSignal"/>
     public Action? BriefApply { get; init; }
 
-    /// <summary>Called when watch events need values from disk. If null, the watch pump reads them itself.</summary>
+    /// <summary>Called when watch events need values from disk. If null, the watch loop reads them itself.</summary>
     public Action? WatchReads { get; init; }
 
     /// <summary>Wakes the node, apply and background loops.</summary>

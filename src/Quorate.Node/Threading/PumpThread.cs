@@ -1,6 +1,6 @@
 namespace Quorate.Node;
 
-/// <summary>A thread that waits for a signal and pumps until there is nothing left.</summary>
+/// <summary>A thread that waits for a signal and then calls a work function until no work is left.</summary>
 /// <remarks>The signal is never disposed: peers and disks may set it until the process ends.</remarks>
 internal sealed class PumpThread
 {
@@ -30,7 +30,7 @@ internal sealed class PumpThread
         }
     }
 
-    /// <summary>Stops the thread after the current pump call, and waits for it.</summary>
+    /// <summary>Stops the thread after the current call of its work function, and waits for it.</summary>
     public void Stop()
     {
         _stopping = true;
@@ -47,7 +47,7 @@ internal sealed class PumpThread
         {
             while (!_stopping)
             {
-                // Clear the flag before pumping, so that work posted from now on signals again.
+                // Clear the flag before doing the work, so that work posted from now on signals again.
                 Interlocked.Exchange(ref _signalled, false);
                 if (_pump(UnitsPerCall) == 0)
                 {

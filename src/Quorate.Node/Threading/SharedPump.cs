@@ -1,9 +1,9 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// A pump that can run inline: a thread that signals an idle pump does the work itself, which saves two thread switches
-/// per request. It also handles work that arrives meanwhile. A dedicated thread takes over longer work, and work from
-/// threads that must not run the pump.
+/// Runs a loop's work function (its "pump"), inline if possible: a thread that signals an idle pump does the work
+/// itself, which saves two thread switches per request. It also handles work that arrives meanwhile. A dedicated thread
+/// takes over longer work, and work from threads that must not run the pump.
 /// </summary>
 internal sealed class SharedPump : IThreadPoolWorkItem
 {
@@ -64,7 +64,7 @@ internal sealed class SharedPump : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Waits for the thread that is running the pump, and prevents further runs.</summary>
+    /// <summary>Waits for the thread that is running the work function, and prevents further runs.</summary>
     public void Stop()
     {
         _thread.Stop();
@@ -89,7 +89,8 @@ internal sealed class SharedPump : IThreadPoolWorkItem
         }
     }
 
-    // Returns the units done, or 0 if no work is left or another thread is pumping. That thread then checks again.
+    // Returns the units of work done, or 0 if no work is left. It also returns 0 if another thread is running the work
+    // function; that thread then checks for more work.
     private int TryPump(int max)
     {
         if (!TryEnter())
@@ -139,7 +140,7 @@ internal sealed class SharedPump : IThreadPoolWorkItem
 
     private bool TryTellWhoIsInside() => Interlocked.CompareExchange(ref _state, BusyAndSignalled, Busy) != Idle;
 
-    // Returns false if a signal has arrived since the last check, so that the caller pumps again.
+    // Returns false if a signal has arrived since the last check, so that the caller looks for more work.
     private bool TryLeave()
     {
         if (Interlocked.CompareExchange(ref _state, Idle, Busy) == Busy)

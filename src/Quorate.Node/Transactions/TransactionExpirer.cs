@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// On the leader, proposes the expiry of claims and request ids. Every member tracks their ages, so a leader change
-/// does not restart the timers. Owned by the node loop.
+/// On the leader, proposes the expiry of compaction pins, key reservations and request ids. Every member tracks their
+/// ages, so a leader change does not restart the timers. Owned by the node loop.
 /// </summary>
 /// <param name="time">The clock.</param>
 internal sealed class TransactionExpirer(MemberTime time) : IProposalWaiter

@@ -65,7 +65,7 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
         }
     }
 
-    /// <summary>Updates the commit hint, and seals the log if it is idle.</summary>
+    /// <summary>Updates the commit index that the WAL stores, and seals an idle log with an empty frame.</summary>
     public void Tick(LogIndex commit)
     {
         lock (writer.Gate)

@@ -159,7 +159,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     }
 
     /// <summary>
-    /// Retries a frame that found the disk full, or seals a log that is idle. The caller holds the lock.
+    /// Retries a frame that found the disk full, or seals an idle log with an empty frame. The caller holds the lock.
     /// </summary>
     internal void Tick()
     {

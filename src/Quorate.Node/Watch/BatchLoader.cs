@@ -3,10 +3,11 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Reads the values of watch events from disk, so that the hub's pump never has to. Watchers take turns of a few
-/// reads each, oldest batch first, so a short read does not wait for a long one. Any number of threads may pump it.
+/// Reads the values of watch events from disk, so that the watch delivery loop never has to. Watchers take turns of a
+/// few reads each, oldest batch first, so a short read does not wait for a long one. Any number of threads may call
+/// <see cref="Pump"/>.
 /// </summary>
-/// <param name="loaded">Called on the pumping thread with each batch that is complete or has failed.</param>
+/// <param name="loaded">Called on the reading thread with each batch that is complete or has failed.</param>
 internal sealed class BatchLoader(Action<PendingBatch> loaded)
 {
     private const int EventsPerTurn = 4;
@@ -53,7 +54,7 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
         view.Dispose();
     }
 
-    /// <summary>Does up to <paramref name="max"/> turns, and returns how many it did.</summary>
+    /// <summary>Runs up to <paramref name="max"/> steps of a few reads each, and returns how many it ran.</summary>
     public int Pump(int max)
     {
         var done = 0;

@@ -63,7 +63,9 @@ internal sealed class CatchUpQueue
     }
 }
 
-/// <summary>What the hub knows about one <see cref="IWatchOwner"/>. The pump owns it, except where noted.</summary>
+/// <summary>
+/// What the hub knows about one <see cref="IWatchOwner"/>. Only the watch delivery loop uses it, except where noted.
+/// </summary>
 internal sealed class OwnerState
 {
     /// <summary>How many watchers the owner has. Guarded by the hub's lock.</summary>
@@ -74,18 +76,21 @@ internal sealed class OwnerState
     /// </summary>
     public long NewestJoinsIn { get; set; }
 
-    /// <summary>How many of its watchers are behind.</summary>
+    /// <summary>How many of the owner's watchers are behind.</summary>
     public int Behind { get; set; }
 
     /// <summary>Whether the owner has rejected events and has not been resumed since.</summary>
     public bool IsBlocked { get; set; }
 
-    /// <summary>Whether one of its watchers is catching up from disk. The others wait, which bounds memory.</summary>
+    /// <summary>
+    /// Whether one of the owner's watchers is catching up from disk. Its other lagging watchers wait, which bounds
+    /// memory.
+    /// </summary>
     public bool IsLoading { get; set; }
 
     /// <summary>Whether the owner waits for a turn in the <see cref="CatchUpQueue"/>.</summary>
     public bool IsScheduled { get; set; }
 
-    /// <summary>Its watchers that wait to catch up.</summary>
+    /// <summary>The owner's watchers that wait to catch up.</summary>
     public LinkedList<Watcher> Queue { get; } = new();
 }

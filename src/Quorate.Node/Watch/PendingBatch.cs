@@ -29,10 +29,10 @@ internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, lon
     /// </summary>
     public bool IsCatchUp { get; } = watcher.Index is null;
 
-    /// <summary>Whether the batch is ready for delivery. Only the hub's pump uses this.</summary>
+    /// <summary>Whether the batch is ready for delivery. Only the watch delivery loop uses this.</summary>
     public bool IsReady { get; set; }
 
-    /// <summary>What the pump does after it has delivered the batch.</summary>
+    /// <summary>The actions to run after the batch has been delivered.</summary>
     public List<Action> AfterDelivery { get; } = [];
 
     /// <summary>The first change that could not be read, if any.</summary>

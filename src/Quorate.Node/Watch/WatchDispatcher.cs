@@ -3,7 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Tracks each watcher's position and delivers its events. Only the hub's pump uses it, without the hub's lock.
+/// Tracks each watcher's position and delivers its events. Only the hub's delivery loop uses it, without the hub's
+/// lock.
 /// </summary>
 /// <remarks>
 /// A watcher is in one of three places, and each step does a bounded amount of work for all three:
@@ -184,7 +185,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         return true;
     }
 
-    // Returns false if the group's next revision has been compacted.
+    // Reads the next changes for a group of watchers. Returns false if the group's next revision has been compacted.
     private bool TryAdvance(WatcherGroup group, ReadView latest, long last)
     {
         if (History.Find(latest, group.Next) is not var (view, oldest))
@@ -214,7 +215,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         return true;
     }
 
-    // Returns false if the collected events can be delivered at once.
+    // Queues a watcher's collected events if they must wait for a disk read or for earlier events. Returns false if
+    // they can be delivered at once.
     private bool TryDefer(Watcher watcher, ReadView view, long next)
     {
         var isCold = watcher.FoundCold > 0;
@@ -344,7 +346,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         }
     }
 
-    // A revision is never split.
+    // Finds where the next batch of events ends. A revision is never split between batches.
     private int FindBatchEnd(Watcher watcher, List<WatchEvent> events, int start)
     {
         var (bytes, revisions, revisionStart) = (0L, 0, start);

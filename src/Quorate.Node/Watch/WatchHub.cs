@@ -7,15 +7,16 @@ namespace Quorate.Node;
 /// costs no memory, delays no other watcher, and resumes where it was.
 /// </summary>
 /// <remarks>
-/// Thread-safe. It has no thread of its own: it signals when there may be work, and is then pumped. Its methods only
-/// queue requests for the pump, which reads and delivers without the hub's lock.
+/// Thread-safe. It has no thread of its own: it signals when there may be work, and its host then calls
+/// <see cref="Pump"/>. The other methods only queue requests for that call, which reads and delivers without the hub's
+/// lock.
 /// </remarks>
 public sealed class WatchHub
 {
-    // How often the pump checks whether watchers that are behind still need compacted history.
+    // How often the delivery loop checks whether watchers that are behind still need compacted history.
     private const int TrimTicks = 10;
 
-    // A safety limit on retained views. It is reached only if the pump has stopped running.
+    // A safety limit on retained views. It is reached only if the delivery loop has stopped running.
     private const int RetainedViewsMax = 1024;
 
     // How many progress requests may wait for one batch. Further requests get no response, just as when a watcher is
@@ -60,7 +61,7 @@ public sealed class WatchHub
     /// <summary>Completes when a snapshot next replaces the state.</summary>
     public Task NextSnapshot => Volatile.Read(ref _nextSnapshot).Task;
 
-    /// <summary>Called when there may be work for the pump.</summary>
+    /// <summary>Called when there may be work for <see cref="Pump"/>.</summary>
     public Action? Signal { get; set; }
 
     /// <summary>
@@ -209,7 +210,8 @@ public sealed class WatchHub
                 return false;
             }
 
-            // Opened under the lock, so that the pump registers the watcher before it reads any later revision.
+            // Open the view under the lock, so that the delivery loop registers the watcher before it reads any later
+            // revision.
             using var view = _openView();
             var addedAt = view.Revision;
             var owner = _owners.TryGetValue(watcher.Owner, out var known) ? known : _owners[watcher.Owner] = new();

@@ -47,8 +47,8 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     internal long OldestAllowed { get; set; }
 
     /// <summary>
-    /// The first revision that it has not been offered. In a <see cref="WatcherGroup"/>, the group's position applies
-    /// if that is higher.
+    /// The first revision that this watcher has not been offered. In a <see cref="WatcherGroup"/>, the group's position
+    /// applies if that is higher.
     /// </summary>
     internal long Next { get; set; }
 
@@ -70,7 +70,9 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// <summary>Whether the watcher's last read of the history found mostly changes outside its key range.</summary>
     internal bool IsSparse { get; set; }
 
-    /// <summary>The events collected for it in this step; null if there are none.</summary>
+    /// <summary>
+    /// The events collected for this watcher and not yet delivered or queued; null if there are none.
+    /// </summary>
     internal List<WatchEvent>? Found { get; private set; }
 
     /// <summary>Roughly how much memory <see cref="Found"/> takes.</summary>
@@ -90,7 +92,7 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// </summary>
     internal (Revision At, Exception Cause)? Failure { get; set; }
 
-    /// <summary>Its batches that wait for values from disk, oldest first; null if there are none.</summary>
+    /// <summary>The event batches that wait for values from disk, oldest first; null if there are none.</summary>
     internal List<PendingBatch>? Pending { get; set; }
 
     /// <summary>How many events in <see cref="Found"/> need a value from disk.</summary>

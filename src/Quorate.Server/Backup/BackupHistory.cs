@@ -13,8 +13,8 @@ internal sealed class BackupHistory(IEnumerable<SavedBackup> backups)
 
     /// <summary>
     /// The backups that a later one makes redundant, oldest first. A backup with a lower revision than its predecessor
-    /// shows that the disks were rolled back. It is excluded as evidence of the rollback, and so are all earlier
-    /// backups, which may hold the lost writes.
+    /// shows that the disks were rolled back. Such a backup is never listed, because it is evidence of the rollback.
+    /// Earlier backups are not listed either, because they may hold the lost writes.
     /// </summary>
     public IEnumerable<SavedBackup> Superseded => _all
         .Skip(Enumerable.Range(0, _all.Length).LastOrDefault(IsRollback, -1) + 1)

@@ -52,7 +52,9 @@ public sealed class ServerOptions
     /// <summary>The file system of a test node, which survives the node's restarts.</summary>
     internal Storage.IFileSystem? Files { get; init; }
 
-    /// <summary>Replaces the member's clock for stamps, leases and claims, for tests.</summary>
+    /// <summary>
+    /// Replaces the member's clock in tests: for revision times, leases, compaction pins and key reservations.
+    /// </summary>
     internal TimeProvider? Clock { get; init; }
 
     /// <summary>Replaces the memory limit of the process, for tests.</summary>

@@ -34,7 +34,7 @@ internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
     /// <param name="own">What the same request holds already; one request may grow beyond a fair share.</param>
     public bool TryAdd(MemoryUse use, long bytes, long own = 0)
     {
-        // The check and the charge are not atomic, so concurrent threads can each exceed the ceiling by one charge.
+        // The check and the charge are not atomic, so concurrent threads can each exceed the limit by one charge.
         var (held, total) = (Volatile.Read(ref _used[(int)use]), budget.Used + bytes);
         var guaranteed = use == MemoryUse.Watches ? 0 : GuaranteedBytes;
         if (held + bytes > Math.Max(guaranteed, (budget.Limit - total) / SmallShareDivisor)

@@ -8,8 +8,8 @@ namespace Quorate.Server;
 internal sealed class SendBacklog
 {
     /// <summary>
-    /// Reads wait once the complete but unsent responses total this size. Unlike open streams, complete responses are
-    /// consumed by clients without pausing.
+    /// Reads wait once the complete but unsent responses total this size. Open streams are counted separately, because
+    /// a client may leave a stream unread but always reads a complete response.
     /// </summary>
     public const long CrowdedBytes = 32 << 20;
 
@@ -113,7 +113,7 @@ internal sealed class SendBacklog
     /// <exception cref="OperationCanceledException">The client has cancelled or disconnected.</exception>
     public async Task TurnAsync(CancellationToken callerGone)
     {
-        // The awaiting read continues inline, during the queue's turn. Its response is therefore added to the backlog
+        // The awaiting read continues inline, when the queue reaches it. Its response is therefore added to the backlog
         // before many more reads start.
         var turn = new TaskCompletionSource();
         var place = _reads.Add(() => turn.TrySetResult());

@@ -11,7 +11,8 @@ namespace Quorate.Server;
 /// <param name="isForReads">Runs on <see cref="ThreadScheduler.Reads"/> instead of the thread pool.</param>
 internal sealed class WorkQueue(Func<bool>? isPaused = null, bool isForReads = false) : IThreadPoolWorkItem
 {
-    // A turn is limited by item count as well as time, because a short item may queue a lot of further work.
+    // The most items to run before giving up the thread. A time limit alone is not enough, because a short item may
+    // queue a lot of further work.
     private const int PiecesPerTurn = 16;
 
     private readonly Lock _gate = new();

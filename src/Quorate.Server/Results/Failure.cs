@@ -137,7 +137,9 @@ internal sealed record Failure(FailureCode Code, string Message)
     /// <summary>Marks the request as partly applied, even if its code usually means that it had no effect.</summary>
     public bool IsPartlyDone { get; init; }
 
-    /// <summary>The store's result, if the failure concerns a transaction, a claim or a request id.</summary>
+    /// <summary>
+    /// The store's result, if the failure concerns a transaction, a compaction pin, a key reservation or a request id.
+    /// </summary>
     public ApplyResult? Result { get; init; }
 
     /// <summary>

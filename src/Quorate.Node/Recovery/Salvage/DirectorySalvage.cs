@@ -18,7 +18,8 @@ internal sealed class DirectorySalvage
     private readonly List<ulong> _segments;
     private readonly EntryId _newest;
 
-    // The readable snapshots, newest first. Before directory format 4 they held the whole state, and have no root.
+    // The readable snapshots, newest first. Root lists a snapshot's segment files. It is null for a snapshot from
+    // before directory format 4, which holds the whole state in one file.
     private readonly List<(EntryId Last, CheckpointRoot? Root)> _snapshots = [];
 
     /// <summary>Reads the WAL and the snapshot files. The caller holds the directory's lock.</summary>

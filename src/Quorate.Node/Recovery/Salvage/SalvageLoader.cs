@@ -16,7 +16,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
     private VersionId _last;
     private long _rows;
 
-    /// <summary>Loads the segments that a root lists.</summary>
+    /// <summary>Loads the segment files that a checkpoint lists.</summary>
     public void Load(CheckpointRoot root)
     {
         machine.BeginRestore();
@@ -40,10 +40,10 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
         Complete(root.Meta, root.Tables);
     }
 
-    /// <summary>Loads whatever the segment files hold, because the root that lists them is lost.</summary>
+    /// <summary>Loads whatever the segment files hold, because the checkpoint file that lists them is lost.</summary>
     /// <param name="ids">The files. They overlap if some were being rewritten.</param>
-    /// <param name="applied">The last entry that the lost root included.</param>
-    /// <param name="older">An older root for the leases, users and roles, if there is one.</param>
+    /// <param name="applied">The last entry that the lost checkpoint included.</param>
+    /// <param name="older">An older checkpoint for the leases, users and roles, if there is one.</param>
     public void LoadWithoutRoot(IEnumerable<ulong> ids, LogIndex applied, CheckpointRoot? older)
     {
         machine.BeginRestore();

@@ -14,7 +14,7 @@ internal sealed class SegmentSalvage
     /// <summary>Reads a segment, verifies its live values, and reports its damage.</summary>
     /// <param name="source">The directory.</param>
     /// <param name="id">The segment.</param>
-    /// <param name="info">Its entry in a checkpoint's root; null if the root is lost.</param>
+    /// <param name="info">Its entry in the checkpoint's list of segments; null if that list is lost.</param>
     public SegmentSalvage(SalvageSource source, ulong id, SegmentInfo? info)
     {
         var path = Path.Join(source.SnapshotPath, SnapshotFormat.SegmentNameOf(id));

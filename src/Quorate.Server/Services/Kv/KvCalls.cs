@@ -211,8 +211,8 @@ internal sealed class KvCalls(
         }
     }
 
-    // Waits until the claim table changes. A write that is blocked by a transaction's key reservation waits here,
-    // outside the log, so that its caller sees only a delay.
+    // Waits until the table of key reservations and compaction pins changes. A write that is blocked by a transaction's
+    // key reservation waits here, outside the log, so that its caller sees only a delay.
     private async ValueTask<bool> ClaimsChangeAsync(ClaimTable claims, CallOptions options)
     {
         var local = options with { Level = ReadLevel.Stale, Unsent = null };

@@ -5,8 +5,9 @@ using Quorate.Storage;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// A range that is read in pieces, all at one revision. Unless it is pinned, each piece is authorized again and has its
-/// own view, so a slow client holds none of the store's memory. A compaction between two pieces can then fail the read.
+/// A range that is read in pieces, all at one revision. Unless the read keeps one view open ("pinned"), each piece is
+/// authorized again and has its own view, so a slow client holds none of the store's memory. A compaction between two
+/// pieces can then fail the read.
 /// </summary>
 internal sealed class RangeReading
 {

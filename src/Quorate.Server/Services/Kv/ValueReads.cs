@@ -23,7 +23,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
     /// <summary>Decides where reads run.</summary>
     public WorkScheduler Scheduler => scheduler;
 
-    /// <summary>Whether a query may wait for the disk. This call never does.</summary>
+    /// <summary>Whether a query may wait for the disk. The check itself never waits for it.</summary>
     /// <remarks>
     /// An expensive read checks only its first keys. A full check would double its cost, and a wrong guess delays only
     /// other expensive reads.
@@ -66,7 +66,8 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
     }
 
     /// <summary>
-    /// Runs a read inline, or on a disk thread if it is cold. Keep its view open until the read completes.
+    /// Runs a read inline, or on a disk thread if it may wait for the disk. Keep its view open until the read
+    /// completes.
     /// </summary>
     /// <param name="isCold">Whether it is expected to wait for the disk.</param>
     /// <param name="state">Passed to <paramref name="read"/>, so that an inline read allocates nothing.</param>

@@ -16,7 +16,7 @@ internal static class WriteIds
         $"{Header} must be a slot, a sequence number and a floor, each as 16 hexadecimal digits and greater than 0");
 
     /// <summary>
-    /// Returns the floor that a client includes in new write ids: the log index that this member has applied.
+    /// Returns this member's applied log index, which a client includes in new write ids as their "floor" part.
     /// </summary>
     public static long FloorAt(ReadPipeline reads, Caller caller)
     {

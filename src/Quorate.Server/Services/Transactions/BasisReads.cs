@@ -30,8 +30,8 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
     }
 
     /// <summary>
-    /// Returns a basis that includes this member's whole log. Returns null if the log is too far ahead of the view, or
-    /// if applying its entries needs an unreadable value.
+    /// Returns a transaction base state that includes this member's whole log. Returns null if the log is too far ahead
+    /// of the view, or if applying its entries needs an unreadable value.
     /// </summary>
     public async ValueTask<Basis?> FindEndOfLogAsync(ReadView view, CallOptions options)
     {
@@ -86,12 +86,12 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         }
     }
 
-    /// <summary>Waits until a basis is committed and applied here.</summary>
+    /// <summary>Waits until the state that a transaction has read is committed and applied here.</summary>
     public ValueTask<Outcome<Revision>> ConfirmAsync(Basis basis, CallOptions options) =>
         AtBasisAsync<Revision>(basis, Privilege.AnyUser, static view => new(view.Revision), ahead: null, options);
 
-    // Applies the log tail to a copy of the view, and reads from that copy. Returns null if the entries cannot be
-    // applied; the caller then uses the committed state.
+    // Applies the unapplied log entries to a copy of the view, and reads from that copy. Returns null if the entries
+    // cannot be applied; the caller then uses the committed state.
     private async ValueTask<T?> WithTailAsync<T>(
         ReadView view, CommittedEntry[] tail, Func<TailView, T> read, CallOptions options)
     {

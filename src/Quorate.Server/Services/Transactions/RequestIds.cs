@@ -4,10 +4,10 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Hashes request ids of any length into the fixed-size fields of a command head.</summary>
+/// <summary>Hashes request ids of any length into the fixed-size fields of a command header.</summary>
 internal static class RequestIds
 {
-    /// <summary>The command head for a request id; the default head if the id is empty.</summary>
+    /// <summary>The command header for a request id; the default header if the id is empty.</summary>
     public static CommandHead HeadOf(ReadOnlySpan<byte> id)
     {
         if (id.IsEmpty)

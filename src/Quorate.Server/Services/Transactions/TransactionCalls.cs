@@ -26,7 +26,9 @@ internal sealed class TransactionCalls(
         ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs)
         : null;
 
-    /// <summary>The pins and reservations. They name other users' keys, so only the root role sees them.</summary>
+    /// <summary>
+    /// Lists the compaction pins and key reservations. They name other users' keys, so only the root role sees them.
+    /// </summary>
     public IEnumerable<Claim> ListClaims(Caller caller) =>
         (member.CheckServing() ?? auth.Check(caller, Privilege.Root)) is null ? member.Status.Claims.Claims : [];
 
@@ -128,7 +130,9 @@ internal sealed class TransactionCalls(
             : await ClaimAsync(new ClaimCommand(transactionId, Revision.None, timeToLiveMs, label, spans), options);
     }
 
-    /// <summary>Pins a revision, by default the latest, and returns it. A TTL of 0 selects the maximum.</summary>
+    /// <summary>
+    /// Protects a revision (by default the latest) from compaction, and returns it. A TTL of 0 selects the maximum.
+    /// </summary>
     public ValueTask<Outcome<Revision>> PinAsync(
         ulong transactionId, Revision revision, long timeToLiveMs, string label, CallOptions options)
     {
@@ -136,7 +140,7 @@ internal sealed class TransactionCalls(
         return ClaimAsync(new ClaimCommand(transactionId, revision, timeToLiveMs, label, []), options);
     }
 
-    /// <summary>Releases the pins and reservations of a transaction.</summary>
+    /// <summary>Releases the compaction pins and key reservations of a transaction.</summary>
     public ValueTask<Outcome<ApplyResult>> ReleaseAsync(ulong transactionId, CallOptions options) =>
         kv.WriteAsync(new ReleaseCommand(transactionId), options);
 

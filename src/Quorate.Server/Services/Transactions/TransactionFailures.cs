@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>The errors of transactions, pins, reservations and request ids.</summary>
+/// <summary>The errors of transactions, compaction pins, key reservations and request ids.</summary>
 internal static class TransactionFailures
 {
     /// <summary>The uncommitted entries that a transaction has read cannot be shown to be committed.</summary>

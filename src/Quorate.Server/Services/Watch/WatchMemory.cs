@@ -61,7 +61,8 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
     {
         lock (_gate)
         {
-            // Require at most half of the budget to be free, or a very large revision would wait until all of it is.
+            // Never require more than half of the budget to be free. Otherwise a very large revision would have to wait
+            // until the whole budget is unused.
             var required = Math.Min(bytes, _account.Budget.DataLimit / 2);
             var prepaid = Math.Min(_setAside, required);
             if (!_isDisposed && (prepaid == required || _account.TryAdd(MemoryUse.Data, required - prepaid, prepaid)))

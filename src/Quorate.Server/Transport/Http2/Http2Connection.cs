@@ -227,8 +227,8 @@ internal sealed class Http2Connection
             }
         }
 
-        // Several requests in one read suggest that other connections have some too. Defer the node loop's turn, so
-        // that it handles them together.
+        // Several requests in one read suggest that other connections have some too. Defer the node loop's next
+        // iteration, so that it handles them together.
         var requests = (_receiver.LastStreamId - streamBefore) / 2;
         if (requests > 1 && _turns is not null && burst.TakeTurn() is { } turn)
         {

@@ -210,8 +210,8 @@ internal sealed partial class Http2Sender
         }
     }
 
-    // gRPC clients report this code as RESOURCE_EXHAUSTED. Unlike REFUSED_STREAM it does not claim that nothing was
-    // done.
+    // gRPC clients report ENHANCE_YOUR_CALM as RESOURCE_EXHAUSTED. Unlike REFUSED_STREAM it does not claim that nothing
+    // was done.
     private void Drop(Http2Stream stream) => Reset(stream, Http2Error.EnhanceYourCalm);
 
     // No state is kept for a rejected stream, so the response body is omitted if flow control would delay it.

@@ -4,8 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace Quorate.Server;
 
 /// <summary>
-/// Counts failed handshakes and logs a few. Each minute, a cause is logged once per host, and each reason has its own
-/// quota of lines, so that a flood of one kind does not hide the others.
+/// Counts failed TLS handshakes, and logs them with a rate limit. The same error from the same host is logged once per
+/// minute. Each <see cref="TlsFailure.Reason"/> also has its own limit of log lines per minute, so that a flood of one
+/// kind of failure does not hide other kinds.
 /// </summary>
 internal sealed class HandshakeFailures(TlsRole role, ILogger logger, TimeProvider time)
 {
@@ -47,7 +48,7 @@ internal sealed class HandshakeFailures(TlsRole role, ILogger logger, TimeProvid
     /// <summary>Records the failure of a connection to a host.</summary>
     public void Add(TlsFailure failure, string host) => Add(failure, host, host);
 
-    /// <summary>Starts a new window if the current one is over, and logs how many failures it omitted.</summary>
+    /// <summary>Once a minute has passed, resets the rate limit and logs how many failures were not logged.</summary>
     public void Flush()
     {
         long omitted;

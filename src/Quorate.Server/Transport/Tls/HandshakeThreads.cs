@@ -28,7 +28,8 @@ internal sealed class HandshakeThreads(string name, int count)
     /// <summary>Continues the awaiting method on one of the threads, until it next has to wait.</summary>
     /// <param name="address">The remote address.</param>
     /// <param name="isUnderway">
-    /// Whether the handshake has begun. Its steps go first: under overload, work that is done should not be wasted.
+    /// Whether the handshake has begun. If so, it runs before new handshakes from the same address, so that overload
+    /// does not waste the work already done.
     /// </param>
     public Switch EnterAsync(IPAddress address, bool isUnderway) => new(this, address, isUnderway);
 

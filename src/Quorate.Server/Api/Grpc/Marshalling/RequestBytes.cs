@@ -18,7 +18,7 @@ internal sealed class RequestBytes
 
     public int Length { get; }
 
-    /// <summary>Reads the fields. What it returns is valid until <see cref="Release"/>.</summary>
+    /// <summary>A reader of the request's protobuf fields, whose bytes are valid until <see cref="Release"/>.</summary>
     public FieldReader Fields => new(_buffer, 0, Length);
 
     public IMessage Message => field ??= _parser.ParseFrom(_buffer, 0, Length);
