@@ -45,7 +45,7 @@ public class StoreBenchmarks
         _store.Dispose();
     }
 
-    /// <summary>Applies one batch and publishes one root. The reported time is per put.</summary>
+    /// <summary>Applies a batch of puts and makes it visible to readers. The reported time is per put.</summary>
     [Benchmark(OperationsPerInvoke = PutsPerBatch)]
     public void Put() => Apply(first: Next(), step: 7_919);
 

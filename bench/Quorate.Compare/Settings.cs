@@ -6,13 +6,13 @@ namespace Quorate.Compare;
 /// <param name="Contenders">The systems to compare. The first is the baseline for ratios.</param>
 /// <param name="Subject">What is measured.</param>
 /// <param name="Rows">The selected workloads.</param>
-/// <param name="Seconds">The duration of one turn.</param>
-/// <param name="SustainedSeconds">The duration of the sustained row.</param>
-/// <param name="Rounds">The number of turns per contender and row.</param>
+/// <param name="Seconds">The duration of one run of a workload against one contender.</param>
+/// <param name="SustainedSeconds">The duration of the sustained workload.</param>
+/// <param name="Rounds">The number of runs per contender and workload.</param>
 /// <param name="Keys">The number of keys loaded before measuring.</param>
 /// <param name="PortBase">The first port.</param>
 /// <param name="LoadExecutable">A prebuilt load generator; null to publish one.</param>
-/// <param name="Keep">Whether the page is written to bench/results.</param>
+/// <param name="Keep">Whether the report is written to bench/results.</param>
 internal sealed record Settings(
     IReadOnlyList<Contender> Contenders, Subject Subject, IReadOnlyList<Workload> Rows, int Seconds,
     int SustainedSeconds, int Rounds, int Keys, int PortBase, string? LoadExecutable, bool Keep)
@@ -56,7 +56,7 @@ internal sealed record Settings(
     /// <summary>Whether the run omits the baseline system. Ratios are then relative to the first contender.</summary>
     public bool IsAlone { get; private init; }
 
-    /// <summary>Whether each row gets an extra turn that counts system calls.</summary>
+    /// <summary>Whether each workload gets an extra run that counts system calls.</summary>
     public bool CountsSyscalls { get; private init; }
 
     /// <summary>The contenders other than the baseline.</summary>
@@ -150,7 +150,7 @@ internal enum Subject
     TlsCost,
 }
 
-/// <summary>One of the systems that are compared. <c>IsNative</c>: it is compiled ahead of time.</summary>
+/// <summary>One of the systems that are compared. <c>IsNative</c> is true if it is compiled ahead of time.</summary>
 internal sealed record Contender(string Name, Build Build, bool IsNative)
 {
     public bool IsEtcd { get; init; }

@@ -169,7 +169,8 @@ internal sealed class Side : IAsyncDisposable
         var load = await RunAsync(workload, seconds, async () => before = await ReadUsageAsync(leader));
         var idle = await SettleAsync(workload.IsWrite);
 
-        // Neither the wait for a checkpoint nor serving the metrics is part of the workload's CPU time.
+        // Subtract the CPU time that the nodes used while idle. Read it before fetching the metrics, so that serving
+        // them is not counted either.
         var cpu = (Cluster.ProcessorTime - idle).TotalMicroseconds;
         var after = await ReadUsageAsync(leader);
         return (load, (after with { CpuMicroseconds = cpu }).Since(before!));

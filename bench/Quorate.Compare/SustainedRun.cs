@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Quorate.Compare;
 
-/// <summary>Compacts a cluster periodically during a long turn, and samples its memory and disk use.</summary>
+/// <summary>Compacts a cluster periodically during a long run, and samples its memory and disk use.</summary>
 internal sealed class SustainedRun(Side side, int seconds)
 {
     private readonly int _compactionSeconds = Math.Clamp(seconds / 20, 1, 30);
@@ -14,7 +14,7 @@ internal sealed class SustainedRun(Side side, int seconds)
     public string Trend => $"{seconds} s, compacted every {_compactionSeconds} s; means by thirds: anonymous memory "
         + $"{ByThirds(sample => sample.Memory)} MB, disk {ByThirds(sample => sample.Disk)} MB";
 
-    /// <summary>Runs for the duration of the turn, and returns the number of failed compactions.</summary>
+    /// <summary>Compacts and samples until the run ends. Returns the number of failed compactions.</summary>
     public async Task<int> CompactAndSampleAsync()
     {
         var clock = Stopwatch.StartNew();

@@ -2,7 +2,7 @@ using Quorate.Eng;
 
 namespace Quorate.Compare;
 
-/// <summary>Compares each contender with mutual TLS and a user's token against itself in plaintext.</summary>
+/// <summary>Measures each contender twice: in plaintext, and with mutual TLS and an auth token.</summary>
 internal sealed class TlsCost(Settings settings, Report report)
 {
     private const int WarmUpSeconds = 3;

@@ -99,7 +99,7 @@ internal sealed class Connection(int number, LoadOptions options, Dialer dialer,
         return value;
     }
 
-    // False when nothing is in flight and nothing is left to send.
+    // Queues requests up to the pipeline depth. Returns false if none is in flight and none is left to send.
     private bool Refill(IWire wire)
     {
         var now = Stopwatch.GetTimestamp();

@@ -376,7 +376,8 @@ internal sealed class GrpcWire : IWire
         }
     }
 
-    // The header name may be plain or Huffman-coded. Its value, one or two digits, is too short to be coded.
+    // Finds grpc-status in the trailers. The name may be plain or Huffman-coded. The value has only one or two digits,
+    // which is too short to be Huffman-coded.
     private static string StatusIn(ReadOnlySpan<byte> trailers)
     {
         foreach (var name in (ReadOnlySpan<byte[]>)[

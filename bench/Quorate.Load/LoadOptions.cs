@@ -47,7 +47,7 @@ internal sealed record LoadOptions
     /// <summary>Whether to use etcd's gRPC API instead of the simple HTTP/1.1 API.</summary>
     public bool IsGrpc { get; init; }
 
-    /// <summary>Streams that watch while the load is measured, each on a connection of its own.</summary>
+    /// <summary>The number of watch streams during the measurement. Each has its own connection.</summary>
     public int WatchStreams { get; init; }
 
     /// <summary>The number of watchers per stream. Each watches all keys.</summary>

@@ -70,7 +70,8 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
             limit is null ? clock.Elapsed : elapsed, Environment.CpuUsage.TotalTime - cpuBefore, Sum(connections));
     }
 
-    // Clients keep their connections, so a short run must not be charged for connecting and for TLS handshakes.
+    // Connects before the measurement starts. Real clients reuse their connections, so connection setup and TLS
+    // handshakes must not count toward the result.
     private async Task<List<Connection>> ConnectAsync(Work work, CancellationToken cancellationToken)
     {
         var count = options.ConnectionCount;

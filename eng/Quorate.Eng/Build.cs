@@ -1,6 +1,6 @@
 namespace Quorate.Eng;
 
-/// <summary>An executable that nodes are started from: the first words of their command line.</summary>
+/// <summary>An executable that runs nodes. <c>Command</c> is the command line without the node's flags.</summary>
 public sealed record Build(IReadOnlyList<string> Command)
 {
     private const string InCheckout = "src/Quorate.Cli/bin/Release/net10.0";

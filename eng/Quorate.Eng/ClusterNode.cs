@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Quorate.Eng;
 
-/// <summary>One real node: a process, its directory, and its log beside it.</summary>
+/// <summary>A node that runs as a separate process, with its data directory and log file.</summary>
 public sealed class ClusterNode(
     string name, int clientPort, int peerPort, string folder, Build build, string scheme = "http")
 {

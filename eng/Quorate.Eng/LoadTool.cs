@@ -24,7 +24,7 @@ public sealed class LoadTool
     public static LoadTool Published(string executable, Cluster cluster) =>
         new(cluster, Path.GetExtension(executable) == ".dll" ? ["dotnet", executable] : [executable]);
 
-    /// <summary>The same tool against another cluster.</summary>
+    /// <summary>Returns a load generator that runs the same executable against another cluster.</summary>
     public LoadTool For(Cluster other) => new(other, _command);
 
     /// <summary>One run with the options given; its progress goes to our stderr.</summary>

@@ -169,7 +169,7 @@ internal sealed class Crowds(CheckContext context) : ICheck
         }
     }
 
-    // Clients that start calls and never finish them.
+    // Simulates clients that start calls and never finish them.
     private async Task UnreadAsync(Scene scene)
     {
         const int Calls = 5000;

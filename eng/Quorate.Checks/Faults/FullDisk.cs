@@ -7,10 +7,10 @@ using Quorate.Protocol;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Fills the disk of one node of three under load; with --leader, the leader's. Writes and reads must continue at all
-/// three, and the node must catch up once there is space. Then it fills the disk of a lone node beyond its reserve, up
-/// to the last --left-kib. A delete and a compaction must free enough space for writes to resume, even with no
-/// byte left. The disk is a small tmpfs.
+/// Fills the disk (a small tmpfs) of one of three nodes under load; --leader selects the leader. All three must keep
+/// serving reads and writes, and the full node must catch up once it has space. The check then fills the disk of a
+/// single-node cluster, including its reserve, until only --left-kib is free. A delete and a compaction must free
+/// enough space for writes to resume, even if the disk is completely full.
 /// </summary>
 internal sealed class FullDisk(CheckContext context) : ICheck
 {

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Kills the leader repeatedly under load. It must catch up after each restart, no write may be lost, and writes may
-/// stop for at most 500 ms. With --in-order, the leader gets SIGTERM instead and the limit is 200 ms.
+/// Kills the leader repeatedly under load. The killed node must catch up after each restart, no write may be lost, and
+/// writes may stop for at most 500 ms. With --in-order, the leader gets SIGTERM instead and the limit is 200 ms.
 /// </summary>
 internal sealed class KillLeader(CheckContext context) : ICheck
 {

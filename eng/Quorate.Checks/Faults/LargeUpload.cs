@@ -5,9 +5,9 @@ using Quorate.Protocol;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Checks that a node uploads a scheduled backup that is larger than its memory, and that the object holds every key.
-/// The node runs in a memory cgroup. Where none can be created, and with --no-cgroup, its anonymous
-/// memory is compared with the limit instead.
+/// Checks that a node can upload a scheduled backup larger than its memory, and that the S3 object holds every key. The
+/// node runs in a memory cgroup. If no cgroup can be created, or with --no-cgroup, the node's anonymous memory is
+/// compared with the limit instead.
 /// </summary>
 internal sealed class LargeUpload(CheckContext context) : ICheck
 {

@@ -111,7 +111,7 @@ internal sealed class MemoryBudget(CheckContext context) : ICheck
 
     private static byte[] Rpc(string method) => HeadersOf($"/etcdserverpb.{method}");
 
-    // Uses new connections. Returns the error, if any.
+    // Sends one round of a well-behaved client's requests over new connections. Returns the error, if any.
     private static async Task<string> ModestRoundAsync(string url)
     {
         using var channel = GrpcChannel.ForAddress(url);

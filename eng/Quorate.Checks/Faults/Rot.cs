@@ -5,10 +5,10 @@ using System.Text;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Damages each kind of file of a node, once while it runs and once while it is stopped. A member of a cluster under
-/// load must come back with everything. It is killed after damage while it runs, since many files are read only at
-/// startup. A lone node must repair what it still has in memory, never return a wrong value, and otherwise name the
-/// damage.
+/// Damages each kind of data file, once while the node runs and once while it is stopped. In a cluster under load, the
+/// node must recover all data. If it was running, it is killed after the damage, because many files are read only at
+/// startup. A single-node cluster must repair the files whose content it still has in memory, report any other damage,
+/// and never return a wrong value.
 /// </summary>
 internal sealed class Rot(CheckContext context) : ICheck
 {
@@ -366,7 +366,9 @@ internal sealed class Rot(CheckContext context) : ICheck
         }
     }
 
-    /// <summary>A way to damage a file. The action gets its path and the marked value.</summary>
+    /// <summary>
+    /// A way to damage a file. <c>Damage</c> receives the file's path and the value that <c>MarkAsync</c> wrote.
+    /// </summary>
     private sealed record Kind(string Name, string Pattern, Action<string, string> Damage)
     {
         public bool IsOldest { get; init; }

@@ -68,7 +68,8 @@ internal sealed class Serializability(CheckContext context) : ICheck
         return Cluster.WaitAsync("commits", Patience, () => load.Count(TxnEnd.Committed) >= wanted);
     }
 
-    // Uses only the status, because a write outside the recorded history would be an anomaly.
+    // Finds the leader by polling the status. A test write would be missing from the recorded history, so the
+    // serializability check would report it as an anomaly.
     private async Task<ClusterNode> FindLeaderAsync(ClusterNode? but)
     {
         ClusterNode? found = null;

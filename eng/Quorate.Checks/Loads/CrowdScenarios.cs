@@ -21,7 +21,7 @@ internal sealed class CrowdScenarios(ClusterNode node) : IDisposable
 
     private KV.KVClient Kv => new(_channel);
 
-    /// <summary>Deletes 200,000 keys beside prefix watchers that match none of them.</summary>
+    /// <summary>Deletes 200,000 keys while many watchers watch other prefixes.</summary>
     public async Task<Measurement[]> PrefixWatchersAsync(int watchers)
     {
         await FillAsync("data/", 200_000);

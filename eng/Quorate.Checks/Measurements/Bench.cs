@@ -5,8 +5,8 @@ using System.Runtime.InteropServices;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Measures three real nodes. million: memory and WAL growth. values: values of 1 MB over one key. table and restart
-/// run bench/compare on one build, without etcd.
+/// Measures three real nodes. The "million" mode measures memory and WAL growth, and "values" overwrites one key with 1
+/// MB values. The "table" and "restart" modes run bench/compare on one build, without etcd.
 /// </summary>
 internal sealed class Bench(CheckContext context) : ICheck
 {

@@ -3,8 +3,8 @@ using System.Xml.Linq;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Measures Quorate beside a small store on DotNext's Raft, in alternating turns. --http-peers selects DotNext's HTTP
-/// transport instead of TCP. No request may fail.
+/// Compares Quorate with a small store built on DotNext's Raft, in alternating runs. --http-peers selects DotNext's
+/// HTTP transport instead of TCP. No request may fail.
 /// </summary>
 internal sealed class DotNext(CheckContext context) : ICheck
 {
@@ -60,7 +60,8 @@ internal sealed class DotNext(CheckContext context) : ICheck
         return sides.All(side => side.Runs.All(runs => runs.All(run => run.Errors == 0)));
     }
 
-    // Runs one turn. Only Quorate keeps history, which is compacted so that every turn starts with the same amount.
+    // Runs one workload against one system. Only Quorate keeps history, which is compacted so that every run starts
+    // with the same amount.
     private async Task<LoadReport> TurnAsync(
         LoadTool load, Side side, string kind, int outstanding, params string[] more)
     {

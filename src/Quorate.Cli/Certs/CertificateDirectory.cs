@@ -48,7 +48,7 @@ internal sealed class CertificateDirectory(string path)
         Read(KeyFile(stem), "an unencrypted EC or RSA private key in PEM format", CertificateFiles.LoadKey);
 
     /// <summary>Returns null if the file does not exist.</summary>
-    /// <exception cref="IOException">It is invalid, or belongs to another CA.</exception>
+    /// <exception cref="IOException">The revocation list is invalid, or belongs to another CA.</exception>
     public RevocationList? ReadRevocations(X509Certificate2 authority)
     {
         var file = System.IO.Path.Exists(RevocationFile) ? TlsFile.Read("the revocation list", RevocationFile) : null;

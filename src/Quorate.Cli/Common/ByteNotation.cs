@@ -84,7 +84,7 @@ internal sealed class ByteNotation
     /// <summary>The range of keys that could complete a partial word; null if the word is invalid.</summary>
     public KeyRange? KeysThatBegin(string begun)
     {
-        // An odd hexadecimal digit at the end matches sixteen byte values.
+        // With an odd number of hexadecimal digits, the last byte is incomplete: "a" matches a0 through af.
         var (least, greatest) = begun.StartsWith('"') ? ($"{begun}\"", $"{begun}\"")
             : _isHexadecimal && begun.Length % 2 == 1 ? ($"{begun}0", $"{begun}f")
             : (begun, begun);

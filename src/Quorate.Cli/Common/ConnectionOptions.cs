@@ -72,7 +72,8 @@ internal sealed record ConnectionOptions
             SilenceMax = silence > LeastSilence ? silence : LeastSilence,
         };
 
-        // Failing over can make the outcome of a pending write unknown, so a longer timeout also delays the failover.
+        // Failing over can make the outcome of a pending write unknown. So if the user allows a long timeout, wait
+        // longer for a stalled node before failing over.
         return FailsOverEarly || silence <= options.StallTimeout ? options : options with { StallTimeout = silence };
     }
 
@@ -96,7 +97,7 @@ internal sealed record ConnectionOptions
     /// <summary>How long to retry after an error; zero if the request may have taken effect.</summary>
     /// <param name="fault">The error.</param>
     /// <param name="asksThisNode">
-    /// Whether the request concerns this node's own role, so that an election is not awaited.
+    /// Whether the request concerns the node's own role, in which case <see cref="ElectionWait"/> does not apply.
     /// </param>
     public TimeSpan RetryLimit(QuorateException fault, bool asksThisNode = false)
     {

@@ -24,7 +24,10 @@ internal static class HomePath
             ? Path.Join(home, path.AsSpan(1).TrimStart(['/', Path.DirectorySeparatorChar]))
             : path;
 
-    /// <summary>Expands a path that may be created, and never creates <c>~bob</c> or <c>$HOME</c>.</summary>
+    /// <summary>
+    /// Expands <c>~</c> in a path that may be created. It rejects a new path that starts with <c>~bob</c> or
+    /// <c>$HOME</c>, which would create a directory with that literal name.
+    /// </summary>
     /// <exception cref="CommandException">The path does not exist and is a URL or other shell syntax.</exception>
     public static string ExpandNew(string flag, string path, Func<string, string?> environment)
     {

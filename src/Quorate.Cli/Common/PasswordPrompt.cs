@@ -9,7 +9,7 @@ internal static class PasswordPrompt
 
     /// <summary>Returns the password, or null at the end of the input.</summary>
     /// <param name="context">The terminal. The prompt goes to standard error, and only if a person is typing.</param>
-    /// <param name="prompt">Such as <c>Password: </c>.</param>
+    /// <param name="prompt">The prompt, such as <c>Password: </c>.</param>
     /// <exception cref="CommandException">The user pressed Ctrl-C.</exception>
     public static string? Read(CliContext context, string prompt)
     {

@@ -13,7 +13,7 @@ internal static class PortOwner
     /// <summary>Why the port cannot be bound, as a clause; null if it is free.</summary>
     public static string? WhyTaken(IPAddress address, int port) => Judge(address, port)?.Why;
 
-    /// <summary>Like <see cref="WhyTaken"/>, with a remedy for a user who can choose another port.</summary>
+    /// <summary>Returns why the port cannot be bound and what the user can do about it; null if it is free.</summary>
     public static (string Why, string Remedy)? Judge(IPAddress address, int port)
     {
         try

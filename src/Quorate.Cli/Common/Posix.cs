@@ -13,7 +13,7 @@ internal static partial class Posix
     private const short PollWritable = 0x4;
     private const short PollErrorOrHangUp = 0x8 | 0x10;
 
-    // Linux and the BSDs, including macOS, number these two differently.
+    // SIGSTOP and SIGCONT have different numbers on Linux than on macOS and the other BSDs.
     public static int Sigstop => OperatingSystem.IsLinux() ? 19 : 17;
 
     public static int Sigcont => OperatingSystem.IsLinux() ? 18 : 19;

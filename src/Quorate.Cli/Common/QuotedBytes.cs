@@ -32,7 +32,8 @@ internal static class QuotedBytes
     }
 
     /// <summary>
-    /// The index after the quote that closes the one at <paramref name="start"/>; -1 if there is none.
+    /// Returns the index just after the quoted string that begins at <paramref name="start"/>, or -1 if it has no
+    /// closing quote.
     /// </summary>
     public static int FindEnd(string line, int start)
     {

@@ -11,7 +11,7 @@ internal static class TableText
     private const string Gap = "  ";
     private const string CutMark = "...";
 
-    // A cell that is truncated further than this is useless.
+    // The minimum width of a truncated cell. A narrower one would be useless.
     private const int CutMin = 12;
 
     /// <summary>Returns the header line and the rows, without trailing spaces.</summary>

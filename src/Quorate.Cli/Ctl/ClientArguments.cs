@@ -50,7 +50,7 @@ internal static class ClientArguments
         var settled = command.Options.Any(IsShared) ? SettleSwitches(rest, command) : SpellSwitches(rest, command);
         return [.. path, .. settled.SelectMany(DetachEmptyValue)];
 
-        // The parser ignores an empty value after "=", and would use the next word instead.
+        // Splits "--flag=" into the flag and an empty value. The parser would otherwise use the next word as the value.
         IEnumerable<string> DetachEmptyValue(string word) =>
             word.EndsWith('=') && (ClientOptions.Names.GetValueOrDefault(word[..^1]) || IsSecretFlag(word[..^1]))
             && rest.TakeWhile(other => other != EndOfOptions).Contains(word)

@@ -42,8 +42,8 @@ internal sealed class ClientCall : IAsyncDisposable
     // Whether this is the destination of make-mirror, whose errors must name the --dest- flags.
     private bool IsOtherCluster { get; init; }
 
-    /// <summary>A call with the same settings to one of these endpoints, or to a member's client URL.</summary>
-    /// <exception cref="CommandException">It is not a valid endpoint.</exception>
+    /// <summary>Creates a call with the same settings to one configured endpoint or member's client URL.</summary>
+    /// <exception cref="CommandException">The endpoint is invalid.</exception>
     public ClientCall At(string endpoint) => At(Options.ForReported(Parse(Options, endpoint)));
 
     /// <summary>A call with the same time limits to another cluster. It inherits no TLS or credentials.</summary>

@@ -150,7 +150,8 @@ internal sealed class SecurityOptions
         var path => HomePath.Expand(path.IsFlag ? path.Value : path.Value.Trim(), _context.Environment),
     };
 
-    // A variable from a file with Windows line endings ends in a carriage return. Spaces may be part of a password.
+    // Reads a flag, or else its environment variable. A variable may come from a file with Windows line endings, so
+    // trailing line breaks are trimmed. Spaces are kept, because they may be part of a password.
     private Setting? Find(ParseResult parsed, Option<string?>? option) =>
         option is null ? null
         : parsed.GetValue(option) is { } given ? new Setting(option.Name, given)

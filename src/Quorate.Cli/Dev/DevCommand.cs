@@ -65,7 +65,8 @@ internal static class DevCommand
         return command;
     }
 
-    // Synchronous, because the nodes are killed when the thread that started them exits. It must be the main thread.
+    // This method is synchronous so that it stays on the main thread. The nodes are killed when the thread that started
+    // them exits.
     private static int Run(DevPlan plan, DevEnvironment environment, CliContext context)
     {
         using var events = new DevEvents();

@@ -7,7 +7,9 @@ namespace Quorate.Cli.Dev;
 /// <param name="Event">The entry for the dashboard's timeline; null if nothing was done.</param>
 internal sealed record ControlResult(string Message, TracedEvent? Event = null);
 
-/// <summary>The commands for a node that the terminal and the dashboard share. Called by the loop only.</summary>
+/// <summary>
+/// Node commands, such as pause, shared by the terminal and the dashboard. Only <see cref="DevLoop"/> runs them.
+/// </summary>
 internal static class DevControls
 {
     public static IReadOnlyList<string> Verbs { get; } = ["kill", "start", "pause", "resume", "isolate", "reconnect"];

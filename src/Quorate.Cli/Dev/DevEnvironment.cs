@@ -7,7 +7,8 @@ namespace Quorate.Cli.Dev;
 /// <summary>Decides which <c>QUORATE_*</c> and <c>ETCD_*</c> variables the nodes inherit.</summary>
 internal sealed class DevEnvironment
 {
-    // These describe a single node, or would keep the nodes from forming a cluster that `dev` can poll.
+    // Settings that the nodes must not inherit. They differ for each node, or would keep the nodes from forming a
+    // cluster that `dev` can poll.
     private static readonly string[] Conflicting =
     [
         "name", "data-dir", "in-memory", "config-file", "listen-client-urls", "listen-client-http-urls",

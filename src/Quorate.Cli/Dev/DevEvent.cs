@@ -1,6 +1,6 @@
 namespace Quorate.Cli.Dev;
 
-/// <summary>An input to the loop of <c>quorate dev</c>, which reacts only to these and to its timer.</summary>
+/// <summary>An input to <see cref="DevLoop"/>, which reacts only to these events and to its timer.</summary>
 internal abstract record DevEvent
 {
     private DevEvent()

@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>The loop's event queue. While it is very long, the nodes' log lines are dropped.</summary>
+/// <summary>
+/// The event queue of <see cref="DevLoop"/>. The nodes' log lines are dropped while the queue is very long.
+/// </summary>
 internal sealed class DevEvents : IDisposable
 {
     private const int WaitingMax = 4096;

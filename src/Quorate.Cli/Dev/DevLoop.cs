@@ -188,7 +188,7 @@ internal sealed class DevLoop(
         AwaitExits(StopLimit);
     }
 
-    // A second request to stop ends the waiting.
+    // Waits for the nodes to exit. Returns early if the user requests a stop again.
     private void AwaitExits(TimeSpan limit)
     {
         var started = Stopwatch.GetTimestamp();

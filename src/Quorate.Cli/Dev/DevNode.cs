@@ -6,7 +6,7 @@ using Quorate.Cli.Serve.Supervised;
 namespace Quorate.Cli.Dev;
 
 /// <summary>One node of the development cluster, with its process and its latest status.</summary>
-/// <remarks>Only the loop uses it, except that the poller sets <see cref="Status"/>.</remarks>
+/// <remarks>Only <see cref="DevLoop"/> uses this class, except that the poller sets <see cref="Status"/>.</remarks>
 internal sealed class DevNode(
     DevNodePlan plan, IReadOnlyList<string> serveArguments, DevEnvironment environment, DevEvents events,
     TraceFeed feed)

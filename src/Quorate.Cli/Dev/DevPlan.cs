@@ -71,7 +71,10 @@ internal sealed class DevPlan
         .. Certificates is null ? [] : TlsFlags.OfNode(Certificates, node.Name).SelectMany(flags => flags),
     ];
 
-    /// <summary>How to poll a node. Its own certificate may read the status even with authentication enabled.</summary>
+    /// <summary>
+    /// The client options for polling a node. With TLS they use the node's own certificate, which may read the status
+    /// even if authentication is enabled.
+    /// </summary>
     public QuorateClientOptions PollingOptions(DevNodePlan node) => new()
     {
         Endpoints = [Url(node.ClientAddress)],

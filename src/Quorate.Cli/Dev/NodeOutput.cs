@@ -72,7 +72,7 @@ internal sealed class NodeOutput
         }
         catch (JsonException)
         {
-            // The runtime itself may write here, for example when it cannot start.
+            // The line is not a trace. The .NET runtime also writes to standard output, for example if it cannot start.
             return null;
         }
     }

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Quorate.Cli.Dev;
 
 /// <summary>
-/// Continues a paused node if <c>dev</c> is killed, so that the node can notice it and stop. The guard is a shell that
-/// waits for the end of its input, which comes when this process exits for any reason.
+/// Resumes a paused node if <c>dev</c> is killed, so that the node can notice that its parent is gone and exit. The
+/// guard is a shell that waits for its standard input to close, which happens however this process exits.
 /// </summary>
 internal sealed class PauseGuard(Process shell) : IDisposable
 {

@@ -3,7 +3,7 @@ using Quorate.Cli.Common.Typing;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>A live table above an input line. This one renderer draws both.</summary>
+/// <summary>Draws a live table of the nodes, and the input line below it.</summary>
 internal sealed class TerminalFront : IDevFront
 {
     private const int MessagesMax = 500;

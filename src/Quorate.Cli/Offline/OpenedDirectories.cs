@@ -5,8 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Cli.Offline;
 
 /// <summary>
-/// The directories of a recovery, which stay locked until it ends. Those that are only surveyed are read through an
-/// overlay, so that they are never modified.
+/// The data directories that <c>quorate recover</c> uses, which stay locked until it ends. All but the one being
+/// recovered are read through an overlay file system, so that they are never modified.
 /// </summary>
 internal sealed class OpenedDirectories : IDisposable
 {
@@ -40,7 +40,7 @@ internal sealed class OpenedDirectories : IDisposable
         }
     }
 
-    /// <summary>Surveys all directories, and checks that the first is the right one to recover from.</summary>
+    /// <summary>Inspects all directories, and checks that the first is the right one to recover from.</summary>
     /// <exception cref="RecoveryRefusedException">The first directory is not the right one.</exception>
     public RecoveryPlan Judge() =>
         RecoveryPlan.Judge(DirectorySurvey.Read(Own, verifiesSegments: false), [.. _all.Skip(1).Select(ReadOther)]);

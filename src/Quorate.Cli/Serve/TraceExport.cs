@@ -17,7 +17,7 @@ internal static class TraceExport
     /// <summary>Starts exporting; disposing sends what is left.</summary>
     public static IDisposable Start(TraceSettings traces, string member, ILogger logger)
     {
-        // These read the standard OTEL_* variables.
+        // OpenTelemetry's option classes read the standard OTEL_* variables.
         var otlp = new OtlpExporterOptions { Endpoint = traces.Collector };
         var batch = otlp.BatchExportProcessorOptions;
         return Sdk.CreateTracerProviderBuilder()

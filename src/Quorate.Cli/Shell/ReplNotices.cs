@@ -3,8 +3,8 @@ using Quorate.Cli.Common;
 namespace Quorate.Cli.Shell;
 
 /// <summary>
-/// Prints messages from background tasks. They wait while a command runs, so that they never mix with its output. A
-/// watch blocks until its message is printed, so they do not accumulate.
+/// Prints messages from background tasks. Messages are held back while a command runs, so that they never mix with its
+/// output. They do not accumulate, because a watch blocks until its message is printed.
 /// </summary>
 /// <param name="context">Supplies the output streams.</param>
 /// <param name="writeAbove">Writes whole lines, above the one that is being typed.</param>

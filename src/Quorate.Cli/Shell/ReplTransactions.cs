@@ -125,7 +125,10 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
         }
     }
 
-    /// <summary>The open transaction, or else the last one if it failed.</summary>
+    /// <summary>
+    /// Returns the options and commands for <c>retry</c>: those of the open transaction, or else of the previous
+    /// transaction if it failed.
+    /// </summary>
     /// <exception cref="CommandException">No transaction can be retried safely.</exception>
     public (TransactionOptions Options, IReadOnlyList<ReplStep> Steps) FindRepeatable()
     {

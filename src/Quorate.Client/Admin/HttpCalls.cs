@@ -49,7 +49,8 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
 {
     private const int RedirectsMax = 3;
 
-    // The node reports a timeout itself, with the outcome. The client's own deadline is only for a node that hangs.
+    // Extra time for the node to report its own timeout, because that error includes the request's outcome. The
+    // client's deadline then expires only if the node hangs.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
     /// <summary>Sends a request to one endpoint or, if that is null, to the configured ones.</summary>

@@ -30,15 +30,15 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     public bool IsIdForgotten => ServerMessage == "quorate: request id forgotten";
 
     /// <summary>
-    /// Whether this kind of error occurs only when a write is applied. The server stores such a result under the write
-    /// id and returns it for every duplicate, so no earlier attempt of the write can have succeeded.
+    /// Whether this kind of error arises only while the write's log entry is applied. The server stores such an error
+    /// under the write id and returns it for every retry, so it proves that no earlier attempt succeeded.
     /// </summary>
     public bool IsRecorded => Reason is QuorateErrorReason.KeyNotFound or QuorateErrorReason.LeaseNotFound
         or QuorateErrorReason.Compacted or QuorateErrorReason.FutureRevision || IsPrefixLimit;
 
     /// <summary>
-    /// Whether the write exceeded a limit in a prefix policy. Unlike per-user limits, those are checked when the log
-    /// entry is applied.
+    /// Whether the write exceeded a limit on a key prefix. Unlike per-user limits, prefix limits are checked when the
+    /// log entry is applied.
     /// </summary>
     public bool IsPrefixLimit => Cause.Status.Detail.StartsWith(PrefixLimit, StringComparison.Ordinal);
 

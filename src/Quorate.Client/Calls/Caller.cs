@@ -31,7 +31,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
     /// <summary>
     /// How long disposal waits for the cluster to release a resource, such as a lock, that would expire anyway.
     /// </summary>
-    /// <remarks>Includes the second that a lock release waits for the holder's cancellation callbacks.</remarks>
+    /// <remarks>Includes one second for a lock release to wait for the holder's cancellation callbacks.</remarks>
     public TimeSpan CleanupTimeout => TimeSpan.FromSeconds(1 + Math.Min(options.CallTimeout.TotalSeconds, 2));
 
     /// <summary>The time until a call's deadline, never negative.</summary>

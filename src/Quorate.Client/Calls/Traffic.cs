@@ -8,7 +8,7 @@ internal sealed class Traffic
     private readonly ConcurrentDictionary<Stream, bool> _open = new();
     private long _reads;
 
-    /// <summary>Changes whenever data has arrived.</summary>
+    /// <summary>A counter that changes whenever data arrives on any of the connections.</summary>
     public long Reads => Volatile.Read(ref _reads);
 
     public void OnRead() => Interlocked.Increment(ref _reads);

@@ -15,8 +15,9 @@ internal sealed class WriteIds
     // slots of writes that are still in progress.
     private const int SlotsMax = 4096;
 
-    // How long the client caches the floor, a log index that the server reports and each write id includes. The server
-    // may reject an id if it has evicted a write newer than the floor, which becomes likelier as the floor ages.
+    // How long the client caches the write id floor: a log index that the server reports and that is sent with each
+    // write id. The server may reject an id once it has evicted the record of any write after that index, so an old
+    // floor makes a rejection more likely.
     private static readonly TimeSpan SupportLifetime = TimeSpan.FromSeconds(30);
 
     private readonly SemaphoreSlim _available = new(SlotsMax);

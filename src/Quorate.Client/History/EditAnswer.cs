@@ -4,8 +4,8 @@ namespace Quorate.Client;
 /// <param name="Header">The response header.</param>
 /// <param name="Revision">The new revision; 0 for a dry run, or if there was nothing to change.</param>
 /// <param name="Differences">The changes, in key order.</param>
-/// <param name="Skipped">The versions that are not restored because their lease has ended, without values.</param>
-/// <param name="Preview">After a dry run, the value for <see cref="EditOptions.Preview"/>.</param>
+/// <param name="Skipped">The versions that are not restored because their lease is gone. Values are omitted.</param>
+/// <param name="Preview">A dry run's token. Pass it as <see cref="EditOptions.Preview"/> to apply the changes.</param>
 public sealed record EditAnswer(
     AnswerHeader Header, long Revision, IReadOnlyList<KeyDifference> Differences, IReadOnlyList<KeyValue> Skipped,
     Bytes Preview) : Answer(Header);

@@ -78,7 +78,8 @@ public interface IKvClient
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <returns>The response header.</returns>
     /// <exception cref="QuorateException">
-    /// The revision is already compacted, in the future or above a pin, or the cluster is unavailable.
+    /// The revision is already compacted or in the future, an open transaction protects an older revision from
+    /// compaction, or the cluster is unavailable.
     /// </exception>
     Task<Answer> CompactAsync(
         long revision, bool waitForSpace = false, CancellationToken cancellationToken = default);

@@ -17,7 +17,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     private readonly CancellationTokenSource _ends = new();
     private readonly Lazy<Task> _running;
 
-    /// <summary>Creates a keeper, which opens its stream when the first lease is added.</summary>
+    /// <summary>Creates an instance. The keep-alive stream opens when the first lease is added.</summary>
     public LeaseKeeper(EndpointPool endpoints, QuorateClientOptions options)
     {
         _endpoints = endpoints;

@@ -17,8 +17,8 @@ internal sealed class Hold : IHeldLock, ILeadership
     private readonly Release _release;
     private volatile Task _notified = Task.CompletedTask;
 
-    // The tickets whose keys this hold deletes on release: its own, and any that it has inherited from failed
-    // acquisitions that shared its key.
+    // The queue entries to delete on release: this caller's own, and any inherited from failed acquisitions that used
+    // the same key.
     private volatile Ticket[] _owned;
 
     /// <summary>Creates a hold. It is added to the client's table later, when it joins the queue.</summary>
@@ -143,8 +143,8 @@ internal sealed class Hold : IHeldLock, ILeadership
     /// <summary>Leaves the queue after a failed acquisition.</summary>
     public Task LeaveAsync() => BeginRelease(wasAcquired: false).RunOrReportAsync().AsTask();
 
-    // Holds with the same lock name and lease share one key. Releasing an acquired lock releases all of those holds,
-    // but a failed acquisition leaves the others in place.
+    // Callers that use the same lock name and lease share one key. If one of them releases the acquired lock, all of
+    // them lose it. If one only fails to acquire it, the others keep the key.
     private Release BeginRelease(bool wasAcquired)
     {
         lock (_table.Gate)

@@ -9,7 +9,8 @@ internal sealed class HoldTable
     private bool _isClosed;
 
     /// <summary>
-    /// Guards the table, and prevents a hold from being added while another with the same key starts its release.
+    /// Guards the table. It also keeps a <see cref="Hold"/> from being added while another one with the same key is
+    /// starting its release.
     /// </summary>
     public Lock Gate { get; } = new();
 

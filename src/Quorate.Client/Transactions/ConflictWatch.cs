@@ -58,7 +58,7 @@ internal sealed class ConflictWatch(
             };
             var conflict = await calls.CheckAsync(check, [keys], _stop.Token).ConfigureAwait(false)
 
-                // No conflict means that this member lags behind the one that reported the change, so ask a quorum.
+                // If the local check finds no conflict, that member has not applied the change yet. Ask a quorum.
                 ?? await calls.CheckAsync(new CheckRequest(check) { Local = false }, [], _stop.Token)
                     .ConfigureAwait(false);
             if (conflict is not null)

@@ -11,7 +11,7 @@ namespace Quorate.Client;
 /// </remarks>
 public interface ITransaction : ITransactionReader, IAsyncDisposable
 {
-    /// <summary>Gets the ID under which the cluster lists the transaction's pin and reservation.</summary>
+    /// <summary>Gets the ID that identifies the transaction in <see cref="TransactionsAnswer.Claims"/>.</summary>
     ulong Id { get; }
 
     /// <summary>Gets the options that the transaction was started with.</summary>

@@ -37,7 +37,9 @@ public interface ITransactionClient
         Func<ITransaction, Task<T>> body, TransactionOptions? options = null,
         CancellationToken cancellationToken = default);
 
-    /// <summary>Gets the transaction limits and the active pins and reservations. Does not require a quorum.</summary>
+    /// <summary>
+    /// Gets the transaction limits and the active compaction pins and key reservations. Does not require a quorum.
+    /// </summary>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <returns>The limits, pins and reservations.</returns>
     /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>

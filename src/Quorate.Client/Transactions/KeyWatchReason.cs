@@ -9,7 +9,9 @@ public enum KeyWatchReason
     /// <summary>The key may have changed: the member installed a snapshot, or the history was compacted.</summary>
     HistoryLost,
 
-    /// <summary>It was the oldest watch when <see cref="QuorateClientOptions.KeyWatchesMax"/> was exceeded.</summary>
+    /// <summary>
+    /// This watch was the oldest when the client exceeded <see cref="QuorateClientOptions.MaxKeyWatches"/>.
+    /// </summary>
     Evicted,
 
     /// <summary>The watch reached <see cref="QuorateClientOptions.KeyWatchLifetime"/>.</summary>

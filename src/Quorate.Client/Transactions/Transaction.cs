@@ -210,7 +210,8 @@ internal sealed class Transaction : ITransaction
     private async Task OpenEarlyAsync() =>
         await ((Task)OpenAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    // All pages of a scan use one revision, even if a reservation advances the transaction's revision meanwhile.
+    // All pages of a scan use one revision. The transaction's own revision may advance meanwhile, because a transaction
+    // with priority moves to a newer one each time it reserves more keys.
     private TransactionView ViewOf(WriteSet writes, Interval? toCheck)
     {
         RequireOpen();
@@ -251,8 +252,8 @@ internal sealed class Transaction : ITransaction
     {
         if (_hasKeyWatches || _writes.Count > 0)
         {
-            // Wait for pending calls. A key watch must get its start revision before the commit, and a pin request must
-            // not arrive after the commit that should release the pin.
+            // Wait for pending calls. A key watch must get its start revision before the commit. A request to pin the
+            // revision against compaction must also arrive first, because the commit releases that pin.
             await _basis.DrainAsync(cancellationToken).ConfigureAwait(false);
         }
 

@@ -17,13 +17,13 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
     /// <summary>The snapshot that the transaction reads; null until it is chosen.</summary>
     public BasisAnswer? Current { get; private set; }
 
-    /// <summary>Whether the cluster may hold a pin or a reservation for the transaction.</summary>
+    /// <summary>Whether the cluster may hold a compaction pin or a key reservation for the transaction.</summary>
     public bool HasClaims { get; private set; }
 
     private bool IsPinDue => options.PinTime > TimeSpan.Zero
         && (_pin is not { } pin || Stopwatch.GetElapsedTime(pin.At) > pin.Time / 2);
 
-    /// <summary>Chooses the snapshot if necessary, and updates the pin and the reservation.</summary>
+    /// <summary>Chooses the snapshot if necessary, and updates the compaction pin and the key reservation.</summary>
     /// <param name="toRead">The keys that are about to be read with conflict checking, if any.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task<BasisAnswer> SettleAsync(Interval? toRead, CancellationToken cancellationToken)
@@ -58,11 +58,12 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
         _turn.Release();
     }
 
-    /// <summary>Records that a commit has released the pin and the reservation.</summary>
+    /// <summary>Records that a commit has released the compaction pin and the key reservation.</summary>
     public void OnVerdict() => HasClaims = false;
 
     /// <summary>
-    /// Releases the pin and the reservation. If that fails or takes too long, they expire with their TTL.
+    /// Releases the compaction pin and the key reservation. If that fails or takes too long, they expire with their
+    /// TTL.
     /// </summary>
     public async Task ReleaseAsync() =>
         await ReleaseClaimsAsync().WaitAsync(calls.CleanupTimeout)

@@ -118,7 +118,7 @@ internal sealed class TransactionCalls(Caller caller)
             await AskAsync((at, call) => at.ReserveAsync(request, call), cancellationToken).ConfigureAwait(false));
     }
 
-    /// <summary>Releases the pin and the reservation of a transaction.</summary>
+    /// <summary>Releases the compaction pin and the key reservation of a transaction.</summary>
     public Task ReleaseAsync(ulong id) => AskAsync(
         (at, call) => at.ReleaseAsync(new ReleaseRequest { TransactionId = id }, call), CancellationToken.None)
         .AsTask();
@@ -134,7 +134,7 @@ internal sealed class TransactionCalls(Caller caller)
         return (response, caller.HeaderOf(from, response.Header));
     }
 
-    /// <summary>Requests the cluster's transaction limits, and its pins and reservations.</summary>
+    /// <summary>Requests the cluster's transaction limits, and its compaction pins and key reservations.</summary>
     public async Task<TransactionsAnswer> DescribeAsync(CancellationToken cancellationToken)
     {
         var (told, from) = await AskAsync(
@@ -176,7 +176,7 @@ internal sealed class TransactionCalls(Caller caller)
     // A call that a member serves locally does not need a leader.
     private static CallOptions Local(CallOptions call) => Caller.WithoutLeader(call);
 
-    // Rounded up, since 0 means "no bound".
+    // Rounds up, so that a very short time does not become 0, which means "no bound".
     private static long Milliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
 
     private static KeyRange RangeOf(KeySpan span) => new(new Bytes(span.Key), new Bytes(span.RangeEnd));

@@ -1,6 +1,9 @@
 namespace Quorate.Client;
 
-/// <summary>Describes a pin or a reservation that the cluster holds for an open transaction.</summary>
+/// <summary>
+/// Describes a pin or a reservation that the cluster holds for an open transaction. A pin protects a revision from
+/// compaction. A reservation makes other writers to a key range wait.
+/// </summary>
 /// <param name="Id">The transaction ID.</param>
 /// <param name="Label">The transaction's label.</param>
 /// <param name="Revision">The pinned revision, or the revision from which the ranges are reserved.</param>

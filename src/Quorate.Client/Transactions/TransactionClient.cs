@@ -38,7 +38,7 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
             }
             catch (QuorateException fault) when (tries < retry.Tries && MayRunAnew(transaction, fault))
             {
-                // Retry, but back off only after the finally block has released the pin and the reservation.
+                // Retry, but back off only after the finally block has released the compaction pin and reserved keys.
             }
             finally
             {

@@ -9,8 +9,8 @@ public sealed record TransactionOptions
     public static TransactionOptions Default { get; } = new();
 
     /// <summary>
-    /// Gets the options for a long-running transaction. It has no time limit, and pins its revision for one hour at a
-    /// time.
+    /// Gets the options for a long-running transaction. It has no time limit, and protects its revision from compaction
+    /// for one hour at a time.
     /// </summary>
     public static TransactionOptions Detached { get; } = new()
     {

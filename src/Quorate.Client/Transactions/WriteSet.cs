@@ -57,7 +57,7 @@ internal sealed class WriteSet
     public bool Decides(Interval keys) =>
         Removed.Covers(keys) || (keys.IsOneKey && Find(keys.First) is { Delta: null });
 
-    /// <summary>The puts and adjusts of these keys, in the order of a scan.</summary>
+    /// <summary>Returns the buffered puts and counter adjustments in a range, in scan order.</summary>
     public IEnumerable<BufferedWrite> Within(Interval keys, bool isReverse)
     {
         var (start, count) = PlaceOf(keys);

@@ -20,7 +20,9 @@ internal readonly struct WaitLimit
     /// <summary>Whether the caller waits for other holders.</summary>
     public bool Waits => _milliseconds != 0;
 
-    /// <summary>Like <see cref="Start"/>, but allows enough time to acquire a lock that is free.</summary>
+    /// <summary>
+    /// Like <see cref="Start"/>, but extends a very short timeout so that there is time to acquire a free lock.
+    /// </summary>
     public CancellationTokenSource StartFirstAttempt(CancellationToken cancellationToken)
     {
         var source = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -10,7 +10,7 @@ internal sealed partial record S3Url(string Bucket, string Key)
 
     public S3Url Parent => this with { Key = Key[..^Name.Length] };
 
-    /// <exception cref="CommandException">It is invalid. The message omits it, as it may hold a secret.</exception>
+    /// <exception cref="CommandException">The URL is invalid. It may hold a secret, so it is not shown.</exception>
     public static S3Url Parse(string text)
     {
         text = text.Trim();

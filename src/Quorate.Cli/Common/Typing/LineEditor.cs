@@ -284,7 +284,7 @@ internal sealed class LineEditor(IEnumerable<string>? history = null, int charsM
         Cursor = start;
     }
 
-    // The unfinished line is kept as if it were the newest history entry.
+    // Moves through the history. The line being typed is saved, and comes back after the newest entry.
     private void Recall(int step)
     {
         if (_recalled == _history.Count)

@@ -8,7 +8,8 @@ namespace Quorate.Cli.Ctl.Cluster;
 internal static class JoiningMember
 {
     /// <summary>
-    /// Fills in the added member, which a response lacks if the node had not yet seen its own change.
+    /// Looks up the added member if the response lacks it. That happens when the responding node had not yet applied
+    /// the membership change.
     /// </summary>
     public static async Task<MemberChange> KnownAsync(
         ClientCall call, MemberChange answer, IReadOnlyList<string> urls, CancellationToken cancellationToken)

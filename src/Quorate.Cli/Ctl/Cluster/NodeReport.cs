@@ -27,9 +27,9 @@ internal sealed record NodeReport(string Endpoint, NodeStatus? Status, QuorateEx
     /// <summary>The member's name or ID; empty if the member is unknown.</summary>
     public string Name => Member?.NameOrId ?? "";
 
-    /// <summary>Whether the member was announced and is not expected to respond yet.</summary>
+    /// <summary>Whether the member was added but has not started, so that no response is expected.</summary>
     public bool IsUnstarted => Status is null && Member?.State == "announced";
 
-    /// <summary>Whether the missing response is an error.</summary>
+    /// <summary>Whether the status request failed and that counts as an error.</summary>
     public bool HasFailed => Fault is not null && (IsGiven || !(IsAliveIndirectly || IsUnstarted));
 }

@@ -4,8 +4,9 @@ using Quorate.Cli.Common;
 namespace Quorate.Cli.Ctl.Completion;
 
 /// <summary>
-/// <c>quorate completion SHELL</c>. Each script hands the line up to the cursor to <see cref="Candidates"/> and quotes
-/// what comes back: keys are other people's data, and must never be run. Without candidates, files are completed.
+/// <c>quorate completion SHELL</c>. Each script passes the line up to the cursor to <see cref="Candidates"/>, and
+/// completes file names if there are no results. The script quotes the results, because keys are untrusted data that
+/// the shell must never execute.
 /// </summary>
 internal static class CompletionCommand
 {

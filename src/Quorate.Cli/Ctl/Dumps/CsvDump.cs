@@ -87,7 +87,8 @@ internal static partial class CsvDump
             : safe;
     }
 
-    // Includes the full-width signs, which some spreadsheets accept. A negative number is no formula.
+    // Matches text that a spreadsheet would run as a formula. That includes the full-width forms of + - = @, which some
+    // spreadsheets accept, but not negative numbers.
     [GeneratedRegex(@"\A(?!-[0-9]+(\.[0-9]+)?\z)['\s]*[-=+@\t\uFF0B\uFF0D\uFF1D\uFF20]")]
     private static partial Regex Formula();
 

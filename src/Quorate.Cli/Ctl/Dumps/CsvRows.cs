@@ -58,7 +58,7 @@ internal sealed class CsvRows(TextReader text, long bytesMax)
         return null;
     }
 
-    // Spaces around a cell are part of it, unless the header is padded too.
+    // Spaces around an unquoted cell are kept, unless the header's cells are also padded with spaces.
     private string ReadCell(out int after)
     {
         _cell.Clear();

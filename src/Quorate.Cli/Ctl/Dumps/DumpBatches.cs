@@ -20,7 +20,7 @@ internal readonly record struct DumpWrite(KeyRange Keys, byte[]? Value)
 /// <param name="bytes">Their total size.</param>
 internal sealed class DumpBatches(TransactionLimits limits, long count, long bytes)
 {
-    // Other clients' writes wait for a batch, so it stays well below the limit.
+    // Each batch is one commit, which other clients' writes must wait for. Keep it well below the commit size limit.
     private const long BatchBytes = 512 * 1024;
 
     public bool IsAtomic => bytes <= limits.CommitBytes;

@@ -49,7 +49,9 @@ internal static partial class DumpFormats
         _ => Path.GetFileName(name).StartsWith(".env.", StringComparison.Ordinal) ? DumpFormat.Env : null,
     };
 
-    /// <summary>The content overrides the name, because <c>kvsave</c> writes its formats under any name.</summary>
+    /// <summary>
+    /// Detects a file's format. The content overrides the file name, which <c>kvsave --format</c> may contradict.
+    /// </summary>
     public static DumpFormat Detect(Stream file, string name)
     {
         using var text = TextEncoding.Open(file);

@@ -6,8 +6,8 @@ internal sealed class DumpNotes
     private readonly OrderedDictionary<string, long> _warnings = [];
 
     /// <summary>
-    /// Why the file may lack some keys, which makes it unsafe to delete the keys that it lacks; null if it appears
-    /// complete.
+    /// Why the file may be incomplete; null if it appears complete. If this is set, it is unsafe to delete stored keys
+    /// just because they are missing from the file.
     /// </summary>
     public string? Incomplete { get; set; }
 

@@ -8,8 +8,8 @@ namespace Quorate.Cli.Ctl.Dumps;
 internal sealed class DumpWriter(ClientCall call, DumpFormat format)
 {
     /// <summary>
-    /// Pins the exported revision for only a minute, so that the pin expires soon if the process is killed. Each read
-    /// renews it as needed.
+    /// Protects the exported revision from compaction for only a minute at a time, so that a killed export does not
+    /// block compaction for long. Each read renews the protection as needed.
     /// </summary>
     public static readonly TransactionOptions Pinned =
         new() { PinTime = TimeSpan.FromMinutes(1), TimeLimit = Timeout.InfiniteTimeSpan };

@@ -76,7 +76,7 @@ internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? str
             ? pair with { Key = [.. prefix, .. pair.Key.AsSpan(_stripped.Length)] }
             : throw reader.Fault($"line {pair.Line}: the key {Quote(pair.Key)} does not start with --strip-prefix"));
 
-    // Whether the file's keys already start with the prefix, as in an export of it. It is then not added again.
+    // Whether the file's keys already start with the prefix, as exported keys do. If so, the prefix is not added again.
     private bool HasPrefix(CancellationToken cancellationToken) =>
         reader.Read("checking", cancellationToken).Select(pair => pair.Key.AsSpan().StartsWith(prefix))
             .Distinct().Take(2).ToList() switch

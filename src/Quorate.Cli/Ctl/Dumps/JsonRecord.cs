@@ -15,7 +15,7 @@ internal sealed class JsonRecord(List<JsonField> fields, long line)
 
     public JsonField? Value => Find("value");
 
-    /// <summary>Consul's flags, which all of its records have.</summary>
+    /// <summary>The <c>flags</c> field, which every record in a Consul export has.</summary>
     public Int128? Flags => Find("flags") is { Type: JsonTokenType.Null } ? 0 : Find("flags")?.Integer;
 
     public bool HasLease => Find("lease")?.Integer is { } lease && lease != 0;
@@ -23,7 +23,7 @@ internal sealed class JsonRecord(List<JsonField> fields, long line)
     /// <summary>Whether the record is part of a response of etcd's API or the HTTP API.</summary>
     public bool IsInResponse { get; init; }
 
-    /// <summary>Whether that response has etcd's header, and is therefore in base64.</summary>
+    /// <summary>Whether the record is in a response with an etcd header, which implies base64.</summary>
     public bool HasHeader { get; init; }
 
     /// <summary>The encoding that the file states; null if it states none.</summary>

@@ -5,7 +5,7 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// <summary>Decides from the first value of a JSON file whether it holds records or nested settings.</summary>
 internal static class JsonShape
 {
-    /// <exception cref="InvalidDataException">It could be either, or is an error response.</exception>
+    /// <exception cref="InvalidDataException">The format is ambiguous, or the file is an error response.</exception>
     public static DumpFormat Detect(JsonTokens json, DumpOptions options)
     {
         if (json.Read() != JsonTokenType.StartObject)

@@ -90,7 +90,7 @@ internal sealed class DiffPrinter(ClientCall call)
             + $"({value.Length} bytes)";
     }
 
-    // A UTF-8 character has at most three continuation bytes.
+    // Moves an index back to the start of its UTF-8 character, which is at most three bytes earlier.
     private static int CharacterStart(Bytes value, int at) => at >= value.Length
         ? value.Length
         : Math.Max(0, Math.Max(at - 3, value.Span[..(at + 1)].LastIndexOfAnyExceptInRange((byte)0x80, (byte)0xbf)));

@@ -4,7 +4,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.History;
 
-/// <summary>What <c>revert</c>, <c>cp</c> and <c>mv</c> share.</summary>
+/// <summary>Code shared by <c>revert</c>, <c>cp</c> and <c>mv</c>.</summary>
 internal static class EditCalls
 {
     public const string DryRunFlag = "--dry-run";

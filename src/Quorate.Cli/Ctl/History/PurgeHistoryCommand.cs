@@ -6,7 +6,9 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.History;
 
-/// <summary><c>quorate purge-history KEY</c>. It is not a subcommand of <c>history</c>, which expects a key.</summary>
+/// <summary>
+/// <c>quorate purge-history KEY</c>. It is a separate command, because the word after <c>history</c> is a key.
+/// </summary>
 internal static class PurgeHistoryCommand
 {
     public static Command Create(CliContext context, ConfirmationPrompt prompt)

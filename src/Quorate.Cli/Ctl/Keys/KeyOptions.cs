@@ -76,7 +76,7 @@ internal sealed class KeyOptions
         command.Validators.Add(Refuse);
     }
 
-    /// <summary>Whether no key is named, which only <see cref="ToWatch"/> allows.</summary>
+    /// <summary>Whether the KEY argument was omitted. It is optional only for the <c>watch</c> command.</summary>
     public bool AreMissing(CommandResult result) => result.GetValue(_key) is null;
 
     /// <summary>The key as it was typed.</summary>

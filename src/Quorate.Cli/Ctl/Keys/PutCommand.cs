@@ -9,7 +9,7 @@ internal static class PutCommand
 {
     public const string Name = "put";
 
-    // The highest request limit that a cluster can have; the default is 1.5 MiB. Larger input is not read.
+    // The most that is read from standard input. No cluster's request limit (by default 1.5 MiB) can be higher.
     private const int ValueBytesMax = 64 * 1024 * 1024;
 
     public static Command Create(CliContext context)

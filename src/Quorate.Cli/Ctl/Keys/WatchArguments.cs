@@ -5,7 +5,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary>What is watched, and what is run for each change.</summary>
+/// <summary>The keys to watch, and the command to run for each change.</summary>
 internal sealed record WatchOrder(KeyRange Keys, WatchOptions Options, IReadOnlyList<string> Command);
 
 /// <summary>The etcdctl-compatible arguments of <c>watch</c>, on the command line and in interactive mode.</summary>
@@ -50,7 +50,7 @@ internal sealed class WatchArguments
         command.Options.Add(_command);
     }
 
-    /// <summary>Whether no key is named.</summary>
+    /// <summary>Whether the KEY argument was omitted.</summary>
     public bool HaveNoKey(CommandResult result) => _keys.AreMissing(result);
 
     /// <summary>Builds the watch request.</summary>

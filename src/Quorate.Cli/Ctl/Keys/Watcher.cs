@@ -56,7 +56,8 @@ internal sealed class Watcher(ClientCall call)
         }
     }
 
-    // etcdctl's variables are Go-quoted and have the response's revision. Ours are unquoted and have the event's.
+    // As in etcdctl, the ETCD_WATCH_* variables are Go-quoted and report the response's revision. Quorate's own
+    // variables are unquoted and report the event's revision.
     private static IEnumerable<(string Name, string Value)> Variables(WatchAnswer answer, WatchEvent change)
     {
         var type = change.Kind == WatchEventKind.Put ? "PUT" : "DELETE";

@@ -44,7 +44,7 @@ internal static class LockCommand
         return command;
     }
 
-    // The command is stopped once another client may hold the lock.
+    // Runs the user's command, and stops it if the lock is lost, because another client may then hold the lock.
     private static async Task<int> RunAsync(string[] words, IHeldLock held, Holder holder, Interruption interruption)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, interruption.Token);

@@ -45,7 +45,8 @@ internal sealed record EndpointHealth(string Endpoint, TimeSpan Took, string Err
         }
         catch (QuorateException fault) when (fault.Reason == QuorateErrorReason.PermissionDenied)
         {
-            // A denial does not prove that there is a quorum. A linearizable member list does, and is open to any user.
+            // "Permission denied" does not prove that there is a quorum. Check with a linearizable member list instead,
+            // which any user may request.
             await call.AskAsync(
                 client => client.Cluster.GetMembersAsync(isStaleAllowed: false, cancellationToken), cancellationToken);
         }

@@ -42,7 +42,7 @@ internal sealed class SnapshotOutput : IDisposable
 
     public bool IsStandardOutput { get; }
 
-    /// <summary>Whether bytes cannot be taken back once they are written.</summary>
+    /// <summary>Whether the output is a stream, such as a pipe, where a partial write cannot be undone.</summary>
     public bool IsStream => IsStandardOutput || _pipe is not null;
 
     /// <summary>Blocks until the content is written.</summary>
@@ -118,7 +118,7 @@ internal sealed class SnapshotOutput : IDisposable
         return null;
     }
 
-    // .NET ignores a broken pipe on standard output.
+    // Wraps standard output so that writing to a broken pipe throws. .NET would ignore that error.
     private sealed class StandardOutput(CliContext context) : SequentialStream(FileAccess.Write)
     {
         public override void Write(ReadOnlySpan<byte> buffer)

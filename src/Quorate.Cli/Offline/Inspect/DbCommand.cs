@@ -67,7 +67,7 @@ internal static class DbCommand
             return new SnapshotInput(context, path).Use(backup => use(backup.Versions));
         }
 
-        // The overlay keeps recovery and migration from changing any file.
+        // Opening a directory may run recovery or migration. The overlay keeps their writes away from the real files.
         using var directory = OfflineCommand.Open(
             new OverlayFileSystem(new RealFileSystem()), path, "stop the node, or inspect a backup of it");
         var survey = DirectorySurvey.Read(directory);
@@ -76,7 +76,7 @@ internal static class DbCommand
             context.Error.WriteLine($"warning: {TablePrinter.Printable(warning)}");
         }
 
-        // Reading the values verifies them, which startup does not do.
+        // Loading the state does not verify the stored values. They are verified as they are read below.
         using var machine = LogReplay.Load(directory, survey.Last.Index);
         using var view = machine.OpenView();
         return use(view.ReadVersions(static (_, _) => true, Mvcc.VersionSet.All).Select(static one => one.Version));

@@ -11,10 +11,10 @@ internal sealed class PrefixUsage(byte[]? prefix)
 
     public byte[]? Prefix => prefix;
 
-    /// <summary>The keys that exist.</summary>
+    /// <summary>The number of live keys.</summary>
     public long Keys { get; private set; }
 
-    /// <summary>The size of their current versions.</summary>
+    /// <summary>The total size of the live keys' current versions.</summary>
     public long LiveBytes { get; private set; }
 
     /// <summary>All versions, including old ones and deletes.</summary>

@@ -84,7 +84,7 @@ internal sealed class RestoreOptions
         return member;
     }
 
-    /// <summary>The state of a backup at the chosen revision, with the bump if one is asked for.</summary>
+    /// <summary>Reads a backup's state at the chosen revision, and applies any requested revision bump.</summary>
     public StateImport ReadState(ParseResult parsed, BackupFile backup, CliContext context)
     {
         var (first, last) = (backup.OldestRevision.Value, backup.Revision.Value);

@@ -26,7 +26,9 @@ internal sealed class SettingDraft
     /// <summary>Whether a new node waits to be added to a cluster, unless <c>--bootstrap</c> is given.</summary>
     public bool StartsUnconfigured { get; set; }
 
-    /// <summary>Without <c>--restrict-admin</c>, any host may join, set up and shut down the cluster.</summary>
+    /// <summary>
+    /// Whether any host may join, set up and shut down the cluster, unless <c>--restrict-admin</c> is given.
+    /// </summary>
     public bool AllowsRemoteSetup { get; set; }
 
     /// <summary>Whether the node's name defaults to its peer address.</summary>
@@ -35,7 +37,7 @@ internal sealed class SettingDraft
     /// <summary>Whether a node with a wildcard listener advertises the machine's host name.</summary>
     public bool GuessesHost { get; set; }
 
-    /// <summary>Clients are served on loopback at a port that is kept in the data directory.</summary>
+    /// <summary>Whether clients are served on a loopback port that is saved in the data directory.</summary>
     public bool KeepsClientPort { get; set; }
 
     /// <summary>The default request timeout; null for the server's default.</summary>

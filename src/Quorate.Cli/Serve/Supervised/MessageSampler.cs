@@ -12,7 +12,9 @@ internal sealed class MessageSampler<TKey>(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly Dictionary<TKey, (long Second, int Sampled, int Skipped)> _counts = [];
 
-    /// <summary>Returns how many messages this one stands for, or 0 if it is skipped.</summary>
+    /// <summary>
+    /// Returns 0 if the message is skipped. Otherwise returns 1 plus the number skipped since the previous sample.
+    /// </summary>
     public int Sample(TKey key, int perSecondMax)
     {
         var now = time.GetUtcNow().ToUnixTimeSeconds();

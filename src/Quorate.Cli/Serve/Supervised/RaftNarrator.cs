@@ -42,7 +42,9 @@ internal sealed class RaftNarrator(string name)
         }
     }
 
-    /// <summary>Whether this node leads and has committed entries since <see cref="ExplainCommits"/>.</summary>
+    /// <summary>
+    /// Whether this node is the leader and has commits that <see cref="ExplainCommits"/> has not reported yet.
+    /// </summary>
     public bool HasCommits(LogIndex commit) => _unexplained is { } first && commit >= first;
 
     /// <summary>Explains all new commits at once.</summary>

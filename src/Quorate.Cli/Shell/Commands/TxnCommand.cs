@@ -61,7 +61,7 @@ internal sealed class TxnCommand : ReplCommand
             await session.Call.AskAsync(client => client.Kv.TxnAsync(txn, cancellationToken), cancellationToken));
     }
 
-    /// <summary>Reads the three parts from the next lines.</summary>
+    /// <summary>Reads a transaction's comparisons, success requests and failure requests from the next lines.</summary>
     public static async Task<string> ReadPartsAsync(ReplSession session, CancellationToken cancellationToken)
     {
         var text = new StringBuilder();
