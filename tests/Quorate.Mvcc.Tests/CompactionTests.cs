@@ -22,7 +22,7 @@ public sealed class CompactionTests
         Assert.InRange(most, 0, 4 << 20);
         Assert.Equal(2_000, store.State.Stats.Keys);
 
-        // Sizes are published with the root, so memory freed by publishing it shows only in the next root.
+        // Statistics are captured when a state is published, so a chunk freed after that is still counted.
         Assert.InRange(store.State.Stats.RetiredChunks, 0, 1);
     }
 
@@ -82,7 +82,7 @@ public sealed class CompactionTests
             Overwrite(store, keys, 50_000, seed: round, valueBytes: 8);
         }
 
-        // Allow for the snapshot's tree, the newest tree and one sweep's leftovers, but not a copy per batch.
+        // Allow for the snapshot's tree, the newest tree and nodes not yet freed, but not a tree per write batch.
         var after = store.State.Stats;
         Assert.InRange(after.IndexBytes, before.IndexBytes, (before.IndexBytes * 4) + (2 << 20));
         Assert.Equal(new Revision(keys * 2 + 1), snapshot.Revision);

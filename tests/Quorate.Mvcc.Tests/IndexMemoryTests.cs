@@ -1,7 +1,8 @@
 namespace Quorate.Mvcc.Tests;
 
 /// <summary>
-/// A block created in batch b and retired in batch r is reachable only from the roots of batches b to r - 1.
+/// Each batch of writes publishes a new version of the index tree. A memory block that is created in batch b and
+/// replaced in batch r is reachable only from versions b to r - 1.
 /// </summary>
 public sealed unsafe class IndexMemoryTests
 {
@@ -50,7 +51,7 @@ public sealed unsafe class IndexMemoryTests
     }
 
     [Fact]
-    public void Slots_are_reused_and_pins_are_listed_in_order()
+    public void Tree_versions_still_held_by_readers_are_listed_in_ascending_order()
     {
         var pins = new PinTable();
         var slots = new[] { pins.Take(9), pins.Take(4), pins.Take(6) };

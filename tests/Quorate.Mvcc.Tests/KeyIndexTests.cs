@@ -73,7 +73,7 @@ public sealed unsafe class KeyIndexTests
             twin.NextBatch();
         }
 
-        // The blocks waiting to be freed amount to about one tree, the pinned one.
+        // The blocks waiting to be freed amount to about one tree: the version that the reader holds.
         Assert.InRange(twin.Memory.RetiredCount, 1, 400);
         var cursor = KeyCursor.Seek(twin.Index, root, default);
         for (var i = 0; i < 2_000; i++)

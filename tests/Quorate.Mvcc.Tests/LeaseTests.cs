@@ -149,7 +149,7 @@ public sealed class LeaseTests : IDisposable
     }
 
     [Fact]
-    public void Batch_renews_the_leases_that_exist()
+    public void Renewing_several_leases_at_once_skips_those_that_do_not_exist()
     {
         Apply(new LeaseGrantCommand(long.MinValue, 10));
 
@@ -166,7 +166,7 @@ public sealed class LeaseTests : IDisposable
     [InlineData(CommandFormat.LeaseRenewBatch, 10)]
     [InlineData(CommandFormat.LeaseCheckpoint, 31)]
     [InlineData(CommandFormat.LeaseCheckpoint, 33)]
-    public void Body_of_the_wrong_length_is_malformed(byte kind, int length) =>
+    public void Lease_command_of_the_wrong_length_is_malformed(byte kind, int length) =>
         Assert.Equal(ApplyError.Malformed, Apply([CommandFormat.Version, kind, 0, .. new byte[length]]).Error);
 
     [Theory]

@@ -2,7 +2,7 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Results that are read from a pinned view after apply.</summary>
+/// <summary>Command results whose values are read after apply, from a view that is kept open for them.</summary>
 public sealed class PendingResultTests
 {
     [Theory]

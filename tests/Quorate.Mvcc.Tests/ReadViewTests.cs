@@ -102,8 +102,8 @@ public sealed class ReadViewTests
         Assert.Throws<ObjectDisposedException>(() => store.State.CompactStep(1));
     }
 
-    // The writer may publish a root and scan the pins after a reader loads the old root but before it pins it. Blocks
-    // of the old root may then be freed, so the reader must not use it.
+    // A reader loads the current state (the root) and then pins it to keep its memory alive. Between those steps, the
+    // writer may publish a newer state, see no pin and free the old blocks. The reader must not use the old state.
     [Fact]
     public void Reader_switches_to_the_newest_state_if_a_write_races_with_opening_its_view()
     {
@@ -125,7 +125,7 @@ public sealed class ReadViewTests
     }
 
     [Fact]
-    public void Open_views_can_outnumber_the_slots_of_one_pin_segment()
+    public void Hundreds_of_open_views_each_read_their_own_revision()
     {
         using var store = new StoreDriver();
         var views = new List<ReadView>();
@@ -146,7 +146,7 @@ public sealed class ReadViewTests
     // Freed memory is poisoned and never reused, so a use after free shows as an invalid node or a wrong sum. Each
     // transaction moves one unit between accounts: every view must see the same total.
     [Fact]
-    public async Task Concurrent_readers_see_only_whole_batches()
+    public async Task Concurrent_readers_never_see_a_partly_applied_transaction()
     {
         const int accounts = 300;
         const int transfers = 6_000;

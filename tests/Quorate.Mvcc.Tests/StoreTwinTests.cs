@@ -67,7 +67,7 @@ public sealed class StoreTwinTests
         return view.Run(txn);
     }
 
-    // The second store has rewritten nothing and used different batches.
+    // The snapshots must be equal, although the other store reclaimed no space and batched its commands differently.
     private static void SnapshotsAgree(TwinStore twin, StoreDriver store, StoreDriver other)
     {
         store.CompactFully();

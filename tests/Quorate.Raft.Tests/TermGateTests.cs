@@ -45,7 +45,7 @@ public class TermGateTests
         Assert.Equal(NodeId.None, solo.Status.Leader);
     }
 
-    // The sender may have become the leader of the current term by the time the response arrives.
+    // The snapshot's sender may lead the current term by the time the response arrives, and would then trust it.
     [Fact]
     public void The_response_to_a_stale_snapshot_offer_acknowledges_no_entries()
     {

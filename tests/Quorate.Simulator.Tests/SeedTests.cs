@@ -83,7 +83,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void Seeds_with_odd_requests_are_clean()
+    public void Seeds_with_edge_case_requests_pass()
     {
         Assert.True(Workload.TryLoad("odd-requests", out var scenario, out var error), error);
         var runner = new SeedRunner(new RunOptions { Workload = scenario }, from: 1, count: 4);
@@ -93,7 +93,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void A_share_of_the_default_seeds_has_odd_requests()
+    public void Some_default_seeds_send_edge_case_requests()
     {
         var plans = Enumerable.Range(1, 200)
             .Select(static seed => new SeedPlan(new SimRandom((ulong)seed).Fork("plan"), Workload.Swarm));

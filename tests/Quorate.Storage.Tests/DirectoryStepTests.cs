@@ -337,7 +337,7 @@ public sealed class DirectoryStepTests
         Program = "0.1.0",
     };
 
-    // Opens it twice, to check that cleanup does not change the result. Returns true for the new identity.
+    // Opens the directory twice, to check that cleanup does not change the result. Returns true for the new identity.
     private static bool ExpectWhole(CrashingFileSystem disk, Step step)
     {
         var isNew = Expect(disk, step);

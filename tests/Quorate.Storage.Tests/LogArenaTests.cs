@@ -68,7 +68,7 @@ public sealed class LogArenaTests
     }
 
     [Fact]
-    public void Cache_window_keeps_the_newest_bytes()
+    public void Newest_persisted_records_stay_cached_up_to_the_byte_limit()
     {
         var arena = new LogArena(new LogArenaOptions { ChunkBytes = 256, CacheBytes = 512 });
         for (ulong index = 1; index <= 20; index++)

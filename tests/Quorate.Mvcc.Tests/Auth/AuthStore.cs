@@ -10,7 +10,7 @@ internal static class AuthStore
     public static StoreDriver NewSecuredStore(params KeyPermission[] permissions) =>
         NewSecuredStore(FeatureLevels.Latest, permissions);
 
-    /// <summary>Creates that store at a given feature level.</summary>
+    /// <summary>Creates the same store as the other overload, at a given feature level.</summary>
     public static StoreDriver NewSecuredStore(uint level, params KeyPermission[] permissions)
     {
         var store = new StoreDriver();
@@ -31,7 +31,7 @@ internal static class AuthStore
 
     public static AuthTable Auth(this StoreDriver store) => store.State.Board.Current.Tables.Auth;
 
-    /// <summary>Applies commands of the server itself in one batch. All must succeed.</summary>
+    /// <summary>Applies commands in one batch as the system principal. All must succeed.</summary>
     public static void Administer(this StoreDriver store, params IEnumerable<Command> commands)
     {
         store.Results.Clear();

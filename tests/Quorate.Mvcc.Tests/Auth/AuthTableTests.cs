@@ -4,7 +4,7 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>The outcomes of auth commands, which are etcd's, and the table in snapshots.</summary>
+/// <summary>Auth commands have the same results as in etcd, and the auth table survives snapshots.</summary>
 public sealed class AuthTableTests : IDisposable
 {
     private readonly StoreDriver _store = NewSecuredStore(Allow(KeyAccess.Read, "a", "c"));

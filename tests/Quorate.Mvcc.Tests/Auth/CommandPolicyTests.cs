@@ -222,7 +222,7 @@ public sealed class CommandPolicyTests : IDisposable
         var put = CommandCodec.ToBytes(Put("w"), new CommandHead("alice", _store.Auth().Revision));
         using var open = NewStore();
 
-        // The smallest object has 24 bytes.
+        // Allow 12 extra bytes for each of the 1,000 puts. One extra object per put would take at least 24.
         Assert.InRange(
             AllocatedBy(_store, put) - AllocatedBy(open, CommandCodec.ToBytes(Put("w"))), long.MinValue, 12 * 1000);
         Assert.True(CommandCodec.IsBrief(put));

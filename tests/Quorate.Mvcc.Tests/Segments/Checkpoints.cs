@@ -11,7 +11,7 @@ internal static class Checkpoints
             ChunkBytes = 1024, RetiredNodesMax = 1, PoisonFreedMemory = true, SegmentBytes = segmentBytes,
         }.WithStore(store, cacheBytes);
 
-    /// <summary>Takes and adopts a checkpoint, and returns its encoded root.</summary>
+    /// <summary>Takes a checkpoint, switches the state to it, and returns its encoded metadata.</summary>
     public static byte[] Take(StateMachine state, bool rewrites = true)
     {
         using var checkpoint = state.BeginCheckpoint(rewrites);

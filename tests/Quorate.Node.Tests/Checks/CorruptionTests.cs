@@ -204,7 +204,7 @@ public sealed class CorruptionTests
         }
     }
 
-    // No audit has seen the intact record yet, so only a comparison with peers can detect the change.
+    // No periodic hash check has seen the intact record yet, so only a comparison with peers can detect the change.
     private static void Spoil(TestCluster cluster, TestNode victim, string key)
     {
         cluster.Write(victim, key);

@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Checks;
 
-/// <summary>The encoding of vitals, and how the voters' hashes are compared.</summary>
+/// <summary>The encoding of health reports between members, and how the voters' state hashes are compared.</summary>
 public sealed class VitalsTests
 {
     internal static Vitals Sample { get; } = Of(1, 'a') with
@@ -13,7 +13,7 @@ public sealed class VitalsTests
     };
 
     [Fact]
-    public void Vitals_round_trip_and_truncated_ones_are_rejected()
+    public void Health_report_round_trips_and_is_rejected_if_truncated()
     {
         var buffer = new PeerBuffer();
 

@@ -1,6 +1,6 @@
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Only a response from an announced member's current address counts.</summary>
+/// <summary>A member that was added before it started is recognized only at its current address.</summary>
 public sealed class AnnouncedAddressTests
 {
     [Fact]
@@ -21,7 +21,7 @@ public sealed class AnnouncedAddressTests
             leader.Member.PumpNode(16);
         }
 
-        // The inquiry to the old address is in flight.
+        // The leader's identity query to the old address is still in flight.
         var late = cluster.Add(3);
         var moved = leader.Change(new MemberChange.Update(announced.Outcome.Member, [late.Url]));
         for (var round = 0; !moved.IsTold; round++)

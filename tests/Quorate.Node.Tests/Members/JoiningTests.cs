@@ -121,7 +121,7 @@ public sealed class JoiningTests
         var (ours, lone) = (Lone(cluster, 1), Lone(cluster, 2));
         cluster.Write(ours, "ours");
 
-        // The change is committed, and the write arrives before the invitation.
+        // The add commits, but the lone node accepts a write before it is invited to join.
         var told = ours.Change(new MemberChange.Add("n2", [lone.Url], StaysLearner: true));
         var put = default(ToldPut);
         cluster.Pumped = () => put = put is null && ours.Member.Core.IsChanging ? lone.Put("theirs") : put;
@@ -240,7 +240,7 @@ public sealed class JoiningTests
         Assert.Contains(two.Name, told.Words, StringComparison.Ordinal);
     }
 
-    // Returns how many turns the new member took to become a voter.
+    // Returns the number of scheduler steps until the new member became a voter.
     private static int Join(TestCluster cluster, int stopAt)
     {
         cluster.UntilLed();

@@ -61,8 +61,8 @@ public sealed class LaggardTests
         }
     }
 
-    // The lagging member's disk is slow. The leader abandons the transfer, and a second snapshot arrives before the
-    // first one's marker is durable.
+    // The lagging member's disk is slow. The leader abandons the transfer, and a second snapshot arrives before the WAL
+    // has durably recorded the install of the first.
     [Fact]
     public void Follower_catches_up_if_a_second_snapshot_arrives_before_the_first_is_durably_installed()
     {

@@ -42,8 +42,8 @@ public sealed class MemberChangeTests
             leader.Pump(16);
         }
 
-        // The leader has identified the node at the address. It proposes the change in one turn, and its response is
-        // lost.
+        // The leader has identified the node at the address. It proposes the change in its next loop iteration, while
+        // the network is cut, so its response is lost.
         cluster.Network.Run();
         cluster.Network.IsCut = true;
         leader.Member.PumpNode(1);

@@ -18,7 +18,7 @@ public sealed class RosterTests
         [new NodeId(9), new NodeId(8)]);
 
     [Fact]
-    public void A_roster_reads_back_as_it_was_written()
+    public void Member_metadata_round_trips()
     {
         Assert.True(Roster.TryRead(Three.ToBytes(), out var read));
 
@@ -28,7 +28,7 @@ public sealed class RosterTests
     }
 
     [Fact]
-    public void A_roster_truncated_anywhere_is_rejected()
+    public void Member_metadata_truncated_anywhere_is_rejected()
     {
         var bytes = Three.ToBytes();
 

@@ -26,7 +26,7 @@ internal sealed class TestCluster : IDisposable
     /// <summary>The units of work that a node performs before the next node runs.</summary>
     public int PumpUnits { get; set; } = PumpMax;
 
-    /// <summary>A callback that runs after each node's turn. It may stop nodes.</summary>
+    /// <summary>A callback that is invoked each time a node has run. It may stop nodes.</summary>
     public Action Pumped { get; set; } = static () => { };
 
     /// <summary>Starts the nodes n1, n2, ... with the same initial cluster.</summary>

@@ -54,7 +54,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>The features that its next process supports. The default is the first feature level.</summary>
     public StateMachineOptions Build { get; set; } = new();
 
-    /// <summary>Whether the node hangs: it is neither ticked nor pumped, but its connections stay open.</summary>
+    /// <summary>Whether the node hangs: it gets no ticks and does no work, but its connections stay open.</summary>
     public bool IsPaused { get; set; }
 
     /// <summary>Whether its background loop does not run, as on a disk that hangs.</summary>

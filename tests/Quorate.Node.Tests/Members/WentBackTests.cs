@@ -40,7 +40,7 @@ public sealed class WentBackTests
         cluster.Tick(500);
         Assert.Equal(NodeState.WentBack, back.Member.Status().NodeState);
 
-        // Follow the advice in its log.
+        // Reset and replace the member, as its log message advises.
         back.Stop();
         back.Reset();
         back.Start();

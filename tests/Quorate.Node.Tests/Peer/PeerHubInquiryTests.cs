@@ -2,13 +2,13 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>Inquiries, invitations and removal notices between hubs.</summary>
+/// <summary>Identity queries, invitations to join and removal notices between peers.</summary>
 public sealed class PeerHubInquiryTests
 {
     private readonly MemoryNetwork _network = new();
 
     [Fact]
-    public void Inquiry_identifies_the_node_and_leaves_no_link()
+    public void Identity_query_identifies_the_node_and_leaves_no_connection_open()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, options => As(options, NodeState.Unconfigured, cluster: 0));
@@ -56,7 +56,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Inquiry_without_a_response_times_out()
+    public void Identity_query_without_a_response_times_out()
     {
         var one = new HubMember(_network, 1);
         _network.IsCut = true;
@@ -86,7 +86,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Inquiry_reports_an_incompatible_protocol_version()
+    public void Identity_query_reports_an_incompatible_protocol_version()
     {
         var one = new HubMember(_network, 1);
         var newer = new HubMember(_network, 2, options => new PeerHubOptions
@@ -104,7 +104,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Close_completes_pending_inquiries()
+    public void Close_completes_pending_identity_queries()
     {
         var one = new HubMember(_network, 1);
         _network.IsCut = true;

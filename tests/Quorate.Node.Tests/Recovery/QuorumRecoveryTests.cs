@@ -90,7 +90,7 @@ public sealed class QuorumRecoveryTests
     [InlineData(0)]
     [InlineData(3)]
     [InlineData(5)]
-    public void Recovery_includes_both_the_snapshot_and_the_log_tail(int snapshotAt)
+    public void Recovery_includes_both_the_snapshot_and_the_entries_after_it(int snapshotAt)
     {
         var files = new MemoryFileSystem();
         var left = new LeftDirectory(2) { SnapshotAt = snapshotAt, Term = 9 }.Puts(2, 2, 3, 3).On(files);

@@ -79,7 +79,7 @@ public sealed class RecoveryPlanTests
         var old = new LeftDirectory(2).Puts(2).On(_files);
         var from = _files.List("/data/n1/snapshots").Single();
 
-        // The snapshot was received and renamed, but its marker was never written to the log.
+        // The snapshot file was received and renamed, but the WAL never recorded its install.
         using (var directory = DataDirectory.Open(_files, old.Path))
         {
             using var reader = OpenSnapshot(left.Path).OpenNewest()!;
@@ -235,7 +235,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Plan_warns_of_stale_copies_if_most_directories_lack_a_committed_entry()
+    public void Recovery_warns_that_directories_missing_a_committed_entry_may_be_old_copies()
     {
         var own = new LeftDirectory(1) { Commit = 3 }.Puts(2, 2);
 

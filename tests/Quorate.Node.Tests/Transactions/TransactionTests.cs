@@ -4,7 +4,9 @@ using Quorate.Node.Tests.Members;
 
 namespace Quorate.Node.Tests.Transactions;
 
-/// <summary>Request ids and claims on complete members, in virtual time.</summary>
+/// <summary>
+/// Request deduplication and the revisions that transactions pin, on complete members in virtual time.
+/// </summary>
 public sealed class TransactionTests
 {
     private static readonly byte[] Key = "n"u8.ToArray();

@@ -120,7 +120,7 @@ public sealed class WatchCompactionTests : IDisposable
             Assert.Equal(change.Kv.ModRevision.Value - 1, change.Before?.ModRevision.Value));
     }
 
-    // Writes twice: the first batch frees the chunks that no view holds, and the second publishes the count.
+    // Writes twice: the first write frees the chunks that no view holds, and the second updates the statistics.
     private long RetiredChunks()
     {
         for (var i = 0; i < 2; i++)

@@ -39,7 +39,7 @@ public sealed class WatchCrowdTests : IDisposable
 
         var owners = Enumerable.Range(0, 500).Select(at => Watch("wide/", from: 20_002 + (at * 100))).ToList();
 
-        // A scan takes 4 steps.
+        // One scan of the history takes 4 steps, so a scan for each of the 500 watchers would exceed this limit.
         Assert.InRange(_hub.Pump(int.MaxValue), 1, 40);
         Assert.All(owners, static owner => Assert.Equal([History + 20_002], owner.Revisions));
     }

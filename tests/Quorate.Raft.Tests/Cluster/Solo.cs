@@ -62,7 +62,7 @@ internal sealed class Solo
     public static Message.VoteRequest AskVote(NodeId from, ulong term, EntryId last, bool transfer = false) =>
         new(from, N1, new Term(term), last, transfer);
 
-    /// <summary>n2 echoes a read round in term 2 without acknowledging any entries.</summary>
+    /// <summary>A heartbeat response from n2 in term 2 that confirms a ReadIndex round but no entries.</summary>
     public static Message Echo(ulong round) => new Message.HeartbeatResponse(
         new NodeId(2), new NodeId(1), new Term(2), round, LogIndex.Zero, LogIndex.Zero, LogIndex.Zero);
 

@@ -134,7 +134,7 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
         Turn();
     }
 
-    /// <summary>Applies the oldest entry that was handed out.</summary>
+    /// <summary>Applies the oldest entry in the apply queue.</summary>
     public void Apply()
     {
         var header = _toApply.Dequeue();

@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A log of at most three entries of terms 1 and 2, in eight bits: two for its length, one for each term, and one for
-/// whether the entry changes the configuration.
+/// A log of at most three entries of terms 1 and 2, in eight bits. Two bits hold the length. Each entry has one bit for
+/// its term and one for whether it changes the configuration.
 /// </summary>
 internal readonly record struct AbstractLog(byte Bits) : ITermLog
 {

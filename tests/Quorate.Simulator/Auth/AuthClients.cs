@@ -5,8 +5,8 @@ using static Quorate.Simulator.OperationBook;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Clients that change users and roles, log in and write keys at random members. Like the service layer, each names its
-/// user according to the state of that member, which may be stale. <see cref="AuthChecker"/> checks the effects.
+/// Clients that change users and roles, log in and write keys at random members. As in the service layer, a command
+/// carries its user and that member's auth revision, which may be stale. <see cref="AuthChecker"/> checks the effects.
 /// </summary>
 internal sealed class AuthClients(SimCluster cluster, int count, SimRandom random) : IProposalWaiter
 {

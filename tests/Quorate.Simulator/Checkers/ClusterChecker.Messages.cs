@@ -68,7 +68,7 @@ internal sealed partial class ClusterChecker
         _ => throw new SimulatorException($"nobody says what {message} claims"),
     };
 
-    // A response to a node that is not the leader of its term conveys nothing but that term.
+    // Only the leader of a term treats a response as an acknowledgement. Any other node learns just the term.
     private bool Leads(NodeId id, Term term) =>
         _leaders.TryGetValue(term.Value, out var leader) && _idOf[leader.Node] == id;
 

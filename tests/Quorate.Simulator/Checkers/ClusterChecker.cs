@@ -50,7 +50,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
     /// <summary>The feature level in force.</summary>
     public required FeatureBook Features { get; init; }
 
-    /// <summary>Stamps, kept history and prefix limits; null in workloads without them.</summary>
+    /// <summary>Checks revision timestamps, retained history and prefix limits; null if unused.</summary>
     public RevisionChecker? Revisions { get; init; }
 
     /// <summary>The highest committed index.</summary>
@@ -368,7 +368,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         _leaders[term] = (node, new TermList(), won.Noop.Index);
         if (core.Role.Role != RaftRole.Leader || core.HardState.Term != won.Term)
         {
-            // It was deposed in the same iteration, for example after a pause, and has sent nothing.
+            // The winner was deposed in the same loop iteration, for example after a pause, and has sent nothing.
             return;
         }
 
@@ -515,7 +515,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         _disks[node] = new DurableLog();
     }
 
-    // A leader may step down in the same turn in which it commits.
+    // A leader may commit and step down in the same iteration of the node loop.
     private static ulong TermLed(NodeShadow shadow, RaftCore core) => core.Role.Role == RaftRole.Leader
         ? core.HardState.Term.Value
         : shadow.Role == RaftRole.Leader ? shadow.HardState.Term.Value : 0;

@@ -81,7 +81,7 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
             $"a command of the next level was not refused at level {levelNow}, but {outcome}");
     }
 
-    /// <summary>Checks a node's count and sum against the committed log.</summary>
+    /// <summary>Checks the count and sum in a node's test-only table against the committed log.</summary>
     public void DemandTally(int node, ReadView view, ModelStore model)
     {
         var tables = view.Root.Tables;

@@ -13,7 +13,7 @@ internal sealed class RebuildChecker(SimCluster cluster, SimRandom random)
 {
     private const long MeanPauseUs = 10_000_000;
 
-    /// <summary>In a seed with odd requests, starts checking random machines during the fault phase.</summary>
+    /// <summary>If the seed sends edge-case requests, starts checking random machines during the fault phase.</summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.OddRequest))

@@ -5,8 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// In a healed cluster, damage to segments is repaired, and the segment files of each member are those that its roots
-/// list or its state holds. <see cref="SimFileSystem"/> checks that none is deleted or closed too early.
+/// Checks that a healed cluster repairs damaged segments, and that each member has exactly the segment files that its
+/// checkpoints or live state use. <see cref="SimFileSystem"/> checks that none is deleted or closed too early.
 /// </summary>
 internal sealed class SegmentChecker(SimCluster cluster)
 {
@@ -53,8 +53,8 @@ internal sealed class SegmentChecker(SimCluster cluster)
         var held = probe.Segments.Select(static segment => segment.Info.Id).ToList();
         var listed = roots.List().Select(root => ListSegments(node, roots, root.Last)).ToList();
 
-        // Only the newest checkpoint root must have all its segments. Those of an older root may have been deleted
-        // while that root was unreadable.
+        // Only the newest checkpoint must have all its segments. Those of an older checkpoint may have been deleted
+        // while its metadata file was unreadable.
         var missing = held.Union(listed.FirstOrDefault([])).Except(files).ToList();
         var leaked = files.Except(held).Except(listed.SelectMany(static ids => ids)).ToList();
         return missing.Count > 0 ? $"has lost the segments {string.Join(", ", missing)}"

@@ -213,7 +213,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         }
     }
 
-    // Makes a burst of changes to an unresponsive member while the leader probes an announced machine's identity.
+    // Repeatedly changes an unresponsive member's address while the leader probes a newly added machine's identity.
     private void BeginFlurry(SimNode leader)
     {
         var roster = Roster.Of(cluster.Checker.CommittedConfig);

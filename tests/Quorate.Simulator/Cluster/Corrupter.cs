@@ -164,7 +164,7 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
 
         Demand(cluster.Events.Now < untilUs, $"node {victim.Number} is not {(_isFound ? "repaired" : "found out")}");
 
-        // The seed may kill the member during every repair attempt, and keep it down for seconds.
+        // Downtime extends the deadline, because faults may kill the member for seconds during every repair attempt.
         cluster.Events.After(LookUs, () => Follow(victim, untilUs + (victim.IsUp ? 0 : LookUs)));
     }
 

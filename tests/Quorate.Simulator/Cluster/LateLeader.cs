@@ -4,8 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Partitions and pauses a leader, while the others elect a new one and change an announced member's address. When the
-/// old leader resumes, still unaware of that, it gets a request to set the member's old address.
+/// Partitions and pauses a leader, while the others elect a new one and change the address of an unstarted member. When
+/// the old leader resumes, still unaware of that, it gets a request to set the member's old address.
 /// </summary>
 internal sealed class LateLeader(SimCluster cluster, SimRandom random)
 {

@@ -65,7 +65,7 @@ internal sealed class OddOperations(FaultTable table)
             new() { Id = id, Client = client, Node = node, Kind = kind, InvokedUs = now };
     }
 
-    // These change the tables of request ids, claims and alarms, and never a key or a lease.
+    // Picks a command that affects request ids, compaction pins, range reservations or alarms, but no key or lease.
     private static byte[] DrawKeyless(SimRandom random, int id, string key)
     {
         var (label, unique) = ($"{id} \u202e🌳", ulong.MaxValue - (ulong)id);

@@ -46,7 +46,7 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
             return _leases.Draw(client, id, clientNumber, node, now);
         }
 
-        // Only a value comparison makes apply wait for a repair.
+        // Send more transactions: apply waits for a damaged value's repair only when a transaction compares it.
         if (plan.Has(FaultKind.SeveralDamaged) && client.Chance(0.3))
         {
             return Txn(client, id, clientNumber, node, now, revision);

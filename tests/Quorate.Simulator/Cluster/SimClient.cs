@@ -160,7 +160,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
     }
 
-    // The pauses become shorter, so that apply does not overtake the reader for ever.
+    // The reader retries whenever apply publishes a newer state. Each pause is shorter, so that it eventually succeeds.
     private void Step(Call call, StateMachine machine, SlowReader reader, int delayUs) => call.Node.Later(
         random.Below(delayUs + 1), () =>
     {
@@ -176,8 +176,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
         else
         {
-            // Some readers keep their root pinned for long, so that a checkpoint can replace its segments, or a
-            // snapshot the whole state, before they read.
+            // Some readers hold their view for a long time before they read. Meanwhile a checkpoint can replace its
+            // segments, or a snapshot can replace the whole state.
             call.Node.Later(random.Below(random.Chance(0.1) ? 500_000 : delayUs + 1), () => Read(call, reader));
         }
     });
@@ -203,8 +203,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
     {
         if (_core is not null)
         {
-            // If a snapshot takes the place of a proposal, its outcome is "unknown" at the deadline, and the client
-            // asks again.
+            // If the node receives a snapshot instead of the proposal's entry, the outcome is "unknown" at the
+            // deadline, and the client retries.
             return cluster.Plan.ElectionTicks * 4;
         }
 

@@ -32,7 +32,7 @@ internal sealed partial class SimNode
     public bool HasDamagedSegments() => _rotted.Any(SimDisk.IsSegment)
         && (!IsUp || Member!.Corruption is not null || (HasRottedSegment && StoreRot.MayBeDamaged(Disk, Member)));
 
-    /// <summary>Flips a bit in a value, an index or a root.</summary>
+    /// <summary>Flips a bit in a stored value, a segment's index or a checkpoint's metadata file.</summary>
     public void RotCheckpoint(FaultKind kind)
     {
         if (IsUp && _cluster.Atlas.TryHarm(this) && StoreRot.TryStrike(Disk, Member!, kind, _storeRandom))

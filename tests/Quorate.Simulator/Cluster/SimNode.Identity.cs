@@ -128,7 +128,7 @@ internal sealed partial class SimNode
         }
     }
 
-    // The process may end in the middle of the step. Then the directory has the old identity or the new one.
+    // Performs a pending identity change. A crash during it leaves the directory with the old or the new identity.
     private void TakeStep(NodeHost host)
     {
         if (!host.HostHasWork)

@@ -26,7 +26,7 @@ internal sealed partial class SimNode
         return TryRead(view.Root, () => read(view));
     }
 
-    /// <summary>Like the other overload, but reads a root that the caller has pinned.</summary>
+    /// <summary>Like the other overload, but reads a version of the state that the caller keeps alive.</summary>
     public bool TryRead(StoreRoot root, Action read)
     {
         if (root.IsUnloaded)

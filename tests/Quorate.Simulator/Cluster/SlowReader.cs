@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Simulates a reader thread in steps: load the newest root, pin it, check that it is still the newest, and read. Apply
-/// may run and free memory between any two steps.
+/// Simulates a reader thread in steps: load the newest <see cref="StoreRoot"/>, pin it to keep its memory alive, check
+/// that it is still the newest, and read. Apply may run and free memory between any two steps.
 /// </summary>
 /// <remarks>The steps are those of <see cref="RootBoard.Pin"/>, which one thread would run without a break.</remarks>
 internal sealed class SlowReader
@@ -21,7 +21,7 @@ internal sealed class SlowReader
 
     public StoreRoot Root => _root;
 
-    /// <summary>Takes the next step; true when the root is pinned and known to be safe.</summary>
+    /// <summary>Takes the next step. Returns true once the loaded state can no longer be freed.</summary>
     public bool Step()
     {
         if (_slot is { } slot)
@@ -33,11 +33,11 @@ internal sealed class SlowReader
         return false;
     }
 
-    /// <summary>Reads what the pinned root shows.</summary>
+    /// <summary>Reads a range from the state that this reader holds.</summary>
     public RangeResult Read(in RangeQuery query) => RangeReader.Read(
         new KvReader(_board.Index, _root.IndexRoot, _root.Segments), query, _root.Revision, _root.CompactRevision);
 
-    /// <summary>Releases its pin, if it has one.</summary>
+    /// <summary>Releases the state that this reader holds, if any, so that its memory can be freed.</summary>
     public void Unpin()
     {
         if (_slot is { } slot)

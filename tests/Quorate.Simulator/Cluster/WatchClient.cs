@@ -117,7 +117,7 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
 
     private void Move(WatchStream stream)
     {
-        // The stream ends first, so that a full buffer does not hold back the removal.
+        // Close the stream first, so that a full buffer does not block the request to remove its watchers.
         var watchers = Watchers;
         EndStream();
         stream.Ask(hub => watchers.ForEach(hub.Remove));

@@ -48,7 +48,7 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
     /// <summary>Whether a read may fail now. A read error can amount to permanent data loss.</summary>
     public Func<bool> MayLose { get; set; } = static () => true;
 
-    /// <summary>Called before each call on a root, a segment or their directory. It may end the process.</summary>
+    /// <summary>Called before each I/O call on checkpoint files or their directory. It may crash the process.</summary>
     public Action<StoreCall>? BeforeStoreCall { get; set; }
 
     /// <summary>How many calls have failed so far.</summary>

@@ -74,7 +74,7 @@ internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults
             throw new CheckerException("Segments", $"{path} is deleted while it is open");
         }
 
-        // A copy-on-write file system needs free space even for this.
+        // A copy-on-write file system needs free space even to delete a file.
         if (faults.IsCopyOnWrite && SimDisk.IsInStore(Normal(path)))
         {
             RefuseWhenFull(path);

@@ -89,7 +89,7 @@ internal sealed class Workload
     /// <summary>Chance that a seed overwrites freed memory of the store.</summary>
     public double PoisonChance { get; init; } = 0.1;
 
-    /// <summary>Chance that a seed has odd requests, unless every seed has them.</summary>
+    /// <summary>The probability that a seed sends edge-case requests, unless every seed does.</summary>
     public double OddChance { get; init; }
 
     /// <summary>Chance that bits rot in the checkpoints of a seed with a fixed set of three or more members.</summary>

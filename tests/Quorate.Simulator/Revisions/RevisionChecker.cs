@@ -5,7 +5,7 @@ using static Quorate.Simulator.OperationBook;
 
 namespace Quorate.Simulator;
 
-/// <summary>Checks the stamps in the log against real time, and each member's history against the model.</summary>
+/// <summary>Checks logged timestamps against real time, and each member's history against the model.</summary>
 internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
 {
     // Pauses and clogged links delay commands and clock reports. A wrong clock is off by days.
@@ -54,7 +54,7 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
 
         if (command is LeaseRevokeCommand expiry && (stamp.IsKnown || Model.State.Current.Stamp.IsKnown))
         {
-            // A new leader may not have applied the upgrade yet.
+            // The timestamp may be missing, because a new leader may not have applied the feature level upgrade yet.
             Require(
                 (stamp.Kind, stamp.Author) == (AuthorKind.Lease, $"{expiry.Id:x16}")
                 || (!stamp.IsKnown && !cluster.Upgrader.IsInForce(cluster.Nodes)),

@@ -4,8 +4,8 @@ using static Quorate.Simulator.OperationBook;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A model of stamps, retention, purges and prefix limits. It is fed the committed log, and shares only the commands'
-/// types with the store.
+/// A model of revision timestamps and authors, retention, purges and prefix limits. It is fed the committed log, and
+/// shares only the commands' types with the store.
 /// </summary>
 internal sealed class RevisionModel(FaultTable table)
 {

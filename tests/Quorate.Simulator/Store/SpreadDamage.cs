@@ -5,8 +5,9 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Damages the segments of all members at once, with flipped bits and unreadable blocks. Invariant: every live version
-/// with one intact copy is repaired on all members, exactly the others are reported as lost, and no member withdraws.
+/// Damages the segments of all members at once, with flipped bits and unreadable blocks. Every live version with an
+/// intact copy must be repaired on all members, and exactly those without one must be reported as lost. No member may
+/// take itself out of service.
 /// </summary>
 internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
 {

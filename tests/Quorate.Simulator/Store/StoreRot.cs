@@ -10,7 +10,9 @@ internal static class StoreRot
     public static IReadOnlyList<FaultKind> Kinds { get; } =
         [FaultKind.ValueRotted, FaultKind.IndexRotted, FaultKind.RootRotted];
 
-    /// <summary>Damages a value, an index or the newest root. Returns false if there is none.</summary>
+    /// <summary>
+    /// Damages a value, an index or the newest checkpoint's metadata. Returns false if there is none.
+    /// </summary>
     public static bool TryStrike(SimDisk disk, Member member, FaultKind kind, SimRandom random)
     {
         var probe = new StoreProbe(member);

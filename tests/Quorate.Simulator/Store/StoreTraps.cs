@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Aims kills, power failures and full disks at the phases of the disk store, which faults at random times would rarely
-/// hit. Each phase has a trap. It lets a random number of the phase's file system calls pass, and strikes at the next.
+/// Injects kills, power failures and full disks during each <see cref="StorePhase"/>, which randomly timed faults would
+/// rarely hit. Each phase has a trap: a random countdown of its file system calls, after which the fault occurs.
 /// </summary>
 internal sealed class StoreTraps(SimCluster cluster, SimRandom random, Workload workload)
 {
@@ -82,7 +82,7 @@ internal enum StorePhase
     /// <summary>A checkpoint that replaces sparse segments.</summary>
     Rewrite,
 
-    /// <summary>Deleting old roots and the segments that nothing needs.</summary>
+    /// <summary>Deleting old checkpoints and unused segments.</summary>
     Deletion,
     Receive,
     Install,

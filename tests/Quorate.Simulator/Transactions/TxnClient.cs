@@ -6,8 +6,9 @@ using static Quorate.Simulator.OperationBook;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Runs one transaction after another, each step at another machine. A commit is repeated under its request id until
-/// its outcome is known; if any other step fails, the client abandons the transaction and its claim.
+/// Runs one transaction after another, each step at another machine. A commit is retried under its request id until its
+/// outcome is known. If any other step fails, the client abandons the transaction, along with any compaction pin or
+/// range reservation.
 /// </summary>
 internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random)
 {
@@ -184,8 +185,8 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
         Think();
     }
 
-    // Checks only the first half of the reservation's TTL: clocks run fast, and a resumed node gets its ticks in a
-    // burst.
+    // A transaction must not conflict while its keys are reserved. This is checked only in the first half of the
+    // reservation's TTL, because clocks may run fast and a resumed node gets its missed ticks all at once.
     private void DemandClaimHeld(ApplyError error)
     {
         if (error == ApplyError.Conflict && _claim is { IsPin: false }

@@ -18,7 +18,7 @@ internal sealed class TxnClients
     public List<TxnRecord> History { get; } = [];
 
     /// <summary>
-    /// Starts the clients once the feature level allows transactions. It rises only while all members are up.
+    /// Starts the clients once the feature level allows transactions. The level rises only while all members are up.
     /// </summary>
     public void Begin()
     {
@@ -29,7 +29,8 @@ internal sealed class TxnClients
     }
 
     /// <summary>
-    /// In a healed cluster, waits for all commit outcomes and for claims to end, and then checks the history.
+    /// In a healed cluster, waits until all commit outcomes are known and no compaction pin or range reservation
+    /// remains. Then checks the history.
     /// </summary>
     public void RequireEnd(IReadOnlyList<SimNode> core)
     {

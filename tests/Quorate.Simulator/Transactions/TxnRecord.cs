@@ -6,7 +6,7 @@ namespace Quorate.Simulator;
 /// <summary>How a transaction ended. Clients repeat a commit under its request id until its outcome is known.</summary>
 public enum TxnEnd
 {
-    /// <summary>It wrote nothing: it only read, gave up, or its base was compacted.</summary>
+    /// <summary>The transaction wrote nothing: it only read, gave up, or its base revision was compacted.</summary>
     Read,
 
     /// <summary>Its writes were acknowledged.</summary>

@@ -58,7 +58,7 @@ internal sealed class SharedLog
         return this;
     }
 
-    /// <summary>Adds the marker of a received snapshot to the current write.</summary>
+    /// <summary>Records the install of a received snapshot in the current write.</summary>
     public SharedLog Install(GroupId group, SnapshotMetadata snapshot, bool keepSuffix = false)
     {
         _batches[group].AddInstall(snapshot, keepSuffix);
@@ -87,7 +87,7 @@ internal sealed class SharedLog
         return write;
     }
 
-    /// <summary>Seals the log if a seal is due.</summary>
+    /// <summary>Writes a seal (a frame without records) if the WAL needs one.</summary>
     public void Seal()
     {
         while (Wal.SealNeeded)

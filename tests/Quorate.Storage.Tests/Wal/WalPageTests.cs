@@ -99,7 +99,7 @@ public sealed class WalPageTests
         Assert.Equal((2, 3), (log.Disk.Content(First)[8], log.Disk.Content(log.Segments[^1])[8]));
     }
 
-    // A new term, small and large frames, more than one segment, a trim, a seal and a restart in between.
+    // Exercises a new term, small and large frames, several segments, a trim, an empty frame and a restart.
     private static void Live(WalHarness log)
     {
         log.WriteOne(1, 1);

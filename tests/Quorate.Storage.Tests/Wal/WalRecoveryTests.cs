@@ -367,7 +367,7 @@ public sealed class WalRecoveryTests
     [Theory]
     [InlineData(4, "but this version reads format 3: upgrade Quorate.")]
     [InlineData(1, "but this version reads format 3: the file is older than the rest of the data directory;")]
-    public void Other_format_is_rejected_with_a_specific_error(byte version, string words)
+    public void Unsupported_segment_format_version_is_rejected_with_a_specific_error(byte version, string words)
     {
         var log = new WalHarness();
         log.Disk.Damage(First, 8, version);

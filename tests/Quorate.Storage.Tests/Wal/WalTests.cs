@@ -31,7 +31,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Entry_at_or_below_the_last_one_replaces_the_tail()
+    public void Appending_at_an_existing_index_replaces_that_entry_and_all_later_ones()
     {
         var log = new WalHarness();
         log.Begin(term: 1).Add(1, 1).Add(2, 1).Add(3, 1).Add(4, 1).Write();
@@ -146,7 +146,7 @@ public sealed class WalTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void Suffix_kept_by_an_install_marker_survives_trimming(int more)
+    public void Entries_kept_after_a_snapshot_install_survive_log_trimming(int more)
     {
         var log = new WalHarness(spares: 0);
         log.Begin(term: 1).Add(1, 1, 1000).Add(2, 1, 1000).Add(3, 1, 1000).Write();
