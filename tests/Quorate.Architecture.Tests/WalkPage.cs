@@ -51,14 +51,14 @@ internal sealed partial class WalkPage
                select new Finding(_file, line.Index + 1, $"`{name}` is in no source file");
     }
 
-    /// <summary>Rows that do not parse as a step, and would go unchecked, and steps that are out of sequence.</summary>
+    /// <summary>Finds misnumbered steps, and rows that would go unchecked because they do not parse.</summary>
     public IEnumerable<Finding> FindMalformedSteps() =>
         from row in _lines.Index().Where(static line => NumberedRow().IsMatch(line.Item)).Index()
         let line = row.Item.Index + 1
         where !Rows.Any(step => step.Line == line && step.Number == row.Index + 1)
         select new Finding(_file, line, $"is not a well-formed step {row.Index + 1}");
 
-    /// <summary>Steps whose thread is neither one of the runtime's nor a thread name in the sources.</summary>
+    /// <summary>Finds steps whose thread is not "I/O", "pool" or a thread name in the sources.</summary>
     public IEnumerable<Finding> FindUnknownThreads(string allSources) =>
         from row in Rows
         where row.Thread is not ("I/O" or "pool")
@@ -87,6 +87,6 @@ internal sealed partial class WalkPage
     [GeneratedRegex(@"//.*")]
     private static partial Regex Comment();
 
-    /// <summary>One row of a walk.</summary>
+    /// <summary>One table row of a walkthrough page.</summary>
     public sealed record Step(int Line, int Number, string Thread, string File, string Text);
 }

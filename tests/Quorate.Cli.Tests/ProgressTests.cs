@@ -39,7 +39,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void Work_that_has_stalled_has_no_rate_and_no_time_left()
+    public void Rate_and_remaining_time_are_omitted_when_progress_stalls()
     {
         using var progress = new ProgressDisplay(Around(columns: null), "keys");
 

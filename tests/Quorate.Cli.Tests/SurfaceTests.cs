@@ -114,7 +114,7 @@ public sealed partial class SurfaceTests
     private static IEnumerable<Option> OptionsBelow(Command command) =>
         command.Options.Concat(command.Subcommands.SelectMany(OptionsBelow));
 
-    // Finds the variables that single commands read, or set for the programs they run.
+    // Returns the CLI's string literals, to find variables that individual commands read or set for child processes.
     private static List<string> StringLiterals()
     {
         using var assembly = new PEReader(File.OpenRead(typeof(QuorateCommand).Assembly.Location));

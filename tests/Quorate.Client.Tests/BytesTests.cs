@@ -6,7 +6,7 @@ namespace Quorate.Client.Tests;
 public sealed class BytesTests
 {
     [Fact]
-    public void Texts_arrays_and_spans_make_the_same_bytes()
+    public void Strings_arrays_and_spans_convert_to_equal_Bytes_values()
     {
         Bytes text = "grüße";
         Bytes array = "grüße"u8.ToArray();

@@ -15,7 +15,7 @@ public sealed class CallFaultTests
     [InlineData("prefix \"max-requests-per-second\" has max-keys 1", false, true)]
     [InlineData("user \"bob\" has max-leases 1", false, false)]
     [InlineData("user \"bob\" has max-requests-per-second 1", true, false)]
-    public void Only_a_rate_limit_is_retried(string limit, bool isRetried, bool isRecorded)
+    public void Limit_exceeded_error_is_retried_only_for_a_rate_limit(string limit, bool isRetried, bool isRecorded)
     {
         var status = new Status(StatusCode.ResourceExhausted, $"quorate: limit exceeded: {limit}");
 

@@ -66,7 +66,7 @@ public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDis
         Assert.Equal([Disconnected, Connected, Closed], states);
     }
 
-    // All other limits are far longer than the test waits.
+    // Only CallTimeout can end these calls, because all other timeouts are far longer than the test waits.
     [Fact]
     public async Task Call_timeout_ends_calls_to_a_frozen_member()
     {

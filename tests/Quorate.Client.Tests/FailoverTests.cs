@@ -82,7 +82,7 @@ public sealed class FailoverTests : IAsyncLifetime
         await PutOnceAsync(writer, "loud", "2");
         var now = (await writer.Kv.GetAsync("loud")).Header.Revision;
 
-        // From here on, the watch needs no earlier revision.
+        // Advance the watch to the current revision, so that it can resume without any earlier history.
         while (watch.Current.Header.Revision < now)
         {
             var told = watch.MoveNextAsync().AsTask();

@@ -16,7 +16,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
 
     private IHistoryClient History => node.OverSocket.History;
 
-    // Granting a lease waits until the new cluster has raised its feature level.
+    // History needs a feature level that a new cluster reaches after a moment. A put with a TTL waits for it.
     public async Task InitializeAsync() =>
         _start = HistoryPoint.AtRevision((await Kv.PutAsync(_key, "old", TimeSpan.FromHours(1))).Header.Revision);
 

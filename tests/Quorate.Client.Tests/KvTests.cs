@@ -162,7 +162,7 @@ public abstract class KvTests(QuorateClient client)
         var keys = new List<string>();
         await foreach (var kv in _kv.ScanAsync(KeyRange.Prefix("scan/")))
         {
-            // What is written meanwhile is not seen.
+            // The scan must not see keys that are written while it runs.
             await _kv.PutAsync($"scan/{9 - keys.Count}", "new");
             Assert.Equal(700_000, kv.Value.Length);
             keys.Add(kv.Key.ToString());

@@ -52,12 +52,12 @@ public abstract class LeaseTests(QuorateClient client)
     [Fact]
     public async Task Kept_alive_lease_outlives_its_ttl_and_is_revoked_on_disposal()
     {
-        // The client gives a lease up after a stall of about half its TTL.
+        // The TTL allows for a slow machine: the client reports a lease as lost after a stall of about half its TTL.
         var lease = await _leases.KeepNewAsync(TimeSpan.FromSeconds(5));
         await client.Kv.PutAsync("alive", "", new PutOptions { Lease = lease.Id });
         var other = await _leases.GrantAsync(lease.TimeToLive);
 
-        // A lease that is not renewed serves as the timer.
+        // The other lease is never renewed, so its expiry shows that a full TTL has passed.
         await Eventually.HoldsAsync(async () => !(await _leases.ListAsync()).Ids.Contains(other.Id));
 
         Assert.False(lease.Lost.IsCancellationRequested);

@@ -92,7 +92,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
         await using var client = NewClient();
         var first = await node.InProcess.Lock.AcquireAsync("line");
 
-        // Joining the queue may need a read too, so the outage begins afterwards.
+        // Start failing reads only once the waiter is queued, because joining the queue may need a read too.
         var queued = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var waiting = client.Lock.AcquireAsync("line", new HoldOptions { OnWaiting = _ => queued.TrySetResult() });
         await queued.Task.WaitAsync(Eventually.Limit);

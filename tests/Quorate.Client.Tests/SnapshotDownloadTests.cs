@@ -32,7 +32,7 @@ public sealed class SnapshotDownloadTests : IDisposable
 
     public void Dispose() => File.Delete(_path);
 
-    // Writes succeed, and the sync gets a descriptor that is not open.
+    // Writes succeed, but fsync fails because the stream exposes an invalid file descriptor.
     private sealed class FileThatCannotBeSynced(string path) : FileStream(path, FileMode.Create)
     {
         public override SafeFileHandle SafeFileHandle { get; } = new(int.MaxValue, ownsHandle: false);

@@ -18,7 +18,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
 
     public async Task InitializeAsync()
     {
-        // Granting a lease waits until the new cluster has raised its feature level.
+        // Write ids need a feature level that a new cluster reaches after a moment. A put with a TTL waits for it.
         await Other.PutAsync(_key, "old", TimeSpan.FromHours(1));
         _client = new(node.Server.CallInvoker.Intercept(_proxy), SecureNode.Patient("unused") with
         {

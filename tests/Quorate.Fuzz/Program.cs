@@ -50,7 +50,7 @@ static void Instrument(string folder)
     }
 }
 
-// A rejected seed means that the harness no longer reaches the code behind the first checks.
+// Every seed must be accepted. A rejected one means that fuzzing no longer gets past the parser's first checks.
 static void WriteSeeds(IFuzzTarget target, string folder)
 {
     Directory.CreateDirectory(folder);

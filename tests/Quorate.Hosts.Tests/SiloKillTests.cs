@@ -87,7 +87,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
         return silo.Output.Contains(text);
     });
 
-    // It reads the store instead of calling the grains, so only a reminder can reactivate a grain of the dead silo.
+    // Polls the store instead of calling the grains, so only a reminder can reactivate a grain of the dead silo.
     private static async Task WaitForTicksAsync(IKvClient kv)
     {
         var before = await ReadAsync();

@@ -2,7 +2,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests;
 
-/// <summary>What browsers may do.</summary>
+/// <summary>Tests CORS, the Host header check, disabling the gateway, and the version route.</summary>
 public sealed class EntranceTests
 {
     private const string Page = "https://ops.example.com";

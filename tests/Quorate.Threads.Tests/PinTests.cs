@@ -3,7 +3,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Threads.Tests;
 
-/// <summary>Readers that pin a root while the writer publishes the next ones, and overwrites what it frees.</summary>
+/// <summary>Readers hold read views while the writer publishes new revisions and overwrites freed memory.</summary>
 [Trait("Tier", "Simulator")]
 public sealed class PinTests
 {
@@ -43,7 +43,7 @@ public sealed class PinTests
         }
     }
 
-    // Each batch writes its number to every key, so that a view shows one number only.
+    // Writes the same number to every key in one transaction, so a consistent view never shows two different numbers.
     private static void Write(StateMachine state, int batch)
     {
         var puts = Enumerable.Range(0, 5).Select(key => (TxnOperation)new TxnOperation.Put(

@@ -5,7 +5,7 @@ using Quorate.Mvcc;
 
 namespace Shared;
 
-/// <summary>Flips a bit of a version as bad memory would: in its value, or in its header.</summary>
+/// <summary>Simulates faulty RAM by flipping a bit in the value or the header of a stored key version.</summary>
 internal sealed class MemoryRot(string key, bool inHeader) : IChangeSink
 {
     // The distance from the sub-revision in a record's header to its key.
@@ -16,7 +16,7 @@ internal sealed class MemoryRot(string key, bool inHeader) : IChangeSink
     /// <summary>Corrupts the oldest version of a key, and closes the view.</summary>
     /// <param name="view">The state.</param>
     /// <param name="key">The key.</param>
-    /// <param name="inHeader">Whether to strike the header even if the value is still in memory.</param>
+    /// <param name="inHeader">Whether to corrupt the header even if the value is still in memory.</param>
     public static void Strike(ReadView view, string key, bool inHeader = false)
     {
         using (view)

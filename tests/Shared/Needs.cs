@@ -53,7 +53,7 @@ internal static class Needs
     }
 }
 
-/// <summary>A fact that is skipped, with the reason, on a machine that lacks one of its <see cref="Needs"/>.</summary>
+/// <summary>An xUnit fact that is skipped, with a reason, if one of its <see cref="Needs"/> is missing.</summary>
 internal sealed class FactNeedingAttribute(params string[] needs) : FactAttribute
 {
     public override string? Skip { get; set; } = Needs.FindMissing(needs);

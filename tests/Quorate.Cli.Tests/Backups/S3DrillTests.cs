@@ -75,7 +75,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
         await WaitAsync("retention", async () => (await ListAsync()).Length == Keep);
         var (hashes, pairs) = (await HashesAsync(), await AtClusterAsync("get --prefix load-"));
 
-        // A revision bump changes the hash, so the first restore omits it.
+        // The first restore omits --bump-revision, because that flag changes the hash.
         var restore = Documented("restore backup.db").Replace("backup.db", "\"$backup\"");
         await LoseDisksAndRestoreAsync(Regex.Replace(restore, @"--bump-revision \d+ --mark-compacted", ""));
         Assert.Equal(hashes, await HashesAsync());

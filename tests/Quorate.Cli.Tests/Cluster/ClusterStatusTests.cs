@@ -9,7 +9,7 @@ namespace Quorate.Cli.Tests.Cluster;
 /// </summary>
 public sealed class ClusterStatusTests : IAsyncLifetime
 {
-    // Longer than any test runs, so it never counts as recent.
+    // The age of a contact that never counts as recent: it is longer than any test runs.
     private const long LongAgoMs = 3_600_000;
 
     private readonly FakeNode[] _nodes = new FakeNode[3];

@@ -328,7 +328,7 @@ public sealed class MemberCommandTests
         Assert.Contains("not a Quorate node", run.Error);
     }
 
-    // Every change is answered with this member.
+    // Starts a node that returns the given member in response to every membership change.
     private static Task<FakeNode> AnsweringAsync(string member) => FakeNode.StartAsync((request, response) =>
     {
         response.Headers["Quorate-Term"] = "3";

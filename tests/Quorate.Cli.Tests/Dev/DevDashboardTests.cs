@@ -89,7 +89,7 @@ public sealed class DevDashboardTests : IDisposable
     }
 
     [Fact]
-    public async Task A_taken_port_is_replaced_by_a_free_one_on_loopback()
+    public async Task Dashboard_uses_a_free_loopback_port_if_its_default_port_is_in_use()
     {
         var plan = new DevPlan("/d", FreePorts.TakeRow(30));
         using var owner = new TcpListener(IPAddress.Loopback, plan.DashboardPort);

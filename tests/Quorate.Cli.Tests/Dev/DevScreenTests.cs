@@ -6,7 +6,7 @@ namespace Quorate.Cli.Tests.Dev;
 public sealed class DevScreenTests
 {
     [Fact]
-    public void The_table_is_above_the_input()
+    public void Node_table_is_drawn_above_the_input_line()
     {
         var frame = DevScreen.Compose(View(), width: 80, height: 16);
 

@@ -42,7 +42,7 @@ public sealed class TraceTests
     }
 
     [Fact]
-    public void A_reader_gets_each_line_once_in_the_order_of_time()
+    public void A_reader_gets_each_trace_line_once_in_timestamp_order()
     {
         var (feed, position) = (new TraceFeed(), (long?)null);
         feed.Read(ref position);

@@ -150,7 +150,7 @@ internal sealed class FakeStore : KV.KVBase, IAsyncDisposable
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
-    // A zero byte means "no end".
+    // Drops zero bytes, so that an unbounded range end ("\0") is printed as an empty string.
     private static string Text(ByteString key) => key.ToStringUtf8().Replace("\0", "", StringComparison.Ordinal);
 
     private static Func<ServerCallContext, Task> Refusing(StatusCode code, string words) =>

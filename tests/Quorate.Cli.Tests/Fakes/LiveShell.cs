@@ -54,7 +54,7 @@ internal sealed class LiveShell : IAsyncDisposable
 
     /// <summary>Starts a shell and waits until it is ready for input.</summary>
     /// <param name="node">The node to connect to.</param>
-    /// <param name="variable">A variable that is set at its terminal, or empty; null for pipes.</param>
+    /// <param name="variable">An environment variable for the terminal, or empty; null to use pipes instead.</param>
     public static async Task<LiveShell> StartAsync(RealNode node, string? variable)
     {
         var shell = new LiveShell(node, variable);

@@ -9,7 +9,7 @@ namespace Quorate.Cli.Tests.Fakes;
 internal static class ScreenFile
 {
     /// <summary>Asserts that the screens match the golden file.</summary>
-    /// <param name="name">The file without its ending; it may name a folder.</param>
+    /// <param name="name">The file name without its extension; it may include a folder.</param>
     /// <param name="pictures">The screens, each with a caption.</param>
     public static void Demand(string name, params (string Where, string Picture)[] pictures) => GoldenText.Demand(
         Path.Combine(Folder(), $"{name}.txt"),

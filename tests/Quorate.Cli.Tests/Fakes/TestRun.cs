@@ -8,11 +8,11 @@ internal sealed record TestRun(int ExitCode, string Out, string Error)
 {
     /// <summary>Runs a command line.</summary>
     /// <param name="args">The arguments after <c>quorate</c>.</param>
-    /// <param name="terminal">Whether the output is a terminal; it is one that draws and has colours.</param>
+    /// <param name="terminal">Whether the output is a terminal, which is an xterm by default.</param>
     /// <param name="input">Standard input.</param>
-    /// <param name="interactive">Whether a person can answer.</param>
+    /// <param name="interactive">Whether the command may prompt for input.</param>
     /// <param name="columns">How wide the terminal is.</param>
-    /// <param name="called">What a person typed to call the program.</param>
+    /// <param name="called">The program name as the user typed it.</param>
     /// <param name="keys">The keystrokes for a shell.</param>
     /// <param name="environment">Variables, each as <c>NAME=VALUE</c>.</param>
     public static async Task<TestRun> OfAsync(

@@ -1,7 +1,7 @@
 namespace Quorate.Cli.Tests.Fakes;
 
 /// <summary>Simulates typing a text and then closing the terminal.</summary>
-/// <param name="text">What is typed; control characters are their keys, <c>^</c> is the key upwards.</param>
+/// <param name="text">The keystrokes. A control character is Enter, Tab or Ctrl+letter; <c>^</c> is Up Arrow.</param>
 internal sealed class TypedKeys(string text)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);

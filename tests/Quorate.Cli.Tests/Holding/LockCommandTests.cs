@@ -70,7 +70,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     [FactNeeding(Needs.Unix, "sh", "sleep")]
     public async Task Command_is_stopped_when_the_lock_is_lost()
     {
-        // The key exists before the lock is acquired, so wait for the command itself.
+        // The lock's key exists before the lock is acquired, so the command deletes a file to show that it started.
         var file = Path.GetTempFileName();
         using var held = LongRun.Start(node, "lock", "lost", "--", "sh", "-c", "rm $0; exec sleep 600", file);
         await AwaitAsync(() => Task.FromResult(!File.Exists(file)));

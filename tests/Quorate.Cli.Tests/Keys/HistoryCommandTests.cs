@@ -9,7 +9,7 @@ namespace Quorate.Cli.Tests.Keys;
 /// <summary>The commands that read history, undo changes, and copy or move keys.</summary>
 public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>, IAsyncLifetime
 {
-    // Granting a lease waits until the new cluster has raised its feature level.
+    // History needs a feature level that a new cluster reaches after a moment. The lease grant for --ttl waits for it.
     public async Task InitializeAsync()
     {
         await OutputAsync("put ready 1 --ttl 1h");

@@ -196,7 +196,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
 
         var run = await TestRun.OfAsync(["put", "foo", "bar", "--timeout", "50ms", "--endpoints", hanging.Endpoint]);
 
-        // The put is never sent, because the node does not report whether it supports write ids.
+        // The put is never sent: the client is still waiting to learn whether the node supports write ids.
         Assert.Equal(5, run.ExitCode);
         Assert.Contains($"timed out waiting for a response from {hanging.Endpoint}", run.Error);
     }

@@ -129,7 +129,7 @@ public sealed class AlertProcessTests : IDisposable
         var (url, other) = (followers[0].Url, followers[1]);
         await Eng.Cluster.WaitAsync("health", Patience, async () => (await CheckAsync(url)).ExitCode == 0);
 
-        // The kernel of a paused process still acknowledges packets at once.
+        // Pausing the peer must raise the reported round-trip time, although its kernel still acknowledges packets.
         await Eng.Cluster.WaitAsync("slow round trip", Patience, async () =>
         {
             other.Pause();

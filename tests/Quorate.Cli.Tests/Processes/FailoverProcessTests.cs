@@ -2,7 +2,7 @@ using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Processes;
 
-/// <summary>The only process test of the default tier. It needs no shell, signals or privileges.</summary>
+/// <summary>The only process test that runs by default. It needs no shell, signals or privileges.</summary>
 public sealed class FailoverProcessTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
@@ -13,7 +13,7 @@ public sealed class FailoverProcessTests : IDisposable
     {
         await using var cluster = new Eng.Cluster(_directory, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest);
 
-        // This tier shares the machine with other tests, and only the kill should cause an election.
+        // Use a long election timeout: other tests load the machine, and only the kill should cause an election.
         cluster.Flags = ["--election-timeout", "5000"];
         var leader = await cluster.StartAllAsync();
         await cluster.WaitForHealthAsync(Limit);

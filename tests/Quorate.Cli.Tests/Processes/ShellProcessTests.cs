@@ -13,7 +13,7 @@ public sealed class ShellProcessTests : IDisposable
     private readonly List<QuorateProcess> _processes = [];
 
     [FactNeeding(Needs.Unix)]
-    public async Task A_node_runs_as_long_as_its_shell()
+    public async Task A_node_stops_when_its_shell_exits()
     {
         var first = Start();
         first.Type("raft-status");
@@ -36,7 +36,7 @@ public sealed class ShellProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task A_shell_ends_with_its_node()
+    public async Task A_shell_exits_when_its_node_stops()
     {
         var port = FreePorts.Take();
         var shell = Start("--listen-client-urls", $"http://127.0.0.1:{port}");

@@ -46,7 +46,7 @@ public sealed class ShellScreenTests : IAsyncLifetime
         await Task.WhenAll(shells.Select(shell => shell.DisposeAsync().AsTask()));
     }
 
-    // After this, the prompt and the error message are stable.
+    // Waits until the node reports a lost quorum. After that, the shell's prompt and error message no longer change.
     private static async Task AwaitQuorumLostAsync(RealNode node)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));

@@ -109,8 +109,8 @@ public sealed class StoredDataTests
         await using var nodes = new StoredNodes(WithHistory);
         using var expected = JsonDocument.Parse(await File.ReadAllTextAsync(nodes.PathOf("changes.json")));
 
-        // Start at the fixture's time. If the machine's clock were earlier, the leader would lower the stored
-        // timestamps.
+        // Start the clocks a day after the fixture's timestamp. With an earlier clock, the leader would move the stored
+        // timestamps back.
         nodes.StartTime = expected.RootElement[0].GetProperty("time").GetDateTimeOffset().AddDays(1);
         if (way == "restore")
         {

@@ -7,7 +7,7 @@ namespace Quorate.Client.Tests.Hosting;
 /// <summary>An application binds <see cref="QuorateClientOptions"/> itself, or uses a connection string.</summary>
 public sealed class OptionsBindingTests
 {
-    // The source generator intercepts calls, but not method groups.
+    // The binding source generator intercepts only direct calls, so a method group selects the reflection binder.
     private static readonly Dictionary<string, Func<IConfiguration, QuorateClientOptions>> Binders = new()
     {
         ["generated Get"] = static section => section.Get<QuorateClientOptions>()!,

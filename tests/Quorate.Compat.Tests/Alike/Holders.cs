@@ -6,8 +6,8 @@ using Cluster = Quorate.Eng.Cluster;
 namespace Quorate.Compat.Tests.Alike;
 
 /// <summary>
-/// Calls that block until they acquire a lock or win an election. The keys show which waiter is next, and therefore
-/// when both servers must respond.
+/// Tracks Lock and Campaign calls, which block until they succeed. The waiters' keys in the store show which call is
+/// first in its queue, and both servers must respond to that call.
 /// </summary>
 internal sealed class Holders(Side etcd, Side quorate, Seen seen, Findings findings)
 {

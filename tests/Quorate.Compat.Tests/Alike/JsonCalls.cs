@@ -16,7 +16,7 @@ internal sealed class JsonCalls(HttpClient http) : Interceptor
     private static readonly JsonFormatter Canonical =
         new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
-    // etcd 3.4 has no path for HashKV.
+    // HashKV stays on gRPC, because the JSON gateway of etcd 3.4 has no route for it.
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
         AsyncUnaryCallContinuation<TRequest, TResponse> continuation) =>
@@ -28,7 +28,7 @@ internal sealed class JsonCalls(HttpClient http) : Interceptor
         ClientInterceptorContext<TRequest, TResponse> context,
         AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation)
     {
-        // A stream with a token uses gRPC, because etcd 3.4 takes a WebSocket's token in a form of its own.
+        // A stream with a token uses gRPC, because etcd 3.4 expects a WebSocket's token in a different format.
         if (context.Options.Headers?.Get("token") is not null)
         {
             return continuation(context);

@@ -14,7 +14,7 @@ internal sealed class Seen
     /// <summary>Whether a call waits for a lock or for leadership.</summary>
     public bool SomebodyWaits { get; set; }
 
-    /// <summary>The watcher ids, except that of the watcher of all keys.</summary>
+    /// <summary>The ids of the active watchers, excluding the one that watches all keys.</summary>
     public List<long> Watchers { get; } = [];
 
     /// <summary>The election winners, newest last.</summary>

@@ -38,7 +38,7 @@ internal sealed class Watchers(WatchLog etcd, WatchLog quorate, Seen seen, Findi
                 await HearAsync(request);
                 break;
             case WatchRequest.RequestUnionOneofCase.CancelRequest:
-                // No response is expected. A stray one would be caught in place of the next response.
+                // No response is expected. If a server sent one, the next comparison of responses would fail.
                 await SendAsync(request);
                 break;
 

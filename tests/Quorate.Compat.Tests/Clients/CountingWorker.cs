@@ -44,7 +44,7 @@ internal sealed class CountingWorker(EtcdClient client, string name) : IDisposab
         {
             while (round < Rounds)
             {
-                // False when the lock was lost on the way.
+                // AddOneAsync returns false if the lock was lost, and the round is then repeated.
                 round += await AddOneAsync(lease, $"done/{name}/{round}") ? 1 : 0;
             }
         }

@@ -69,8 +69,8 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
 
     private async Task LookAtMembersAsync()
     {
-        // An alarm request goes through etcd's log, so this member applies the last change before the next is
-        // requested.
+        // An alarm request goes through etcd's log, so it makes this member apply the last membership change before the
+        // test requests the next one.
         await side.AskAsync(new AlarmRequest());
         _members = await side.ReadMembersAsync();
         _masks.Learn(_members);

@@ -56,7 +56,8 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         await using var destination = Script.ClientOf(to);
         var prefix = $"{tool}-{toEtcd}/";
 
-        // Our mirror must handle several pages and the transaction limit. etcdctl 3.4 fails at that limit.
+        // Give Quorate's mirror several pages and more keys than fit in a transaction. etcdctl 3.4 gets fewer keys,
+        // because it fails at the transaction limit.
         await FillAsync(source, prefix, hundreds: tool == "quorate" ? 6 : 1, valueBytesMax: 100);
         await using var script = new Script($"{tool} make-mirror {to} --endpoints {from} --prefix {prefix} &");
         await script.AwaitAsync(IsMirroredAsync);

@@ -15,7 +15,7 @@ internal sealed class Script : IAsyncDisposable
 
     private const string Done = "all commands have run";
 
-    // Uses an alias, so that a background job is the program's own process.
+    // "quorate" is an alias, not a function, so killing a background job kills the program and not just a subshell.
     private const string Head = """
         set -e
         shopt -s expand_aliases

@@ -171,7 +171,7 @@ internal sealed partial class AuthComparison(Side etcd, Side quorate, Findings f
 
     private void Remember(IMessage request)
     {
-        // Any change outdates a JWT.
+        // Any change to users or roles invalidates a JWT, so root must log in again.
         _root = null;
         switch (request)
         {

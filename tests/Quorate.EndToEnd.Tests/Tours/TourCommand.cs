@@ -1,17 +1,18 @@
 namespace Quorate.EndToEnd.Tests.Tours;
 
-/// <summary>One command of a tour.</summary>
+/// <summary>One command on a tutorial page in docs/tours.</summary>
 /// <param name="Line">Its first line in the page, from 1.</param>
 /// <param name="Text">The shell input, including continuation lines and here-documents.</param>
 /// <param name="Answer">The expected output without trailing newlines; null if it is not checked.</param>
 internal sealed record TourCommand(int Line, string Text, string? Answer)
 {
     /// <summary>
-    /// A wildcard in a window's expected output: any text within a line or, alone, zero or more lines.
+    /// A wildcard in an interactive program's expected output. It matches any text within a line or, on a line of its
+    /// own, zero or more lines.
     /// </summary>
     public const string Left = "...";
 
-    /// <summary>The window at whose prompt the command is typed, or null for the page's own shell.</summary>
+    /// <summary>The terminal window in which the command is typed, or null for the page's main shell.</summary>
     public string? Window { get; init; }
 
     /// <summary>Whether this command starts the window's interactive program.</summary>

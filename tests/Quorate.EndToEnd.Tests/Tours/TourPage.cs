@@ -19,7 +19,7 @@ internal sealed record TourPage(IReadOnlyList<TourCommand> Commands, IReadOnlyLi
     private static readonly string[] OnlyShown = ["json", "text", "yaml"];
 
     /// <summary>Reads a page.</summary>
-    /// <exception cref="FormatException">A block has no known mark, or no end; the message names the line.</exception>
+    /// <exception cref="FormatException">A code block is unclosed or of unknown type; reports its line.</exception>
     public static TourPage Parse(IReadOnlyList<string> lines)
     {
         var commands = new List<TourCommand>();

@@ -14,7 +14,7 @@ internal sealed class TourRun : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("quorate-tour-").FullName;
 
-    /// <summary>The lines that have started, followed by <see cref="TourScript.Done"/> at the end.</summary>
+    /// <summary>The line numbers of the commands started so far, and finally <see cref="TourScript.Done"/>.</summary>
     public IReadOnlyList<string> Reached { get; private set; } = [];
 
     /// <summary>Everything that was printed.</summary>
@@ -22,7 +22,7 @@ internal sealed class TourRun : IDisposable
 
     /// <summary>Runs the page to its end or to the first mismatch.</summary>
     /// <param name="page">The page.</param>
-    /// <param name="hasTerminals">Whether its windows are terminals; else lines come through standard input.</param>
+    /// <param name="hasTerminals">Whether interactive programs run in pseudo-terminals or read from pipes.</param>
     public async Task<int> RunAsync(TourPage page, bool hasTerminals = true)
     {
         var work = Directory.CreateDirectory(PathOf("work")).FullName;

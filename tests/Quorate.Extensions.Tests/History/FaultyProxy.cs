@@ -43,7 +43,7 @@ internal sealed class FaultyProxy(CallInvoker[] members, int seed) : Interceptor
 
         async Task<TResponse> ForwardAsync()
         {
-            // Most values inject no fault.
+            // Most of these random numbers match no case, and inject no fault.
             switch ((Fault)Next(14))
             {
                 case Fault.Delay:

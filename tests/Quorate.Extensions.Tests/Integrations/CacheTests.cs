@@ -221,7 +221,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     [Theory]
     [InlineData(1_600_000)]
     [InlineData(9_000_000)]
-    public async Task An_oversized_value_is_rejected_and_keeps_the_old_one(int bytes)
+    public async Task An_oversized_value_is_rejected_and_the_old_value_is_kept(int bytes)
     {
         await _cache.SetStringAsync("k", "old");
 

@@ -49,7 +49,7 @@ internal static class StarvedProcess
         var leader = await client.Election.CampaignAsync("election", "starved", new() { Lease = lease });
         var handle = await new QuorateDistributedLock("handle", client, new() { LeaseDuration = ttl }).AcquireAsync();
 
-        // Callbacks on one token must not delay the tokens that depend on it.
+        // A callback that blocks on one token must not delay the cancellation of the tokens that depend on that token.
         lease.Lost.Register(Block);
         run.Context.Lost.Register(Block);
         return (new()

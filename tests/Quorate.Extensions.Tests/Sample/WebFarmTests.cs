@@ -47,7 +47,7 @@ public sealed class WebFarmTests : IDisposable
         await WaitAsync("the job resumes", () => Task.FromResult(
             survivors.Sum(one => one.Ticks.Count(tick => tick.Time > killedAt)) >= 2));
 
-        // Each term has one instance, and all of its ticks come before those of the next term.
+        // Each fencing token belongs to one instance, and all job ticks with one token precede those with the next.
         var ticks = _instances.SelectMany(static one => one.Ticks, static (one, tick) => (one.Name, tick))
             .OrderBy(static one => one.tick.Time).Select(static one => (one.tick.FencingToken, one.Name)).ToList();
         Assert.Equal(ticks.OrderBy(static tick => tick.FencingToken), ticks);

@@ -7,12 +7,12 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 namespace Quorate.Fuzz.Grpc;
 
 /// <summary>
-/// Sends a request body to a direct method that echoes its messages. It must receive exactly the messages that
-/// Google.Protobuf reads from the body. The first byte is the size of the DATA frames.
+/// Sends a request body to an echo method that bypasses the gRPC library. The method must receive exactly the messages
+/// that Google.Protobuf reads from the body. The first input byte is the size of the DATA frames.
 /// </summary>
 internal static class FramingChecks
 {
-    // Below the flow-control windows and the size limit of a streamed message.
+    // Keeps a body below the flow-control windows and the size limit of a streamed message.
     private const int BodyBytesMax = 4 << 10;
 
     /// <summary>Checks a unary call, which has exactly one message.</summary>

@@ -21,7 +21,7 @@ internal sealed class HpackTarget : IFuzzTarget
             "828684418cf1e3c2e5f23a6ba0ab90f4ff", "828684be5886a8eb10649cbf",
             "828785bf408825a849e95ba97d7f8925a849e95bb8e8b4bf"),
 
-        // A table of 68 bytes, which evicts the first of three fields.
+        // Limits the dynamic table to 68 bytes, so that adding the third field evicts the first.
         BlocksOf("3f25400161013140016201324001630133", "bebf"),
         [Blocks, .. Chunks.Join(HeadersOf("/etcdserverpb.Watch/Watch?a", ("content-length", "12")))],
         [Blocks, .. Chunks.Join([0x40, .. HeaderEncoder.Encode(new HeaderField("a", new('x', 700)))[1..]], [0xbe])],

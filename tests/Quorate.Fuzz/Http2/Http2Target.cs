@@ -40,7 +40,7 @@ internal sealed class Http2Target : IFuzzTarget
                 .. Frame(Data, EndStream, 1, [.. put[7..], .. put]),
             ],
 
-            // Padding, a priority, a continuation and trailers.
+            // A request that uses padding, a priority, a CONTINUATION frame and trailers.
             [
                 .. Frame(Headers, 0x28, 1, [1, 0, 0, 0, 0, 16, .. echo[..5], 0]),
                 .. Frame(Continuation, EndHeaders, 1, [.. echo[5..], .. Header("content-length", "2")]),

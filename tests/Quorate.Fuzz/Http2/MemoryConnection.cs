@@ -16,7 +16,7 @@ namespace Quorate.Fuzz.Http2;
 /// </summary>
 internal sealed class MemoryConnection
 {
-    /// <summary>The paths of the direct gRPC methods. Both respond with the messages that they receive.</summary>
+    /// <summary>The paths of two echo methods, which bypass the gRPC library.</summary>
     public const string UnaryPath = "/u", StreamPath = "/s";
 
     private const int LargeResponsesMax = 8;
@@ -139,7 +139,7 @@ internal sealed class MemoryConnection
         }
     }
 
-    // Writes go to the MemoryStream.
+    // Reads return the scripted client input. The base MemoryStream collects what the server writes.
     private sealed class ScriptedStream : MemoryStream
     {
         private ReadOnlyMemory<byte> _unread;

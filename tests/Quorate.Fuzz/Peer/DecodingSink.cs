@@ -78,7 +78,8 @@ internal sealed class DecodingSink : IPeerSink, IGroupSink
     {
     }
 
-    // A full inbox keeps forwarded proposals without their payloads, in order to reject them.
+    // When a node's inbox is full, it strips the payloads from forwarded proposals and keeps only enough to reject
+    // them. Stripping must accept exactly the frames that the full decoder accepts.
     private static void CheckStripped(ReadOnlySpan<byte> body, bool isDecoded)
     {
         var stripped = new PeerBuffer();

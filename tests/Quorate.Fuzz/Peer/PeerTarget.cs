@@ -14,7 +14,8 @@ internal sealed class PeerTarget : IFuzzTarget
     private const byte Dialed = 4;
     private const int FramesMax = 100;
 
-    // The frame's head, the sender, receiver and term, the previous entry, the commit index and the count.
+    // In an append frame, the records follow the header, sender, receiver, term, previous entry id, commit index and
+    // record count.
     private const int FirstRecordOffset = PeerFrame.BodyHeadBytes + (6 * sizeof(ulong)) + sizeof(uint);
 
     private static readonly NodeState[] States =
@@ -120,7 +121,8 @@ internal sealed class PeerTarget : IFuzzTarget
         return frame.Written.ToArray();
     }
 
-    // The fixtures have no configuration with a roster. Its checksum is wrong, to prove that Seal repairs it.
+    // Builds a configuration entry with member metadata (a Roster), which no fixture has. The entry's checksum is
+    // deliberately wrong, to prove that Seal repairs it.
     private static byte[] AppendWithRoster()
     {
         var (self, other) = (MemoryPeer.Self, MemoryPeer.Other);

@@ -8,7 +8,7 @@ public sealed class MembershipTableTests(ProviderFixture node) : IClassFixture<P
     private static readonly DateTime Start = new(2030, 1, 2, 3, 4, 5, DateTimeKind.Utc);
 
     [Fact]
-    public async Task Row_and_version_change_together_or_not_at_all()
+    public async Task Membership_row_and_table_version_are_updated_atomically()
     {
         var table = Table();
         var empty = (await table.ReadAllAsync()).Version;

@@ -7,7 +7,7 @@ using static Quorate.Server.Tests.Salvage.StoppedNode;
 
 namespace Quorate.Server.Tests.Backup;
 
-/// <summary>Backups carry stamps, policies and the history that policies keep.</summary>
+/// <summary>Backups include each revision's time and author, the policies, and the history they retain.</summary>
 public sealed class BackupExtrasTests : IDisposable
 {
     private readonly TempDirectory _temp = new();

@@ -69,7 +69,7 @@ public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture
         Assert.Equal(0, unsent.Bytes);
     }
 
-    /// <summary>Makes blocking reads on I/O threads and in loops fail, for every node of this test project.</summary>
+    /// <summary>Makes blocking reads fail on I/O threads and in the node loop, for all tests in this project.</summary>
     [ModuleInitializer]
     internal static void EnableCheck() => BlockingReads.IsStrict = true;
 

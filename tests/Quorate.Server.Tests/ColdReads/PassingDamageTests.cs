@@ -64,8 +64,8 @@ public sealed class PassingDamageTests : IAsyncLifetime
     [Fact]
     public async Task Range_that_stops_at_a_damaged_value_returns_a_cursor_that_resumes_at_that_key()
     {
-        // This key is in the middle of the response's second piece. The flipped bit is in the padding, so the value can
-        // be found again.
+        // This key is in the middle of the response's second chunk. The flipped bit is in the value's padding, so the
+        // second Flip can still find the value by its text and undo the damage.
         _cluster.Flip("page-20.", skip: 100);
         var first = await _cluster.Node.GetAsync("/range?prefix=page/");
         _cluster.Flip("page-20.", skip: 100);

@@ -57,7 +57,7 @@ internal sealed class SlowDisk : IFileSystem
     {
         var thread = Thread.CurrentThread.Name ?? "unnamed";
 
-        // Inline work, including the node loop's, runs in a burst.
+        // Burst.IsOpen means that the thread is running inline work, such as the node loop, which must not block.
         if (Burst.IsOpen || !MayBlock.Contains(thread))
         {
             Violations.Enqueue(Burst.IsOpen ? $"{thread}, inline" : thread);

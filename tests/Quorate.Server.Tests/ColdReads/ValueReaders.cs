@@ -9,7 +9,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.ColdReads;
 
-/// <summary>Every way to read a value. Each has its own key, so that none finds its value in the cache.</summary>
+/// <summary>Reads a value through each API. Each API has its own key, so that no read hits the cache.</summary>
 internal static class ValueReaders
 {
     public static readonly string[] Grpc =

@@ -106,7 +106,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         await wire.SendAsync(Frame(Data, 0, 1, new byte[100]));
 
-        // PROTOCOL_ERROR: a stream that was never opened.
+        // Error code 1 is PROTOCOL_ERROR, because the DATA frame is for a stream that was never opened.
         Assert.Equal(1, await wire.ReadToEndAsync());
         await AssertOthersAreServedAsync();
     }
@@ -174,7 +174,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         await AssertAllComeOnceReadAsync(wire);
     }
 
-    // If all responses were built at once, the last ones would be dropped.
+    // Without backpressure, the node would build all responses at once and have to drop the last ones.
     [Theory]
     [MemberData(nameof(Reads))]
     [Trait("Tier", "System")]

@@ -197,7 +197,7 @@ public sealed partial class Http2Wire : IDisposable
 
     private static byte[] Text(string text) => [(byte)text.Length, .. Encoding.Latin1.GetBytes(text)];
 
-    // The value's length is encoded between the name and the value.
+    // The dot matches the length byte that HPACK puts between the header's name and its value.
     [GeneratedRegex("grpc-status.([0-9]+)", RegexOptions.Singleline)]
     private static partial Regex StatusHeader();
 }

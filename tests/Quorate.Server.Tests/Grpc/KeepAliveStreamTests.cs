@@ -14,7 +14,7 @@ public sealed class KeepAliveStreamTests(GrpcNode node) : IClassFixture<GrpcNode
     [Fact]
     public async Task Renewals_on_one_stream_are_batched_into_log_entries_and_get_responses_in_order()
     {
-        // Far more than the flow-control window of a stream.
+        // Together, these requests are far larger than the flow-control window of a stream.
         const int Renewals = 30_000;
         var id = (await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 1000 })).ID;
         var before = await RaftIndexAsync();

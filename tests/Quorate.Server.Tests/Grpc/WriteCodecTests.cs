@@ -50,7 +50,7 @@ public sealed class WriteCodecTests
         {
             var bytes = generate();
 
-            // A pooled buffer has bytes of other requests after the end.
+            // Append extra bytes, because a pooled buffer holds bytes of other requests past the end of the message.
             if (codec.Decode(new FieldReader([.. bytes, 1, 1, 1], 0, bytes.Length)) is { } command)
             {
                 Assert.Equal(EntryOf(parse(bytes)), EntryOf(command));

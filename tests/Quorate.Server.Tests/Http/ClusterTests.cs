@@ -303,7 +303,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Follower_sends_a_transfer_to_its_leader()
+    public async Task Follower_redirects_a_leadership_transfer_to_the_leader()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = FakeMember.StatusOf(FakeMember.Other) with

@@ -82,7 +82,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task Options_names_the_methods_of_every_route()
+    public async Task Options_request_lists_the_allowed_methods_of_every_route()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -102,7 +102,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task Options_of_the_server_names_all_methods()
+    public async Task Options_request_for_the_whole_server_lists_all_http_methods()
     {
         await using var api = await ApiUnderTest.StartAsync();
 

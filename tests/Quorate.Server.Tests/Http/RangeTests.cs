@@ -199,7 +199,7 @@ public sealed class RangeTests
 
         await api.Api.HandleAsync(http);
 
-        // No piece is read.
+        // Only one view is opened, so the handler never started to read the keys.
         Assert.Equal(1, views);
     }
 

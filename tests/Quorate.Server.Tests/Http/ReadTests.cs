@@ -280,7 +280,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Ready_and_live_list_their_checks()
+    public async Task Readiness_and_liveness_probes_list_their_checks()
     {
         await using var api = await ApiUnderTest.StartAsync();
 

@@ -15,7 +15,7 @@ public sealed class RequestTargetTests
     [InlineData("http://host:1/key/a?x=1", "/key/a", "x=1")]
     [InlineData("http://host?x=1", "/", "x=1")]
     [InlineData("http://host", "/", "")]
-    public void Target_is_split_and_not_changed(string target, string path, string query)
+    public void Target_is_split_into_path_and_query_without_normalization(string target, string path, string query)
     {
         Assert.True(RequestTarget.TryParse(target, out var parsed));
 

@@ -112,7 +112,7 @@ public sealed class ConnectionTests : IDisposable
         await wire.SendAsync(Get(1, "/bytes?100"));
         Assert.Equal(10, (await wire.NextAsync(Data)).Payload.Length);
 
-        // The setting shrinks the window by 6 bytes, which the next update must cover first.
+        // SETTINGS shrinks the exhausted window from 0 to -6 bytes, so an update of 9 allows only 3 more.
         await wire.SendAsync(Frame(Settings, 0, 0, [0, 4, 0, 0, 0, 4]), Frame(WindowUpdate, 0, 1, [0, 0, 0, 9]));
 
         Assert.Equal(3, (await wire.NextAsync(Data)).Payload.Length);

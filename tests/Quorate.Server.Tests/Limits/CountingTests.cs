@@ -63,8 +63,8 @@ public sealed class CountingTests
                 var (isApplied, isUnknown) = (random.Next(4) > 0, random.Next(4) == 0);
                 if (isUnknown)
                 {
-                    // Simulates a grant with an unknown outcome. If it is applied at all, its call has already ended
-                    // and a sweep has run.
+                    // Simulates a grant with an unknown outcome, which is applied (if at all) only after its call has
+                    // ended and SweepAll has run.
                     counts.SweepAll();
                     counts.End(user, id, TimeSpan.FromMilliseconds(5));
                     _clock.Ms++;

@@ -42,7 +42,7 @@ public sealed class AvailabilityTests
         await AssertClosedAsync(victim, "removed");
     }
 
-    // An election or a membership change may be in progress.
+    // Retries the request, because an election or a membership change may be in progress.
     private static Task SucceedsAsync(RunningNode node, HttpMethod method, string target, string body) =>
         Eventually.HoldsAsync(async () =>
         {

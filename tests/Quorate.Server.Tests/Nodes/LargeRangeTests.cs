@@ -12,7 +12,7 @@ public sealed class LargeRangeTests(MemoryLimitTests.SmallNode node) : IClassFix
 {
     private static readonly RangeRequest All = new() { Key = Bytes("large/"), RangeEnd = Bytes("large0") };
 
-    // An in-process call has no budget, and builds its response in one piece.
+    // An in-process call is exempt from the memory budget, and builds its whole response at once.
     private KV.KVClient InProcess => new(node.Node.Server.CallInvoker);
 
     [Theory]

@@ -76,7 +76,7 @@ public sealed class MinorityTests
             Assert.Contains(said, new[] { "503 no_leader not_done", "504 timeout unknown" });
         }
 
-        // It steps down after an election timeout without a quorum, and then fails requests immediately.
+        // The survivor steps down after an election timeout without a quorum, and then fails requests immediately.
         await Eventually.HoldsAsync(async () =>
             (await survivor.PostAsync("/key?timeout=2s", "{\"lost\":\"1\"}")).Code == "no_leader");
         await Eventually.HoldsAsync(async () =>

@@ -6,7 +6,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>One real node on loopback: files in a directory of its own, ports that were free.</summary>
+/// <summary>One real node on loopback, with its own data directory and ports.</summary>
 internal sealed class RunningNode(
     string name, string directory, IReadOnlyList<StartMember> cluster, string clientUrl) : IAsyncDisposable
 {

@@ -18,7 +18,7 @@ namespace Quorate.Server.Tests.Nodes;
 /// <summary>Unusable addresses and names are rejected, and a node that has already stored one keeps running.</summary>
 public sealed class UndialableAddressTests : IDisposable
 {
-    /// <summary>Uri accepts this host, but has no ASCII form for it, so it never reaches a resolver.</summary>
+    /// <summary>Uri accepts this host name but cannot convert it to ASCII, so it never reaches a resolver.</summary>
     public const string BadHost = "שרת1.invalid";
 
     private readonly TempDirectory _directory = new();
@@ -187,7 +187,7 @@ public sealed class UndialableAddressTests : IDisposable
         string[] BadIf(string wanted) => setting == wanted ? [BadUrl] : [];
     }
 
-    // Earlier versions committed such members, so the directory is written without a request.
+    // Writes the members directly to the data directory: the API now rejects bad URLs that earlier versions committed.
     private static void WriteDirectory(MemberOptions options, MemberInfo[] others)
     {
         var identity = new DirectoryIdentity(Cluster: 7, new NodeId(1), Directory: 9, options.Name);

@@ -6,7 +6,7 @@ using Shared;
 
 namespace Quorate.Server.Tests.OddRequests;
 
-/// <summary>The nodes of one seed: sends them rounds of odd requests and checks what becomes of them.</summary>
+/// <summary>The cluster for one seed. Sends rounds of fuzzed requests to its nodes and checks their state.</summary>
 internal sealed class OddCluster : IAsyncDisposable
 {
     private const int CallsAtOnce = 32;
@@ -106,8 +106,8 @@ internal sealed class OddCluster : IAsyncDisposable
         _directory.Dispose();
     }
 
-    // Leases and claims expire at any time. The images are valid only if no entry was pending or applied while they
-    // were read.
+    // Leases, compaction pins and range reservations can expire at any time. So the state images are valid only if no
+    // log entry was pending or applied while they were read.
     private static (StateImage Live, StateImage Rebuilt)? TryRead(Node.Member member)
     {
         var index = member.Machine.Applied.Index;

@@ -7,7 +7,7 @@ internal static class OddJson
 {
     private const string Marker = "odd value";
 
-    // None of them is a valid string, which a node could take for a host name.
+    // The list has no valid JSON string, because a node could treat a string as a host name.
     private static readonly string[] Wrong =
     [
         "null", "true", "-0", "1.5", "1e400", "-9223372036854775809", "18446744073709551616", "[]", "[null]", "[[1]]",

@@ -6,7 +6,7 @@ using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.OddRequests;
 
-/// <summary>A real node under odd requests, with a gRPC channel to it and what it has logged.</summary>
+/// <summary>A real node that receives fuzzed requests, with a gRPC channel to it and its log output.</summary>
 internal sealed class OddNode : ILoggerFactory, ILogger, IAsyncDisposable
 {
     private const int SnapshotTaken = 1010;

@@ -30,7 +30,7 @@ public sealed class OddRequestRegressionTests
         client.Shutdown(SocketShutdown.Send);
         await TcpParts.WhenEndedAsync(client);
 
-        // A stop waits for the end of every connection.
+        // Restart the node before checking for faults, because a shutdown waits until every connection has ended.
         await node.Running.PostAsync("/key?wait=1m", """{"b":"1"}""");
         await node.StartAsync();
         cluster.AssertNoFault();

@@ -81,7 +81,7 @@ public sealed class OddRequestTests(ITestOutputHelper output)
         return [.. targets.OrderBy(static target => target.Name, StringComparer.Ordinal)];
     }
 
-    // Removes what would make a whole round fail in the same way, and creates what odd requests refer to.
+    // Clears state that would fail a whole round, such as alarms, and creates what the fuzzed requests refer to.
     private static Task PrepareAsync(OddCluster cluster) => cluster.RetryAsync(async () =>
     {
         var (invoker, status) = (cluster.Invoker, cluster.Status);

@@ -4,12 +4,12 @@ using Quorate.Node;
 namespace Quorate.Server.Tests.OddRequests;
 
 /// <summary>
-/// Draws the values of one request. Many refer to what exists in the cluster, since a request that is odd in every
-/// field is rejected at the first one.
+/// Generates the field values of one fuzzed request. Many refer to things that exist in the cluster, because a request
+/// with only invalid fields would be rejected at its first field.
 /// </summary>
-/// <param name="seed">Determines all draws.</param>
+/// <param name="seed">The random seed.</param>
 /// <param name="status">The cluster at the start of the round.</param>
-/// <param name="addresses">What may be dialed.</param>
+/// <param name="addresses">The addresses to use in fields that a node may dial.</param>
 internal sealed class OddValues(int seed, MemberStatus status, OddAddresses addresses)
 {
     /// <summary>The leases that exist at the start of each round.</summary>

@@ -23,7 +23,7 @@ public sealed class BufferTests
     }
 
     [Fact]
-    public void Input_grows_to_its_bound_and_no_further()
+    public void Input_buffer_grows_only_up_to_its_size_limit()
     {
         var input = new InputBuffer(bytesMax: InputBuffer.FirstBytes * 3);
         var came = 0;

@@ -6,7 +6,7 @@ using Quorate.Node;
 
 namespace Quorate.Server.Tests.Peer;
 
-/// <summary>Writes down what happens on one connection, so that a test can wait for it.</summary>
+/// <summary>Records the events of one connection, so that a test can wait for them.</summary>
 internal sealed class Recorder : IPeerConnectionHandler
 {
     private readonly TaskCompletionSource<IPeerConnection> _connected = new(

@@ -21,11 +21,11 @@ namespace Quorate.Server.Tests.Permissions;
 /// </summary>
 public sealed class NonInterferenceTests : IAsyncLifetime
 {
-    // These describe the member or the whole store. They must contain no key, value or label of another user.
+    // These routes describe the member or the whole store, and must reveal no key, value or label of another user.
     private static readonly Regex AboutMember = new(
         "^/(status|metrics|members|leader|info)|/(Status|MemberList)$|^/v3/(maintenance/status|cluster/member/list)");
 
-    // Fields that depend on the member or on time. The write id floor is a log index.
+    // Matches response fields that depend on the member or on time. That includes writeIdFloor, which is a log index.
     private static readonly Regex Incidental = new(
         """
         "(cluster_?id|member_?id|raft_?term|index|writeIdFloor|ttl|remaining|lastLinearizableUnixMs)":[ ]?"?\w+
@@ -206,7 +206,7 @@ public sealed class NonInterferenceTests : IAsyncLifetime
                     }
                 }
 
-                // Otherwise the user's next write would wait until its own reservation expires.
+                // Release the reservation, or the user's next write would wait for it to expire.
                 if (request is ReserveRequest reserve)
                 {
                     await Txns.ReleaseAsync(new() { TransactionId = reserve.TransactionId }, _shop);

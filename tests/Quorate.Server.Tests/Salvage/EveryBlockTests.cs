@@ -13,7 +13,7 @@ public sealed class EveryBlockTests
 
     private readonly MemoryFileSystem _files = new();
 
-    /// <summary>Odd seeds keep an older checkpoint. <c>QUORATE_SALVAGE_SEEDS</c> runs more than two.</summary>
+    /// <summary>Odd seeds keep an older checkpoint. <c>QUORATE_SALVAGE_SEEDS</c> sets the number of seeds.</summary>
     public static TheoryData<int> Seeds => new(Enumerable.Range(
         1, int.TryParse(Environment.GetEnvironmentVariable("QUORATE_SALVAGE_SEEDS"), out var count) ? count : 2));
 
@@ -76,8 +76,8 @@ public sealed class EveryBlockTests
             }
             else
             {
-                // The report may omit the names of lost keys only if an index, a checkpoint root or log entries were
-                // lost.
+                // The report may omit the names of lost keys only if a segment index, a checkpoint's .snap file or log
+                // entries were lost.
                 Assert.Contains(Path.GetExtension(one.block.Path), (string[])[".seg", ".snap", ".wal"]);
                 Assert.True(
                     one.fault is not ("zeros" or "noise")

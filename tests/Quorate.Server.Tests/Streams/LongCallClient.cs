@@ -11,8 +11,8 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.Streams;
 
 /// <summary>
-/// Starts long-lived calls by name, as in <c>gateway Watch hasleader</c>. Streams follow the key <c>chair/0</c>, and
-/// waits queue up under <c>lock/</c>.
+/// Starts long-lived calls by name, as in <c>gateway Watch hasleader</c>. Streaming calls watch the key <c>chair/0</c>,
+/// and Lock and Campaign calls queue under <c>lock/</c>.
 /// </summary>
 internal sealed class LongCallClient(string url, CallInvoker inProcess) : IDisposable
 {

@@ -12,7 +12,8 @@ public sealed class LongCallTests
     private const string NoLeader = "Unavailable etcdserver: no leader";
     private const string Stopped = "Unavailable etcdserver: server stopped";
 
-    // Columns: Watch and Observe; LeaseKeepAlive; these three with hasleader; Lock and Campaign; GET /watch.
+    // Each row has a member state, and then the expected result of: Watch and Observe; LeaseKeepAlive; those three
+    // calls with the hasleader header; Lock and Campaign; GET /watch.
     public static TheoryData<string, string, string, string, string, string> Table => new()
     {
         { "removed", Stopped, Stopped, NoLeader, NoLeader, "unconfigured" },

@@ -76,7 +76,7 @@ public sealed class ChainTests : IDisposable
     }
 
     [Fact]
-    public void RSA_PSS_with_SHA256_is_strong()
+    public void RSA_PSS_with_SHA256_passes_the_signature_strength_check()
     {
         using var key = RSA.Create(1024);
         using var certificate = new CertificateRequest("CN=a", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pss)

@@ -52,7 +52,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public void Address_with_the_most_handshakes_loses_its_oldest()
+    public void Oldest_handshake_of_the_address_with_the_most_handshakes_is_evicted()
     {
         var pending = new PendingHandshakes(max: 3);
         var (quiet, busy) = (IPAddress.Parse("192.0.2.1"), IPAddress.Parse("192.0.2.2"));
@@ -137,7 +137,7 @@ public sealed class HandshakeLimitTests : IDisposable
             HandshakeThreads.CheckNotInline, default, TaskCreationOptions.LongRunning, TaskScheduler.Default));
     }
 
-    /// <summary>Completes reads in a burst on a thread outside the pool, as the sockets of a real node do.</summary>
+    /// <summary>Completes reads inline on a thread outside the pool, as the I/O threads of a real node do.</summary>
     private sealed class InlineCompletions(Stream inner) : MemoryStream
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)

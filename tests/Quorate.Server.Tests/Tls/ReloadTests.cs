@@ -84,7 +84,7 @@ public sealed class ReloadTests : IDisposable
     [InlineData(-9, 1, "expires at")]
     [InlineData(-9, -1, "expired at")]
     [InlineData(1, 100, "is not valid until")]
-    public void Warning_begins_as_expiry_nears(int fromDay, int untilDay, string? expected)
+    public void Certificate_that_is_close_to_expiry_causes_a_warning(int fromDay, int untilDay, string? expected)
     {
         var now = DateTimeOffset.UnixEpoch;
 
