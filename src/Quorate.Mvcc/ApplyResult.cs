@@ -57,7 +57,9 @@ public readonly struct ApplyResult
         init => _details = value == Pending ? _details : Rest with { Pending = value };
     }
 
-    /// <summary>For <see cref="ApplyError.LimitExceeded"/>, the limit. It is also set in a replayed result.</summary>
+    /// <summary>
+    /// For <see cref="ApplyError.LimitExceeded"/>, the limit. It is also set in the stored result that a retry gets.
+    /// </summary>
     internal ExceededLimit? Exceeded
     {
         get => Rest.Exceeded;

@@ -7,8 +7,8 @@ namespace Quorate.Mvcc;
 /// readable. It is local: it affects no response, hash or snapshot, and no entry waits for it.
 /// </summary>
 /// <remarks>
-/// Moving a record updates its neighbors in the key's version chain, which changes what older roots can reach. So
-/// chunks visible to a pinned root from before the compaction are skipped. All other chunks are only read at or above
+/// Moving a record updates its neighbors in the key's version chain, which changes what older views can reach. So
+/// chunks visible to an open view from before the compaction are skipped. All other chunks are only read at or above
 /// each key's floor (the revision that the key is compacted to). Floors never fall, and do not change while a run of
 /// chunks is being rewritten, so a kept record above its floor never links to a discarded one.
 /// </remarks>
@@ -20,13 +20,13 @@ internal sealed unsafe class Compactor(KvTable table)
     private readonly RevisionLog _log = table.Log;
     private (HistoryFloors Floors, long Batch)? _noted;
 
-    // History below _floors (the compact revision of each key range) is being reclaimed. Readers of batch _since and
-    // later batches never read that history.
+    // History below _floors (the compact revision of each key range) is being reclaimed. Views of write batch number
+    // _since or later never read that history.
     private HistoryFloors _floors = HistoryFloors.None;
     private long _since;
 
-    // _at is the index of the next chunk to examine, or -1 between passes. _heldBy is the newest batch whose readers
-    // forced this pass to skip chunks.
+    // _at is the index of the next chunk to examine, or -1 between passes. _heldBy is the newest write batch whose open
+    // views forced this pass to skip chunks.
     private int _at = -1;
     private long _heldBy;
     private bool _wantsPass;
@@ -58,11 +58,11 @@ internal sealed unsafe class Compactor(KvTable table)
 
     /// <summary>
     /// Scans or rewrites about <paramref name="bytesMax"/> bytes of records. If it returns true, something changed and
-    /// the caller must publish the root of <paramref name="batch"/>.
+    /// the caller must publish a <see cref="StoreRoot"/> for <paramref name="batch"/>.
     /// </summary>
     /// <param name="bytesMax">The byte budget of this step.</param>
-    /// <param name="batch">The batch that this is done in.</param>
-    /// <param name="pins">The pinned batches, ascending.</param>
+    /// <param name="batch">The number of the write batch that this step belongs to.</param>
+    /// <param name="pins">The numbers of the write batches that open views are reading, ascending.</param>
     public bool Step(int bytesMax, long batch, List<long> pins)
     {
         if (_runParts == 0 && !(HasWork(pins) && TryFindRun(bytesMax, pins)))

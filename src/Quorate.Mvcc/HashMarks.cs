@@ -16,10 +16,10 @@ public sealed class HashMarks
     private HashMarks(ulong position, ulong hash, HashMarks? older) =>
         (Newest, _hash, _older) = (position, hash, older);
 
-    /// <summary>The newest position; 0 when there is no mark.</summary>
+    /// <summary>The position of the newest sampled hash; 0 if there is none.</summary>
     public ulong Newest { get; }
 
-    /// <summary>The marks, newest first.</summary>
+    /// <summary>The sampled hashes and their positions, newest first.</summary>
     public IEnumerable<(ulong Position, ulong Hash)> All()
     {
         for (var mark = this; mark._older is not null; mark = mark._older)
@@ -28,12 +28,12 @@ public sealed class HashMarks
         }
     }
 
-    /// <summary>The hash at a position; null when there is no mark.</summary>
+    /// <summary>The hash at a position; null if no sample is kept for that position.</summary>
     public ulong? At(ulong position) =>
         _older is null || position > Newest ? null : position == Newest ? _hash : _older.At(position);
 
     /// <summary>
-    /// Returns a copy with a new newest mark, without the marks that it makes obsolete. Position 0 has no mark.
+    /// Returns a copy with this hash as the newest sample, and without obsolete samples. Position 0 is never sampled.
     /// </summary>
     public HashMarks With(ulong position, ulong hash)
     {
@@ -51,7 +51,7 @@ public sealed class HashMarks
         string.Join(' ', All().Select(static mark => $"{mark.Position}={mark.Hash:x16}"));
 
     /// <summary>
-    /// Whether the mark at <paramref name="position"/> is kept when <paramref name="newest"/> is the newest position.
+    /// Whether the hash at <paramref name="position"/> is kept when <paramref name="newest"/> is the newest position.
     /// </summary>
     internal static bool IsKept(ulong position, ulong newest) => (position ^ newest) < (position & (~position + 1));
 }

@@ -5,8 +5,8 @@ public interface IApplySink
 {
     /// <summary>
     /// Receives the result of an entry that requested it. It is called in entry order, inside
-    /// <see cref="StateMachine.ApplyBatch"/> and before the new root is published, so wake waiters only after the batch
-    /// has returned.
+    /// <see cref="StateMachine.ApplyBatch"/> and before readers can see the changes, so wake waiters only after that
+    /// method has returned.
     /// </summary>
     /// <param name="ordinal">The entry's place in the batch, from 0.</param>
     /// <param name="result">The result, which the sink may keep.</param>

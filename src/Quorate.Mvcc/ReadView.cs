@@ -43,7 +43,7 @@ public sealed class ReadView : IDisposable
     /// <summary>The replicated request ids in this view.</summary>
     public SessionTable Sessions => Root.Tables.Sessions;
 
-    /// <summary>The replicated pins and reservations in this view.</summary>
+    /// <summary>The replicated compaction pins and key reservations in this view.</summary>
     public ClaimTable Claims => Root.Tables.Claims;
 
     /// <summary>Whether a downgrade is enabled in this view.</summary>
@@ -79,7 +79,7 @@ public sealed class ReadView : IDisposable
     /// </summary>
     internal HistoryReader History => new(this);
 
-    /// <summary>Ignores <see cref="Scope"/>. What it reads must not reach the caller.</summary>
+    /// <summary>A reader that ignores the user's permissions. What it reads must not reach the client.</summary>
     internal KvReader UnrestrictedReader => new(_board.Index, Root.IndexRoot, Root.Segments);
 
     /// <summary>

@@ -37,7 +37,7 @@ internal sealed class ReplicatedTables
     /// <summary>The replicated request ids.</summary>
     public SessionTable Sessions => (SessionTable)_tables[3];
 
-    /// <summary>The replicated pins and reservations.</summary>
+    /// <summary>The replicated compaction pins and key reservations.</summary>
     public ClaimTable Claims => (ClaimTable)_tables[4];
 
     /// <summary>The replicated ages of leases.</summary>

@@ -58,7 +58,7 @@ public sealed class StateMachine : IDisposable
     /// <summary>The replicated members.</summary>
     public MemberTable Members => _board.Current.Members;
 
-    /// <summary>The replicated pins and reservations.</summary>
+    /// <summary>The replicated compaction pins and key reservations.</summary>
     public ClaimTable Claims => _board.Current.Tables.Claims;
 
     /// <summary>
@@ -72,7 +72,7 @@ public sealed class StateMachine : IDisposable
     /// </summary>
     public bool IsReclaiming => _compactor.IsPassOwed;
 
-    /// <summary>Sizes as of the last published root.</summary>
+    /// <summary>The size of the state that readers currently see.</summary>
     public StateMachineStats Stats => _board.Current.Stats;
 
     /// <summary>The operations applied since the state machine was created or loaded.</summary>
@@ -102,7 +102,9 @@ public sealed class StateMachine : IDisposable
 
     private long NextBatch => _lastBatch + 1;
 
-    /// <summary>Applies the next committed entries of the log, and publishes one root for all of them.</summary>
+    /// <summary>
+    /// Applies the next committed log entries, and makes all their changes visible to readers at once.
+    /// </summary>
     /// <exception cref="UnknownCommandException">This node is too old for the log; it must stop.</exception>
     public void ApplyBatch(ReadOnlySpan<CommittedEntry> entries, IApplySink sink) =>
         Apply(entries, sink, defersReads: false);
@@ -201,7 +203,7 @@ public sealed class StateMachine : IDisposable
         return at >= 0 && root.Tables[at].LevelOf(encodedCommand[1]) <= root.FeatureLevel;
     }
 
-    /// <summary>Opens an immutable view of the last published root: O(1), any thread, never waits for apply.</summary>
+    /// <summary>Opens an immutable view of the current state in O(1). Thread-safe; it never waits for apply.</summary>
     public ReadView OpenView() => new(_board);
 
     /// <summary>
@@ -233,7 +235,7 @@ public sealed class StateMachine : IDisposable
         return _compactor.HasWork(_pins);
     }
 
-    /// <summary>Begins a snapshot of the last published root: O(1).</summary>
+    /// <summary>Begins a snapshot of the current state, in constant time.</summary>
     public StateSnapshot BeginSnapshot()
     {
         DemandWhole();
@@ -241,8 +243,8 @@ public sealed class StateMachine : IDisposable
     }
 
     /// <summary>
-    /// Begins a checkpoint of the last published root, in constant time. Another thread can then write it. It must be
-    /// adopted or disposed before the next one begins. Only the writer may call this.
+    /// Begins a checkpoint of the current state, in constant time. Another thread can then write it. It must be adopted
+    /// or disposed before the next one begins. Only the writer may call this.
     /// </summary>
     /// <param name="rewrites">Whether it may also copy the live values out of sparse segments.</param>
     internal StateCheckpoint BeginCheckpoint(bool rewrites)
@@ -264,7 +266,7 @@ public sealed class StateMachine : IDisposable
     }
 
     /// <summary>
-    /// Frees what closed views held, without waiting for the next batch. Only the writer may call this.
+    /// Frees the memory and files of closed views now, instead of at the next apply. Only the writer may call this.
     /// </summary>
     internal void Sweep()
     {

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>How large the state is, as of one published root.</summary>
+/// <summary>The size of the state at one point in time.</summary>
 public sealed record StateMachineStats
 {
     /// <summary>Keys that exist.</summary>
@@ -34,10 +34,14 @@ public sealed record StateMachineStats
     /// <summary>Native memory held for the index, retired nodes included.</summary>
     public required long IndexBytes { get; init; }
 
-    /// <summary>Index nodes that no longer belong to the newest root and wait for readers.</summary>
+    /// <summary>
+    /// The number of nodes that have left the index, but are not freed yet because readers may use them.
+    /// </summary>
     public required long RetiredNodes { get; init; }
 
-    /// <summary>Record chunks that were rewritten and wait for readers.</summary>
+    /// <summary>
+    /// The number of record chunks that were replaced, but are not freed yet because readers may use them.
+    /// </summary>
     public required long RetiredChunks { get; init; }
 
     /// <summary>The number of segment files that hold its values.</summary>

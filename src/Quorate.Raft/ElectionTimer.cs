@@ -21,8 +21,8 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     public void Restart() => _ticksLeft = options.ElectionTicks + Draw(_spread);
 
     /// <summary>
-    /// Starts a full timeout that ends early in this follower's own slice of the range. It avoids the very start, when
-    /// the others still consider the leader alive and would ignore the pre-vote.
+    /// Starts a full timeout. The range of timeouts is divided among the followers, and this one picks from early in
+    /// its part. It avoids the very start, when the others still consider the leader alive and would ignore a pre-vote.
     /// </summary>
     /// <param name="place">This member's rank among the voting followers.</param>
     /// <param name="places">The number of voting followers.</param>
@@ -36,7 +36,8 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
 
     /// <summary>
     /// Starts a short timeout of one to three heartbeats, for when there is believed to be no leader. All members start
-    /// counting at the same moment, so each picks from the first half of its own slice, to avoid split votes.
+    /// counting at the same moment, so each picks from the first half of its own part of that range, to avoid split
+    /// votes.
     /// </summary>
     /// <param name="place">This member's rank among the possible candidates.</param>
     /// <param name="places">The number of possible candidates.</param>

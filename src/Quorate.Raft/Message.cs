@@ -76,14 +76,16 @@ public abstract record Message
         NodeId From, NodeId To, Term Term, bool Accepted, LogIndex Index, EntryId Conflict) : Message(From, To, Term);
 
     /// <summary>
-    /// Asserts leadership. It repeats the commit index and the latest read round, so that a lost message costs only one
-    /// heartbeat interval.
+    /// Asserts leadership. It repeats the commit index and the latest read index round, so that a lost message costs
+    /// only one heartbeat interval.
     /// </summary>
     /// <param name="From">The leader.</param>
     /// <param name="To">The receiver.</param>
     /// <param name="Term">The leader's term.</param>
     /// <param name="Commit">min(commit index, what this receiver is known to hold).</param>
-    /// <param name="ReadRound">The newest read round of this term; 0 when there was none.</param>
+    /// <param name="ReadRound">
+    /// The number of this term's latest leadership check for reads; 0 if there was none.
+    /// </param>
     /// <param name="Sent">The last index sent to this receiver before the heartbeat. The response echoes it.</param>
     public sealed record HeartbeatRequest(
         NodeId From, NodeId To, Term Term, LogIndex Commit, ulong ReadRound, LogIndex Sent) : Message(From, To, Term);

@@ -79,7 +79,9 @@ internal sealed class Progress(
     /// <summary>Whether the peer has sent any message in this term.</summary>
     public bool WasHeard { get; set; }
 
-    /// <summary>The newest read round that the peer has echoed.</summary>
+    /// <summary>
+    /// The number of the latest read index round that the peer has confirmed in a heartbeat response.
+    /// </summary>
     public ulong EchoedRound { get; set; }
 
     /// <summary>The last commit index sent to the peer.</summary>

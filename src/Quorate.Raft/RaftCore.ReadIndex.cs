@@ -82,7 +82,7 @@ public sealed partial class RaftCore
         }
     }
 
-    // Before an entry of our own term is committed we do not know what our predecessors have committed: reads wait.
+    // Reads wait until an entry of our own term commits. Before that, we do not know what earlier leaders committed.
     private bool CanStartRound(RoleState.Leader leader) => leader.Reads.CanStart && _commit >= leader.Noop;
 
     /// <summary>

@@ -84,7 +84,7 @@ public sealed partial class RaftCore
         Message.PreVoteRequest request => PassesPreVoteGate(request),
         Message.AppendRequest or Message.HeartbeatRequest or Message.SnapshotRequest => PassesLeaderGate(message),
 
-        // These two have no response, and are meaningless outside our term.
+        // These two message types have no response, and are meaningless outside our term.
         Message.CommitNews or Message.TimeoutNow => message.Term == _hard.Term && LeaderId == message.From,
 
         // A granted pre-vote carries the requested term, which has not started yet.

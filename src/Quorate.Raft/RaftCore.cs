@@ -238,8 +238,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// A snapshot whose marker must be written to the log. <paramref name="HasTables"/> means that the state machine
-    /// was already loaded from it.
+    /// A snapshot whose installation must be recorded in the log. <paramref name="HasTables"/> means that the state
+    /// machine was already loaded from it.
     /// </summary>
     private sealed record PendingInstall(SnapshotMetadata Snapshot, bool HasTables);
 }

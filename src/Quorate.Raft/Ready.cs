@@ -62,7 +62,9 @@ public sealed class Ready
     /// <summary>Our forwarded proposals that the leader has rejected. They will never take effect.</summary>
     public IReadOnlyList<Message.ProposalsRefused> Refused => RefusedList;
 
-    /// <summary>The events of this turn, in order. The node logs and counts them, because the core does not.</summary>
+    /// <summary>
+    /// The events since the previous <c>Ready</c>, in order. The node logs and counts them, because the core does not.
+    /// </summary>
     public IReadOnlyList<RaftFact> Facts => FactList;
 
     /// <summary>Whether there is nothing to do.</summary>

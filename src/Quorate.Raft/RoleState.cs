@@ -87,7 +87,9 @@ internal abstract class RoleState
         /// <summary>The leadership transfer in progress, or null.</summary>
         public LeadershipTransfer? Transfer { get; set; }
 
-        /// <summary>Whether our removal is committed, so that we step down at the end of this turn.</summary>
+        /// <summary>
+        /// Whether our removal is committed, so that we step down after sending the pending messages.
+        /// </summary>
         public bool IsRemoved { get; set; }
     }
 }

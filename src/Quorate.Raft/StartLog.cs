@@ -5,7 +5,7 @@ internal static class StartLog
 {
     /// <summary>
     /// Builds the log at startup. A snapshot that ends after the log is installed as if just received. Then
-    /// <paramref name="voidsLog"/> is set: the log on disk is obsolete, and the snapshot's marker must be written.
+    /// <paramref name="voidsLog"/> is set: the log on disk is obsolete, and the installation must be recorded in it.
     /// </summary>
     public static RaftLog Build(RaftStart start, out bool voidsLog)
     {

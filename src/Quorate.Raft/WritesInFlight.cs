@@ -5,8 +5,8 @@ namespace Quorate.Raft;
 /// already durable; see docs/raft/writes-in-flight.md.
 /// </summary>
 /// <remarks>
-/// Invariants: write ids are consecutive; <c>Persisted &lt;= Handed</c>, unless a snapshot's marker lies between them;
-/// a write covers only entries of the current log. A truncation shortens the pending writes, so that the
+/// Invariants: write ids are consecutive; <c>Persisted &lt;= Handed</c>, unless an installed snapshot lies between
+/// them; a write covers only entries of the current log. A truncation shortens the pending writes, so that the
 /// acknowledgement of <c>10@5</c> never counts for a later rewrite of <c>10@5</c>.
 /// </remarks>
 internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)

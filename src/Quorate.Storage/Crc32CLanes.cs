@@ -6,9 +6,9 @@ namespace Quorate.Storage;
 
 /// <summary>Computes CRC-32C with the processor's instruction. Quorate.Mvcc compiles this file too.</summary>
 /// <remarks>
-/// The instruction takes three cycles, and a new one can begin with each, so long inputs are summed in three lanes at
-/// once. The sum is linear: the state of one lane, moved over as many zeros as the next lane has bytes, adds to that
-/// lane's own. Words are read as little endian, like every system that Quorate runs on.
+/// The instruction takes three cycles, but a new one can start every cycle, so three adjacent blocks (lanes) are
+/// processed at once. A CRC is linear, so lanes can be combined: extend one lane's state by a lane of zeros, then XOR
+/// it with the next lane's state. Words are read as little endian, like every system that Quorate runs on.
 /// </remarks>
 internal static unsafe class Crc32CLanes
 {

@@ -8,7 +8,7 @@ internal sealed class DamagedFiles(IFileSystem files, string directory)
     private const string Extension = ".damaged";
     private const int Kept = 2;
 
-    /// <summary>Whether a name is that of a file that was set aside.</summary>
+    /// <summary>Whether a file name has the <c>.damaged</c> suffix.</summary>
     public static bool IsOne(string name) => name.EndsWith(Extension, StringComparison.Ordinal);
 
     /// <summary>Renames a damaged file and returns its path. If the rename fails, the file stays in place.</summary>

@@ -14,7 +14,7 @@ public sealed record DirectoryIdentity(UInt128 Cluster, NodeId Member, UInt128 D
     /// <summary>The member's original name if a cluster has renamed it; otherwise empty.</summary>
     public string Alias { get; init; } = "";
 
-    /// <summary>The token, if the directory was bootstrapped from a member list; otherwise empty.</summary>
+    /// <summary>The cluster token, if the directory was bootstrapped from a member list; otherwise empty.</summary>
     public string Token { get; init; } = "";
 
     /// <summary>Whether the node belongs to no cluster.</summary>

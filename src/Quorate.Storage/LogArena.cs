@@ -4,7 +4,7 @@ namespace Quorate.Storage;
 
 /// <summary>
 /// Owns the bytes of entry records, which the log writer, peer links and apply all share. It fills chunks of pinned
-/// memory in sequence. One loop owns it, but any thread may read a record until the watermarks release its chunk.
+/// memory in sequence. One loop owns it, but any thread may read a record until its chunk is freed.
 /// </summary>
 /// <remarks>
 /// Invariant: chunks are freed oldest first, and only when all their live records were submitted to the disk, the last
@@ -112,7 +112,7 @@ public sealed class LogArena
         _handed = kept == 0 ? LogIndex.Zero : LogIndex.Min(_handed, first.Previous);
     }
 
-    /// <summary>Pins the chunks of a range of records until this write is durable.</summary>
+    /// <summary>Keeps the memory of a range of records allocated until this write is durable.</summary>
     public void HandedToDisk(WriteId write, EntryRange range)
     {
         foreach (var chunk in ChunksOf(range))
@@ -123,7 +123,7 @@ public sealed class LogArena
         _handed = range.IsEmpty ? _handed : LogIndex.Max(_handed, range.Last);
     }
 
-    /// <summary>Pins the chunks of a range of records until this batch is applied.</summary>
+    /// <summary>Keeps the memory of a range of records allocated until this batch of entries is applied.</summary>
     public void HandedToApply(ulong batch, EntryRange range)
     {
         foreach (var chunk in ChunksOf(range))

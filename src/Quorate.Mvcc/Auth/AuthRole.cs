@@ -36,7 +36,7 @@ internal sealed class AuthRole : INamed
     /// <summary>The encoded size of the permissions.</summary>
     public long Bytes { get; }
 
-    /// <summary>The keys that the role may read, or write. Any thread; a race only repeats the work.</summary>
+    /// <summary>The keys that the role may read, or write. Thread-safe: a race only computes them twice.</summary>
     public KeyCoverage CoverageOf(KeyAccess access) => access == KeyAccess.Read
         ? _readable ??= new KeyCoverage(_permissions, access)
         : _writable ??= new KeyCoverage(_permissions, access);

@@ -20,7 +20,7 @@ internal sealed record AuthUser(
     /// <summary>The names of the user's roles, sorted.</summary>
     public ImmutableSortedSet<string> Roles { get; init; } = NoRoles;
 
-    /// <summary>The user's permissions under these roles. Any thread; a race only repeats the work.</summary>
+    /// <summary>The user's permissions under these roles. Thread-safe: a race only computes them twice.</summary>
     public UserPermissions Resolve(NamedList<AuthRole> roles)
     {
         var resolved = _resolved;

@@ -22,7 +22,7 @@ internal static class CommandPolicy
         return new Check(user, view?.Root.Leased ?? default, claims).Allows(command);
     }
 
-    /// <summary>Whether the decision may depend on the keys of a lease or on reservations.</summary>
+    /// <summary>Whether authorizing the command may need to look up a lease's keys or the reserved keys.</summary>
     public static bool NeedsView(UserPermissions user, Command command) =>
         !user.IsRoot && command is not (PutCommand { Lease: 0 } or DeleteRangeCommand or AuthCommand);
 
@@ -87,8 +87,8 @@ internal static class CommandPolicy
             SharedClaims(batch.Tables.Claims, batch.FeatureLevel));
     }
 
-    // Returns the pins and reservations whose transaction ids are shared by all users. From UserIds.Level on, each user
-    // has separate ids, so the result is empty.
+    // Returns the compaction pins and key reservations whose transaction ids are shared by all users. From
+    // UserIds.Level on, each user has separate ids, so the result is empty.
     private static ClaimTable SharedClaims(ClaimTable claims, uint featureLevel) =>
         featureLevel < UserIds.Level ? claims : ClaimTable.Empty;
 
@@ -157,7 +157,7 @@ internal static class CommandPolicy
                 }
             }
 
-            // An adjustment fails unless the value is a counter, so it also reads its key.
+            // Adjusting a counter needs read permission too, because it fails if the stored value is not a counter.
             var counters = commit.Adjusts.Select(static adjust => new KeySpan(adjust.Key));
             return CanCompare(commit.Conditions) && CanReadAll(commit.Reads.Concat(counters))
                 && CanWriteAll(commit.Removes.Concat(counters)) && CanEndClaims(commit.TransactionId);

@@ -59,7 +59,7 @@ internal sealed class SimpleTokens
     /// <summary>The token with this hash, or null. O(log n), and it does not allocate.</summary>
     public SimpleToken? Find(TokenHash hash) => _byHash.TryGetValue(hash, out var token) ? token : null;
 
-    /// <summary>Adds a token. At a limit, it evicts the oldest.</summary>
+    /// <summary>Adds a token. If a limit on the number of tokens is reached, evicts the oldest token.</summary>
     public SimpleTokens With(SimpleToken token)
     {
         var (first, count) = RangeOf(token.User);
@@ -69,7 +69,7 @@ internal sealed class SimpleTokens
         return new(kept._byHash.Add(token.Hash, token), kept._byIndex.Add(token), kept._byUser.Add(token));
     }
 
-    /// <summary>Records a use, unless the token is unknown or has a later time.</summary>
+    /// <summary>Records a use of a token, unless the token is unknown or a later use is already recorded.</summary>
     public SimpleTokens Renew(TokenUse use) => Find(use.Hash) is { } token && token.IssuedAt < use.UsedAt
         ? Without([token]).With(token with { IssuedAt = use.UsedAt })
         : this;

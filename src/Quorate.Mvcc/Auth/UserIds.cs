@@ -10,7 +10,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal static class UserIds
 {
-    /// <summary>The feature level from which ids are separate.</summary>
+    /// <summary>The feature level from which each user has separate request ids and transaction ids.</summary>
     public const uint Level = 6;
 
     /// <summary>The request id under which the result of an authorized command is stored.</summary>
@@ -29,8 +29,8 @@ internal static class UserIds
     }
 
     /// <summary>
-    /// Replaces the transaction id in an authorized command with the per-user id under which its claims are stored.
-    /// Commands from the root role are not changed, so that root can release any listed claim by its stored id.
+    /// Replaces the transaction id in an authorized command with a per-user id. Commands from the root role are not
+    /// changed, so that root can release any listed compaction pin or key reservation by its stored id.
     /// </summary>
     public static Command? ScopeClaims(WriteBatch batch, ReadOnlySpan<byte> principal, Command? command)
     {

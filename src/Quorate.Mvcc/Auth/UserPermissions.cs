@@ -36,8 +36,8 @@ internal sealed class UserPermissions
     public static UserPermissions Of(AuthRole[] roles) => new(roles);
 
     /// <summary>
-    /// Whether every key of a range may be read. The range follows <see cref="KeyRange"/>. One that ends at or
-    /// before its key counts as that key.
+    /// Whether every key of a range may be read. The range follows <see cref="KeyRange"/>. A range that ends at or
+    /// before its start is checked as the single start key.
     /// </summary>
     public bool CanRead(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) => Covers(KeyAccess.Read, key, rangeEnd);
 

@@ -67,7 +67,8 @@ public sealed record CommitCommand : Command
     public Revision Base { get; init; }
 
     /// <summary>
-    /// The transaction whose reserved keys this commit may write and whose claims it releases; 0 for none.
+    /// The id of the committing transaction; 0 for none. The commit may write the keys that this transaction has
+    /// reserved, and releases its reservation and compaction pin.
     /// </summary>
     public ulong TransactionId { get; init; }
 
@@ -100,7 +101,9 @@ public sealed record CommitCommand : Command
         .Concat(Conditions.Select(static condition => new KeySpan(condition.Key, condition.RangeEnd)));
 }
 
-/// <summary>For a limited time, reserves spans against other writers, or pins a revision against compaction.</summary>
+/// <summary>
+/// For a limited time, reserves key ranges against other writers, or keeps a revision from being compacted (a pin).
+/// </summary>
 /// <param name="TransactionId">The claiming transaction; not 0.</param>
 /// <param name="Revision">
 /// The revision that the transaction reads. If none, the revision at which this command is applied.
@@ -111,11 +114,11 @@ public sealed record CommitCommand : Command
 public sealed record ClaimCommand(
     ulong TransactionId, Revision Revision, long TimeToLiveMs, string Label, IReadOnlyList<KeySpan> Spans) : Command
 {
-    /// <summary>Whether this is a pin rather than a reservation.</summary>
+    /// <summary>Whether this command protects a revision from compaction, rather than reserving keys.</summary>
     public bool IsPin => Spans.Count == 0;
 }
 
-/// <summary>Releases the claims of a transaction.</summary>
+/// <summary>Releases a transaction's claims: its compaction pin and its key reservation.</summary>
 /// <param name="TransactionId">The transaction.</param>
 /// <param name="GrantedAt">Releases only the claim granted at this log index; 0 releases all.</param>
 public sealed record ReleaseCommand(ulong TransactionId, ulong GrantedAt = 0) : Command;
@@ -145,7 +148,7 @@ public sealed record MemberPublishCommand(
 public sealed record FeatureLevelCommand(uint Level) : Command;
 
 /// <summary>Enables or cancels a downgrade, which members then show in their status.</summary>
-/// <param name="IsEnabled">Whether one is enabled from now on.</param>
+/// <param name="IsEnabled">Whether a downgrade is enabled from now on.</param>
 public sealed record DowngradeCommand(bool IsEnabled) : Command;
 
 /// <summary>Grants a lease. An existing lease with that id is left unchanged.</summary>

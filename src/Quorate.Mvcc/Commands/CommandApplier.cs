@@ -73,9 +73,9 @@ internal sealed class CommandApplier(WriteBatch batch)
                 : new ApplyResult { Error = ApplyError.RequestIdReused };
         }
 
-        // Reject a write that may have been applied and then forgotten. Any earlier attempt has a log index above
-        // head.Floor, so if rows above that index were evicted, a missing row does not prove that the write is new. A
-        // floor at or beyond this entry comes from another log, for example from before a restore.
+        // Reject a write that may have been applied and then forgotten. head.Floor is a log index from before the first
+        // attempt. If results above that index were evicted, a missing result does not prove that the write is new. If
+        // head.Floor is not below this entry's index, it is from another log, such as the one before a restore.
         if (head.Floor >= write.Index
             || (latest is null ? head.Floor < slots.EvictedUpTo : latest.Sequence > write.Sequence))
         {

@@ -33,7 +33,7 @@ public static class CommandCodec
     public static void Write(Command command, in CommandHead head, Span<byte> target) =>
         Write(command, head, stamp: default, target);
 
-    /// <summary>Writes a command with a stamp, which adds its own length.</summary>
+    /// <summary>Writes a command with its time and author. The target needs extra space for that stamp.</summary>
     internal static void Write(Command command, in CommandHead head, in Stamp stamp, Span<byte> target)
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -49,7 +49,7 @@ public static class CommandCodec
     /// <summary>Encodes a command into a new array, with a header that carries its principal and request id.</summary>
     public static byte[] ToBytes(Command command, in CommandHead head) => ToBytes(command, head, stamp: default);
 
-    /// <summary>Encodes a command with a stamp into a new array.</summary>
+    /// <summary>Encodes a command, with its time and author, into a new array.</summary>
     internal static byte[] ToBytes(Command command, in CommandHead head, in Stamp stamp)
     {
         var bytes = new byte[EncodedLength(command, head) + stamp.Length];

@@ -33,7 +33,7 @@ public enum CommandFaultCode : byte
     /// <summary>An operation of a transaction is empty.</summary>
     NoOperation = 10,
 
-    /// <summary>A commit or a claim breaks a rule, which the message names.</summary>
+    /// <summary>A commit, compaction pin or key reservation is invalid. The message says why.</summary>
     InvalidTransaction = 11,
 }
 

@@ -30,11 +30,11 @@ public readonly record struct CommandHead(
     internal static bool HasWriteId(ReadOnlySpan<byte> source) =>
         source.Length >= CommandFormat.HeadBytes && (source[2] & CommandFormat.WriteIdFlag) != 0;
 
-    /// <summary>Whether a command has a stamp.</summary>
+    /// <summary>Whether a command's header includes a time and an author.</summary>
     internal static bool HasStamp(ReadOnlySpan<byte> source) =>
         source.Length >= CommandFormat.HeadBytes && (source[2] & CommandFormat.StampFlag) != 0;
 
-    /// <summary>The stamp of a command; unknown if it has none, or a malformed one.</summary>
+    /// <summary>Reads a command's time and author. Returns the default if they are missing or malformed.</summary>
     internal static Stamp StampOf(ReadOnlySpan<byte> source) =>
         HasStamp(source) ? Stamp.Read(source[CommandFormat.HeadBytes..]) : default;
 
@@ -61,7 +61,8 @@ public readonly record struct CommandHead(
     }
 
     /// <summary>
-    /// Reads the header without allocating: the principal is returned as UTF-8, and is null in the head.
+    /// Reads the header without allocating. The principal is returned separately as UTF-8, and is left null in
+    /// <paramref name="head"/>.
     /// </summary>
     internal static int TryRead(
         ReadOnlySpan<byte> source, out CommandHead head, out byte kind, out ReadOnlySpan<byte> principal)

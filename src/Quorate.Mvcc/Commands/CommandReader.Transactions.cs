@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <content>Commits and claims.</content>
+/// <content>Reads transaction commits, compaction pins and key reservations.</content>
 internal partial struct CommandReader
 {
     private delegate T ReadItem<T>(ref CommandReader reader);

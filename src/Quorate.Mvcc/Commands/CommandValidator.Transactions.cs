@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Mvcc;
 
-/// <content>Commits and claims.</content>
+/// <content>Validates transaction commits, compaction pins and key reservations.</content>
 public static partial class CommandValidator
 {
     private static CommandFault? JudgeCommit(CommitCommand commit, CommandBounds bounds)

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Mvcc;
 
-/// <content>Commits and claims.</content>
+/// <content>Writes transaction commits, compaction pins and key reservations.</content>
 internal ref partial struct CommandWriter
 {
     private static int CommitLength(CommitCommand commit) => checked(

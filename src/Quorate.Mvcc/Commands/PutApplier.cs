@@ -21,7 +21,9 @@ internal static unsafe class PutApplier
     }
 
     /// <summary>Applies a put that has passed its checks, with the result of <see cref="ReadStored"/> if any.</summary>
-    /// <returns>The read of the previous key-value, if the put asks for it and a caller waits for it here.</returns>
+    /// <returns>
+    /// The read of the previous key-value, if the put asks for it and a caller on this node is waiting.
+    /// </returns>
     public static PendingRead? Put(WriteBatch batch, in PutReader put, bool wantsResult, byte[]? stored = null)
     {
         var previous = put.PrevKv && wantsResult ? PendingRead.OfPut(put.Key, batch.Position) : null;

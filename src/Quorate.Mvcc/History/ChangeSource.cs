@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Finds the kept changes of some keys, newest revision first. The view must stay open.</summary>
+/// <summary>Finds the retained changes of a set of keys, newest revision first. The view must stay open.</summary>
 internal static class ChangeSource
 {
     // Merging a key's versions with those of other keys costs about as much as scanning this many records.

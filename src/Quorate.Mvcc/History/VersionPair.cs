@@ -5,7 +5,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal readonly record struct VersionPair(KeptVersion? Before, KeptVersion? After)
 {
-    // The approximate memory overhead of one item: its numeric fields, its stamp and its objects.
+    // The approximate memory overhead of one item: its numeric fields, its time and author, and its objects.
     private const int FixedBytes = 128;
 
     /// <summary>The put or delete between the two versions, if the pair describes a single change.</summary>

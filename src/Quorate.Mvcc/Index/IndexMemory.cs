@@ -3,9 +3,10 @@ using System.Runtime.InteropServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Allocates and reclaims the index's native memory. A block created in batch b and retired in batch r belongs to roots
-/// b to r - 1, and is freed when none of them is pinned. So a long-held root retains only what it can reach. There is
-/// one writer. With poisoning, a freed block is overwritten and never reused.
+/// Allocates and reclaims the index's native memory. Each write batch creates a version of the tree. A block created in
+/// batch b and removed in batch r belongs to versions b to r - 1, and is freed when none of them has a reader. So a
+/// slow reader retains only what it can reach. There is one writer. With poisoning, a freed block is overwritten and
+/// never reused.
 /// </summary>
 internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposable
 {
@@ -51,7 +52,7 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
     }
 
     /// <summary>
-    /// Retires a block that has left the tree. It is freed immediately unless a published root can reach it.
+    /// Retires a block that has left the tree. It is freed immediately unless a reader could still reach it.
     /// </summary>
     public void Retire(void* block, long batch)
     {
@@ -67,8 +68,8 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
     }
 
     /// <summary>
-    /// Frees the retired blocks that no pin needs. Blocks held by a pin are rechecked only when the oldest pin changes
-    /// or their number has doubled, so the amortized cost per block is constant.
+    /// Frees the removed blocks that no reader can reach. Blocks that were still in use are rechecked only when the
+    /// oldest version being read changes or their number has doubled, so the amortized cost per block is constant.
     /// </summary>
     public void Sweep(PinTable pins)
     {

@@ -21,7 +21,7 @@ internal enum BlockKind : byte
 [StructLayout(LayoutKind.Sequential)]
 internal struct BlockHead
 {
-    /// <summary>The batch that created the block. Later batches never modify it.</summary>
+    /// <summary>The number of the write batch that created the block. Later batches never modify it.</summary>
     public long BornIn;
 
     /// <summary>Bytes of the whole block.</summary>

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Mvcc;
 
-/// <summary>A cursor over the entries of one root, in key order. The root must stay pinned.</summary>
+/// <summary>A cursor over one version of the key index, in key order. That version must stay pinned.</summary>
 internal unsafe struct KeyCursor
 {
     private const int DepthMax = 16;

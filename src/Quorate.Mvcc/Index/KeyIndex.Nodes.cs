@@ -90,7 +90,7 @@ internal sealed unsafe partial class KeyIndex
         : IndexNode.SeparatorKey(node->Separators[at]);
 
     // Returns a node that may be modified. One created in this batch is changed in place; an older one is copied, and
-    // the original remains for the older roots.
+    // the original remains for readers of older versions of the tree.
     private IndexNode* Own(IndexNode* node)
     {
         if (node->Head.BornIn == _batch)
@@ -106,7 +106,7 @@ internal sealed unsafe partial class KeyIndex
         return copy;
     }
 
-    // Recomputes the common prefix and the heads after a split or merge.
+    // Recomputes the common prefix and each entry's next 8 key bytes (its head) after a split or merge.
     private void RefreshPrefix(IndexNode* node, bool headsAreGood)
     {
         var first = node->FirstKey;

@@ -33,7 +33,7 @@ internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory
     /// <summary>The position in a leaf's value.</summary>
     public static ulong PositionOf(ulong value) => value & PositionMask;
 
-    /// <summary>The value of a key under a root; 0 when the key is not there.</summary>
+    /// <summary>Looks up a key in the tree with the given root node. Returns its leaf value, or 0 if absent.</summary>
     public ulong Find(nint root, ReadOnlySpan<byte> key)
     {
         var node = (IndexNode*)root;

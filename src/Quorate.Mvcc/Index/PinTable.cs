@@ -1,8 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Tracks which batches' roots are being read. Each reader owns a slot on its own cache line, which holds the batch
-/// number, or 0 if it is free. Slots are never removed, so their number is the peak number of concurrent readers.
+/// Tracks which versions of the store are being read ("pinned"), by the number of the write batch that published each.
+/// A reader owns a slot on its own cache line, which holds that number, or 0 if the slot is free. Slots are never
+/// removed, so their count is the peak number of concurrent readers.
 /// </summary>
 internal sealed class PinTable
 {
@@ -12,7 +13,7 @@ internal sealed class PinTable
     private readonly Segment _first = new();
     private int _hint;
 
-    /// <summary>Takes a free slot and pins a batch in it, with a full fence.</summary>
+    /// <summary>Registers a reader of the given write batch in a free slot, with a full memory fence.</summary>
     public Slot Take(long batch)
     {
         var start = Interlocked.Increment(ref _hint);
@@ -30,7 +31,7 @@ internal sealed class PinTable
         }
     }
 
-    /// <summary>Fills <paramref name="pins"/> with the pinned batches, ascending.</summary>
+    /// <summary>Fills <paramref name="pins"/> with the numbers of the batches being read, ascending.</summary>
     public void Collect(List<long> pins)
     {
         pins.Clear();
@@ -75,7 +76,7 @@ internal sealed class PinTable
     /// <summary>A slot that a reader owns.</summary>
     internal readonly struct Slot(long[] pins, int at)
     {
-        /// <summary>Pins another batch instead, with a full fence.</summary>
+        /// <summary>Records that the reader now reads another write batch, with a full memory fence.</summary>
         public void Move(long batch) => Interlocked.Exchange(ref pins[at], batch);
 
         /// <summary>Gives the slot back, with a full fence.</summary>

@@ -56,7 +56,8 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
     /// <summary>Returns a copy of the table with a checkpoint command applied at the given log index.</summary>
     public LeaseCheckpoints With(LeaseCheckpointCommand checkpoint, ulong index, LeaseTable leases)
     {
-        // Drop unused marks only when at least half are unused, so that the scan costs O(1) per checkpoint on average.
+        // Drop the (log index, time) pairs that no lease needs, but only when at least half are unused, so that the
+        // scan costs O(1) per checkpoint on average.
         var marks = _marks.Count >= (2 * leases.Leases.Count) + SpareMarks ? MarksUsedBy(leases) : _marks;
         return new(
             index, checkpoint.ClockMs, checkpoint.WallMs,
@@ -97,7 +98,7 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
         return new LeaseCheckpoints(Index, ClockMs, WallMs, _marks.Add(new Mark(index, ms)));
     }
 
-    // Finds the first mark whose log index is at or after the lease's last renewal.
+    // Finds the first (log index, time) pair whose index is at or after the lease's last renewal.
     private int Find(in Lease lease) =>
         _marks.BinarySearch(new Mark(lease.RenewedAt, 0), ByIndex) is var at && at < 0 ? ~at : at;
 

@@ -8,6 +8,6 @@ internal sealed record LeaseRenewBatchCommand(IReadOnlyList<long> Ids, bool IsAf
 /// <summary>Records the leader's lease clock in <see cref="LeaseCheckpoints"/>.</summary>
 /// <param name="Term">The term of the leader. In any other term the command changes nothing.</param>
 /// <param name="ClockMs">The lease clock; not negative.</param>
-/// <param name="Covers">The leader had applied the log up to this index by then; 0 adds no mark.</param>
+/// <param name="Covers">The log index that the leader had applied by that time; 0 to record none.</param>
 /// <param name="WallMs">The leader's wall clock, in Unix milliseconds.</param>
 internal sealed record LeaseCheckpointCommand(ulong Term, long ClockMs, ulong Covers, long WallMs) : Command;

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The index from leases to their keys. The writer changes it, and each root keeps an immutable version. Snapshots do
-/// not store it; it is rebuilt from the keys.
+/// Maps each lease to the keys attached to it. Applying entries updates this index, and each read view sees an
+/// immutable copy. The index is not stored in snapshots, but rebuilt from the keys.
 /// </summary>
 internal sealed class LeaseKeys
 {

@@ -7,7 +7,7 @@ namespace Quorate.Mvcc;
 /// <param name="Id">Its id; not 0.</param>
 /// <param name="TimeToLive">How long it lives without being renewed, in seconds; at least 1.</param>
 /// <param name="RenewedAt">
-/// The log index of the entry that granted or last renewed it. Its time counts from when that was applied.
+/// The log index of the lease's grant or last renewal. The TTL counts from when that entry was applied.
 /// </param>
 public readonly record struct Lease(long Id, long TimeToLive, ulong RenewedAt)
 {

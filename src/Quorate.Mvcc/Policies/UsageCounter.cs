@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The writer's count of the usage of each prefix that has a policy. It is derived from the keys and never stored, so
-/// it cannot disagree with them after a restore or a salvage.
+/// Counts the keys and bytes under each prefix that has a policy, as entries are applied. The counts are derived from
+/// the keys and never stored, so they cannot disagree with the keys after a restore or a salvage.
 /// </summary>
 internal sealed unsafe class UsageCounter
 {

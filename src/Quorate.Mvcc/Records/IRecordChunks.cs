@@ -2,7 +2,7 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// Stores records; the index and the revision log know only their positions. One writer opens and drops chunks. Any
-/// thread may read at positions that it got from a pinned root.
+/// thread may read at positions that it got from a view that is still open.
 /// </summary>
 internal unsafe interface IRecordChunks : IDisposable
 {

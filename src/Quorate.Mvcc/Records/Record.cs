@@ -44,12 +44,14 @@ internal unsafe struct Record
     public long OutdatedBytes;
 
     /// <summary>
-    /// The number under which the <see cref="SegmentSet"/> finds the value, or 0 if the value follows the key. Numbers
-    /// ascend with revisions, and are local to one state machine.
+    /// The value's row number in the <see cref="SegmentSet"/>, or 0 if the value is stored inline after the key. Row
+    /// numbers ascend with revisions, and are local to one state machine.
     /// </summary>
     public long Row;
 
-    /// <summary>The time and author as they were written. Readers use <see cref="StoreRoot.StampOf"/>.</summary>
+    /// <summary>
+    /// The stored time and author. Readers use <see cref="StoreRoot.StampOf"/>, which corrects for clock jumps.
+    /// </summary>
     public PackedStamp Stamp;
 
     /// <summary>The place among the changes of its revision, from 0.</summary>

@@ -10,7 +10,7 @@ namespace Quorate.Mvcc;
 /// <param name="address">The address of its memory.</param>
 /// <param name="capacity">The capacity in bytes.</param>
 /// <param name="bornIn">
-/// The batch of the first root that can reach any of its records, even in the chunks that they were moved from.
+/// The earliest write batch whose readers can reach any of its records, even in the chunks they were moved from.
 /// </param>
 internal sealed class RecordChunk(int number, nint address, int capacity, long bornIn)
 {
@@ -44,7 +44,7 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
 
     /// <summary>
     /// Record offsets at which a search can start, in ascending order; unused entries are 0. Any thread may read them,
-    /// but must ignore offsets of records written after the root that it is reading.
+    /// but must ignore offsets of records that are newer than the view that it is reading.
     /// </summary>
     public ReadOnlySpan<int> Marks => _marks;
 

@@ -10,13 +10,13 @@ internal readonly record struct ChunkPart(RecordChunk Chunk, int Start, int End)
     public int Bytes => End - Start;
 }
 
-/// <summary>All records of one root in revision order, as a list of chunk parts.</summary>
-/// <param name="Parts">The parts. Elements from <paramref name="Count"/> on belong to later roots.</param>
-/// <param name="Count">The number of parts in this root.</param>
-/// <param name="TailEnd">Where the last one ends in this root.</param>
+/// <summary>All records of one version of the store in revision order, as a list of chunk parts.</summary>
+/// <param name="Parts">The parts. Elements from <paramref name="Count"/> on belong to later versions.</param>
+/// <param name="Count">The number of parts in this version.</param>
+/// <param name="TailEnd">The end offset of the last part in this version.</param>
 internal readonly record struct RecordSequence(ChunkPart[] Parts, int Count, int TailEnd);
 
-/// <summary>A scan of all records of one root in revision order. The root must stay pinned.</summary>
+/// <summary>Scans all records of a view in revision order. The view must stay open.</summary>
 internal unsafe struct RecordScan(RecordSequence records)
 {
     private int _next;

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>A scan of the records of one root, newest first. The root must stay pinned.</summary>
+/// <summary>Scans the records of a view, newest first. The view must stay open.</summary>
 internal sealed unsafe class ReverseScan
 {
     private readonly RecordSequence _records;

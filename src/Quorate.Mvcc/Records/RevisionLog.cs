@@ -5,7 +5,7 @@ namespace Quorate.Mvcc;
 /// <summary>
 /// All versions of all keys in revision order: an append-only log of <see cref="Record"/>s in chunks. The compactor
 /// replaces a run of chunks with its surviving records, in the same order, so that one scan is always in revision
-/// order. One writer; readers hold a <see cref="RecordSequence"/> of a pinned root.
+/// order. One writer; readers hold a <see cref="RecordSequence"/> of an open view.
 /// </summary>
 internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) : IDisposable
 {
@@ -29,10 +29,10 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
 
     public ChunkPart this[int at] => _parts[at];
 
-    /// <summary>Begins a batch; what is written from now on belongs to its root.</summary>
+    /// <summary>Begins a write batch. All changes from now on belong to that batch.</summary>
     public void BeginBatch(long batch) => _batch = batch;
 
-    /// <summary>Appends a record with key, value and stamp; the caller fills the other fields.</summary>
+    /// <summary>Appends a record with its key, value, time and author; the caller fills the other fields.</summary>
     public ulong Append(
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out Record* record, PackedStamp stamp = default)
     {
@@ -56,7 +56,9 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         return position;
     }
 
-    /// <summary>Sets the lifetime of the record that was just appended, after its other fields.</summary>
+    /// <summary>
+    /// Sets the create revision, version and lease of the record just appended. Set its other fields first.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void SetLifetime(Record* last, in KeyLifetime lifetime)
     {
@@ -120,11 +122,11 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         Count += replacement.Length - count;
     }
 
-    /// <summary>Frees a chunk as soon as no root that can reach it is pinned.</summary>
+    /// <summary>Schedules a chunk to be freed once no open view can reach it.</summary>
     public void Retire(RecordChunk chunk) => _retired.Add(new Retired(chunk, _batch));
 
     /// <summary>
-    /// Frees retired chunks that no pinned root can reach. Does nothing unless the oldest pin has changed or more
+    /// Frees retired chunks that no open view can reach. Does nothing unless the oldest open view has changed or more
     /// chunks have been retired since the last call.
     /// </summary>
     public void Sweep(List<long> pins)

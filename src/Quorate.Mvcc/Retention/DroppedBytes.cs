@@ -39,7 +39,7 @@ internal sealed unsafe class DroppedBytes
         }
     }
 
-    /// <summary>How many revisions <see cref="Scan"/> would read; 0 if the floors are equal.</summary>
+    /// <summary>How many revisions <see cref="Scan"/> would read; 0 if no key range is compacted any further.</summary>
     public long Revisions => _revisions.Sum(static span => span.Last - span.First);
 
     /// <summary>

@@ -63,7 +63,7 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
 
     private bool IsPinned(Revision revision) => batch.Tables.Claims.OldestPin is { } pin && revision > pin.Revision;
 
-    // Raises every floor to a compaction's revision, or as near to it as the policies allow.
+    // Compacts every key range to the given revision, or as near to it as the retention policies allow.
     private void Advance(FloorTable table, Revision compaction, long nowMs)
     {
         var compact = compaction > batch.CompactRevision ? compaction : batch.CompactRevision;
@@ -157,7 +157,7 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         return seconds;
     }
 
-    // Creates a floor at a revision, together with its timestamp. The timestamp cannot be looked up later, because the
+    // Pairs a revision to compact to with its timestamp. The timestamp cannot be looked up later, because the
     // revision's records may belong to other keys and be compacted.
     private FloorRange FloorAt(long revision)
     {

@@ -2,7 +2,10 @@ using System.Buffers.Binary;
 
 namespace Quorate.Mvcc;
 
-/// <summary>The replicated part of <see cref="HistoryFloors"/>; see docs/format/state.md.</summary>
+/// <summary>
+/// The replicated table of the revision that each key range is compacted to (its floor); see
+/// <see cref="HistoryFloors"/> and docs/format/state.md.
+/// </summary>
 internal sealed class FloorTable : ReplicatedTable
 {
     public static readonly FloorTable Empty = new([], lastCompaction: 0, clockMs: 0, purges: 0);
@@ -22,7 +25,7 @@ internal sealed class FloorTable : ReplicatedTable
     /// <inheritdoc cref="HistoryFloors.Ranges"/>
     public FloorRange[] Ranges { get; }
 
-    /// <summary>The time up to which kept history has expired; 0 while no policy keeps any.</summary>
+    /// <summary>The time up to which retained history has expired; 0 while no policy retains history.</summary>
     public long ClockMs { get; }
 
     /// <summary>
@@ -44,7 +47,7 @@ internal sealed class FloorTable : ReplicatedTable
     /// </summary>
     public Revision LastCompaction(Revision compact) => Ranges.Length == 0 ? compact : new Revision(_lastCompaction);
 
-    /// <summary>Whether no floor is above a compact revision.</summary>
+    /// <summary>Whether no key range is compacted beyond the given revision.</summary>
     public bool IsAtOrBelow(Revision compact) =>
         LastCompaction(compact) <= compact && Ranges.All(range => range.Floor <= compact.Value);
 
@@ -52,7 +55,7 @@ internal sealed class FloorTable : ReplicatedTable
 
     public FloorTable WithPurge() => new(Ranges, _lastCompaction, ClockMs, Purges + 1);
 
-    /// <summary>Replaces the ranges, and merges neighbors that have the same floor.</summary>
+    /// <summary>Replaces the key ranges, and merges neighbors that are compacted to the same revision.</summary>
     public FloorTable WithRanges(IEnumerable<FloorRange> ranges, Revision lastCompaction, Revision compact)
     {
         List<FloorRange> merged = [];
@@ -69,7 +72,10 @@ internal sealed class FloorTable : ReplicatedTable
             : new FloorTable([.. merged], lastCompaction.Value, ClockMs, Purges);
     }
 
-    /// <summary>Raises all floors to a revision regardless of policies, because older history is damaged.</summary>
+    /// <summary>
+    /// Returns a copy in which every key range is compacted at least to the given revision, even if a retention policy
+    /// would keep more. Used when the older history is damaged.
+    /// </summary>
     public FloorTable WithoutHistoryBefore(Revision revision, Revision compact) => WithRanges(
         Ranges.Select(range => range.Floor < revision.Value ? new FloorRange(range.Start, revision.Value, 0) : range),
         new Revision(Math.Max(_lastCompaction, revision.Value)),

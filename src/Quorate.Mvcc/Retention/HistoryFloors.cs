@@ -1,23 +1,24 @@
 namespace Quorate.Mvcc;
 
-/// <summary>The keys from <paramref name="Start"/> up to the next range, and their floor.</summary>
+/// <summary>A key range that ends where the next one starts, and the revision that it is compacted to.</summary>
 /// <param name="Start">The first key.</param>
 /// <param name="Floor">The revision that these keys are compacted to.</param>
 /// <param name="UnixMs">A time at which that revision had been written; 0 if it is unknown.</param>
 internal sealed record FloorRange(byte[] Start, long Floor, long UnixMs);
 
 /// <summary>
-/// Decides which versions a state holds. Each key is compacted to its own floor, which is at most the compact revision
-/// and never falls. etcd's API reads only from the compact revision on, so it cannot observe a floor.
+/// Decides which versions a state holds. Each key is compacted to its own revision, called its floor, which is at most
+/// the store's compact revision and never falls. etcd's API reads only from the compact revision on, so it cannot
+/// observe a floor.
 /// </summary>
 /// <param name="Ranges">All keys in order, from the empty one. Empty if every floor is the compact revision.</param>
 /// <param name="Compact">The compact revision.</param>
 internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
 {
-    /// <summary>The floors of a state that was never compacted.</summary>
+    /// <summary>The value for a store that was never compacted.</summary>
     public static HistoryFloors None => new([], Revision.NeverCompacted.Value);
 
-    /// <summary>Whether every floor is the compact revision.</summary>
+    /// <summary>Whether all keys are compacted to the store's compact revision.</summary>
     public bool IsUniform => Ranges.Length == 0;
 
     public long Lowest => IsUniform ? Compact : Ranges.Min(static range => range.Floor);
@@ -28,7 +29,9 @@ internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
     public unsafe bool Keeps(Record* record) =>
         Record.IsKept(record, Compact) || (!IsUniform && Record.IsKept(record, Of(Record.Key(record))));
 
-    /// <summary>The range with the highest floor among some keys; null if the floors are uniform.</summary>
+    /// <summary>
+    /// Of the ranges that overlap the given keys, returns the one compacted furthest; null if <see cref="IsUniform"/>.
+    /// </summary>
     public FloorRange? FindHighest(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {
         if (IsUniform)

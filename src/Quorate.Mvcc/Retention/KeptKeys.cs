@@ -1,11 +1,11 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Finds the retained versions of keys, in either a pinned root or the writer's unpublished state.</summary>
+/// <summary>Finds the retained versions of keys, in either an open view or the writer's unpublished state.</summary>
 internal sealed class KeptKeys(KvReader reader, HistoryFloors floors)
 {
     public KvReader Reader => reader;
 
-    /// <summary>The published root being read; null when reading the writer's unpublished state.</summary>
+    /// <summary>The published state being read; null when reading the writer's unpublished state.</summary>
     public StoreRoot? Root { get; init; }
 
     /// <summary>Wraps a record. Returns null if the record is null or has been compacted.</summary>

@@ -37,7 +37,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
         Done,
     }
 
-    /// <summary>Whether the frame is whole and its checksum right.</summary>
+    /// <summary>Whether the whole stream has been read and its checksum matches.</summary>
     public bool IsDone => _stage == Stage.Done;
 
     public void Feed(ReadOnlySpan<byte> bytes)

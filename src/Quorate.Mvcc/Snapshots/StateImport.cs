@@ -32,8 +32,8 @@ public sealed record StateImport(
     private FloorTable Floors { get; init; } = FloorTable.Empty;
 
     /// <summary>
-    /// Returns a copy with the stamps, policies and retained history of feature level 8. They change the hash, so an
-    /// older release that ignores them derives a different cluster id from the same backup.
+    /// Returns a copy with the revision times and authors, policies and retained history of feature level 8. They
+    /// change the hash, so an older release that ignores them derives a different cluster id from the same backup.
     /// </summary>
     internal StateImport WithExtras(IEnumerable<SavedStamp> stamps, PolicyTable policies, FloorTable floors) =>
         this with { Stamps = stamps, Policies = policies, Floors = floors, Hash = Hash ^ (1UL << 62) };

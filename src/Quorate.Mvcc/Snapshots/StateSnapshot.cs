@@ -4,8 +4,8 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// A snapshot being written: begun in O(1) by the writer, then drained from one other thread while writes continue. Its
-/// bytes are identical on all replicas at an equal index; see docs/format/state.md. It scans the records of a pinned
-/// root once, and omits compacted versions.
+/// bytes are identical on all replicas at an equal index; see docs/format/state.md. It scans the records of a read view
+/// once, and omits compacted versions.
 /// </summary>
 public sealed class StateSnapshot : IDisposable
 {

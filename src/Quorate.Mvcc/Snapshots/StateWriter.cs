@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Quorate.Mvcc;
 
-/// <summary>Writes the frame of docs/format/state.md: tables, rows and the checksum over them.</summary>
+/// <summary>Writes the snapshot stream of docs/format/state.md: tables, rows and their checksum.</summary>
 internal sealed class StateWriter
 {
     private uint _checksum;
@@ -77,7 +77,7 @@ internal sealed class StateWriter
     }
 
     /// <summary>
-    /// A row of that many bytes; the caller fills <paramref name="body"/> and commits the returned span.
+    /// Reserves space for a row. The caller fills <paramref name="body"/> and commits the returned span.
     /// </summary>
     public static Span<byte> Row(IBufferWriter<byte> target, int bytes, out Span<byte> body)
     {

@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>
 /// Interns the names of authors, so that a record needs only an id. Names that do not fit here, and lease ids, which
 /// never recur, are stored in their records and freed with them. Ids are local to one state machine. There is one
-/// writer; any thread may unpack a record of a pinned root.
+/// writer; any thread may unpack a record of an open view.
 /// </summary>
 internal sealed class AuthorNames
 {
@@ -24,7 +24,7 @@ internal sealed class AuthorNames
             ? PackedStamp.Interned(stamp, _lastId)
             : PackedStamp.Inline(stamp);
 
-    /// <summary>A record's stamp as it was written, without the corrections of the <see cref="ClockTable"/>.</summary>
+    /// <summary>A record's stored time and author, without the corrections of the <see cref="ClockTable"/>.</summary>
     public unsafe Stamp Unpack(Record* record)
     {
         var packed = record->Stamp;

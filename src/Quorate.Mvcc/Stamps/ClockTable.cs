@@ -5,7 +5,9 @@ namespace Quorate.Mvcc;
 /// <summary>
 /// Lowers existing timestamps that lie in the future, after a clock that had jumped ahead was set back.
 /// </summary>
-/// <param name="LastStampMs">The newest stamp that the leader saw. The command has no effect after a newer one.</param>
+/// <param name="LastStampMs">
+/// The newest timestamp that the leader saw. The command has no effect if the store has a newer one.
+/// </param>
 /// <param name="NowMs">The corrected time.</param>
 internal sealed record CorrectClockCommand(long LastStampMs, long NowMs) : Command;
 
@@ -156,7 +158,7 @@ internal sealed class ClockTable : ReplicatedTable
         (long Revision, long UnixMs)[] caps = [.. _caps.Where(cap => cap.UnixMs < nowMs), (revision, nowMs)];
         if (caps.Length > CapsMax)
         {
-            // Merge the two oldest caps, which loses some precision. Dropping a cap instead could make timestamps
+            // Merge the two oldest corrections, which loses some precision. Dropping one instead could make timestamps
             // decrease from one revision to the next.
             caps = [(caps[1].Revision, caps[0].UnixMs), .. caps[2..]];
         }

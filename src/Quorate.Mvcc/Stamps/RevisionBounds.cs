@@ -9,10 +9,13 @@ namespace Quorate.Mvcc;
 /// <param name="AfterMs">The time of that revision, or 0.</param>
 internal readonly record struct RevisionBounds(long AtOrBefore, long After, long AfterMs)
 {
-    /// <summary>False if the time is before the known history, which is compacted or has no stamps.</summary>
+    /// <summary>False if the time is before the known history, which is compacted or has no timestamps.</summary>
     public bool IsKnown => AtOrBefore > 0;
 
-    /// <summary>Searches a pinned root. Revisions without a stamp precede all others.</summary>
+    /// <summary>
+    /// Finds the revisions around a time. Revisions without a timestamp precede all others. The caller must keep
+    /// <paramref name="root"/> pinned.
+    /// </summary>
     public static unsafe RevisionBounds Find(StoreRoot root, long unixMs)
     {
         var found = new RevisionBounds(0, root.Revision.Value + 1, 0);

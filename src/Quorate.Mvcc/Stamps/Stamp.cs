@@ -45,7 +45,9 @@ internal readonly ref struct Stamp(long unixMs, AuthorKind kind, ReadOnlySpan<by
 
     private long Lease => BinaryPrimitives.ReadInt64LittleEndian(Name);
 
-    /// <summary>The stamp of a lease's expiry.</summary>
+    /// <summary>
+    /// Creates the time and author of a revision caused by a lease expiring. The lease is the author.
+    /// </summary>
     public static Stamp OfExpiry(long unixMs, long lease)
     {
         var id = new byte[sizeof(long)];
@@ -53,7 +55,9 @@ internal readonly ref struct Stamp(long unixMs, AuthorKind kind, ReadOnlySpan<by
         return new Stamp(unixMs, AuthorKind.Lease, id);
     }
 
-    /// <summary>Decodes the stamp that the bytes begin with. It is unknown if it is truncated or malformed.</summary>
+    /// <summary>
+    /// Decodes a time and author from the start of the bytes. Returns the default if they are truncated or malformed.
+    /// </summary>
     public static Stamp Read(ReadOnlySpan<byte> source)
     {
         var packed = new PackedStamp(BinaryPrimitives.TryReadUInt64LittleEndian(source, out var bits) ? bits : 0);

@@ -3,10 +3,12 @@ namespace Quorate.Mvcc;
 /// <summary>What a backup holds about a revision.</summary>
 /// <param name="Revision">The revision.</param>
 /// <param name="Changes">The number of its changes; 0 if the last one is not kept.</param>
-/// <param name="Stamp">Its encoded stamp, with caps applied; empty if it has none.</param>
+/// <param name="Stamp">Its encoded time and author, corrected for clock jumps; empty if unknown.</param>
 internal readonly record struct SavedStamp(long Revision, uint Changes, ReadOnlyMemory<byte> Stamp);
 
-/// <summary>Converts between the stamps of versions and a list of them by revision.</summary>
+/// <summary>
+/// Converts between the time and author stored with each key version, and a list of them by revision.
+/// </summary>
 internal static class StampList
 {
     /// <summary>Lists the revisions that have a kept version, oldest first.</summary>
@@ -21,8 +23,8 @@ internal static class StampList
     }
 
     /// <summary>
-    /// Pairs each version with its revision's stamp. A revision without a stamp gets the previous revision's time, as
-    /// it does during apply.
+    /// Pairs each version with its revision's time and author. A revision without them gets the previous revision's
+    /// time, as it does during apply.
     /// </summary>
     public static IEnumerable<(KeyVersion Version, SavedStamp Saved)> Join(
         IEnumerable<KeyVersion> versions, IEnumerable<SavedStamp> stamps)
@@ -46,7 +48,7 @@ internal static class StampList
         }
     }
 
-    // Returns the stamp of the next retained revision, and advances the scan past that revision's records.
+    // Returns the time and author of the next retained revision, and advances the scan past that revision's records.
     private static unsafe SavedStamp? Next(StoreRoot root, ref RecordScan scan)
     {
         Record* last = null;

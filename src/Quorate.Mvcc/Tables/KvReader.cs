@@ -3,12 +3,12 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Looks up key versions, in either a pinned root or the writer's unpublished state. A key must not be read below the
+/// Looks up key versions, in either an open view or the writer's unpublished state. A key must not be read below the
 /// revision that it is compacted to.
 /// </summary>
 /// <param name="index">The key index.</param>
-/// <param name="root">The root.</param>
-/// <param name="segments">Where the root's values are.</param>
+/// <param name="root">The root node of the index version to read.</param>
+/// <param name="segments">The segments that hold the values.</param>
 /// <param name="scope">See <see cref="ReadView.RestrictTo"/>; null for all keys.</param>
 /// <param name="endRevision">The revision of the first change that is hidden.</param>
 /// <param name="endSubRevision">The sub-revision of that change.</param>
@@ -19,10 +19,10 @@ internal readonly unsafe struct KvReader(
     /// <summary>The revision that selects each key's newest version, even one that is not published yet.</summary>
     public const long Newest = long.MaxValue;
 
-    /// <summary>Where the root's values are; null if they are in the records.</summary>
+    /// <summary>The segments that hold the values; null if the values are inline in the records.</summary>
     public SegmentSet? Segments => segments;
 
-    /// <summary>The same root with every change after a position hidden.</summary>
+    /// <summary>Returns a reader of the same state that hides every change after the given position.</summary>
     public KvReader At(ReadPosition position) =>
         new(index, root, segments, scope, position.Base.Value + 1, position.Changes);
 

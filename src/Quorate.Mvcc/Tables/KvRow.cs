@@ -32,7 +32,7 @@ internal readonly ref struct KvRow
 
     public KeyLifetime Lifetime => new(CreateRevision, Version, Lease);
 
-    /// <summary>The row of a record, without its stamp.</summary>
+    /// <summary>Converts a record to a snapshot row, without its time and author.</summary>
     public static unsafe KvRow Of(Record* record, ReadOnlySpan<byte> value) =>
         Of(Record.Show(record, value), record->SubRevision, record->IsTombstone) with
         {
@@ -61,7 +61,7 @@ internal readonly ref struct KvRow
         row.Length >= StateFormat.KvFixedBytes && KeyLengthOf(row) <= row.Length - StateFormat.KvFixedBytes
         && ((row[12] & StateFormat.StampFlag) == 0 || Read(row).Stamp.IsKnown);
 
-    /// <summary>Decodes a row. All bytes after the key and the stamp are its value.</summary>
+    /// <summary>Decodes a row. All bytes after the key, time and author are its value.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static KvRow Read(ReadOnlySpan<byte> row)
     {

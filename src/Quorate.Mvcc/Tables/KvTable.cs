@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The table of keys: the log of all versions and the index to the newest of each. The writer's side; readers see it
-/// through a <see cref="StoreRoot"/>.
+/// The table of keys: the log of all versions and the index to the newest of each. Only the writer uses this class
+/// directly; readers use a <see cref="StoreRoot"/>.
 /// </summary>
 internal sealed unsafe class KvTable : IVersionSink, IDisposable
 {
@@ -77,7 +77,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         UnflushedBytes = Segments?.UnflushedBytes ?? 0,
     };
 
-    /// <summary>Begins a batch. Everything that earlier roots can reach is immutable from now on.</summary>
+    /// <summary>Begins a write batch. Everything that existing views can reach is immutable from now on.</summary>
     public void BeginBatch(long batch)
     {
         Index.BeginBatch(batch);
@@ -228,7 +228,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         Segments?.Dispose();
     }
 
-    // Call this after setting the record's lifetime fields, because the author's name is stored after them.
+    // Call this after setting the record's create revision, version and lease, because the author is stored after them.
     private static void SetAuthor(Record* record, in Stamp stamp)
     {
         if (record->Stamp.InlineBytes > 0)

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Estimates, in microseconds, whether reading some ranges is expensive.</summary>
+/// <summary>Estimates whether reading some ranges is expensive. The check itself takes only microseconds.</summary>
 internal static class RangeCost
 {
     private const int KeysMax = 512;

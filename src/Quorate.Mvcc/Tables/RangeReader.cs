@@ -5,11 +5,11 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal static class RangeReader
 {
-    /// <summary>Reads from a root whose revision is <paramref name="current"/>, and copies the results.</summary>
-    /// <param name="reader">The root.</param>
+    /// <summary>Runs a range query and copies the results.</summary>
+    /// <param name="reader">The state to read.</param>
     /// <param name="query">What to read.</param>
-    /// <param name="current">The root's revision, which the result reports.</param>
-    /// <param name="compact">The root's compact revision.</param>
+    /// <param name="current">That state's revision, which the result reports.</param>
+    /// <param name="compact">That state's compact revision.</param>
     public static RangeResult Read(in KvReader reader, in RangeQuery query, Revision current, Revision compact)
     {
         var copies = new CopyingSink();
@@ -17,7 +17,7 @@ internal static class RangeReader
         return result with { Kvs = copies.Kvs };
     }
 
-    /// <summary>Reads from a root, and passes the results to a sink.</summary>
+    /// <summary>Runs a range query and passes the results to a sink.</summary>
     public static RangeResult Read(
         in KvReader reader, in RangeQuery query, Revision current, Revision compact, IRangeSink sink)
     {

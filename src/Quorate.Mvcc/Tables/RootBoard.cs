@@ -1,9 +1,10 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Lets the writer publish roots and readers pin them. A reader publishes its pin, issues a full fence, and loads the
-/// root; if the root's batch number differs from the pin, it pins again. The writer publishes the root, issues a full
-/// fence, and then reads the pins. So either the writer sees the pin, or the reader sees the newer root.
+/// Lets the writer publish immutable versions of the store (roots), and lets readers pin one so that its memory is not
+/// freed. A reader publishes its pin, issues a full fence, and loads the root; if the root's batch number differs from
+/// the pin, it pins again. The writer publishes the root, issues a full fence, and then reads the pins. So either the
+/// writer sees the pin, or the reader sees the newer root.
 /// </summary>
 /// <remarks>After <see cref="Close"/>, pinning fails, and the table is freed when the last pin is released.</remarks>
 internal sealed class RootBoard(KvTable table)
@@ -17,7 +18,7 @@ internal sealed class RootBoard(KvTable table)
 
     public RevisionLog Log => table.Log;
 
-    /// <summary>The newest root.</summary>
+    /// <summary>The most recently published version of the store.</summary>
     public StoreRoot Current
     {
         get
@@ -50,8 +51,8 @@ internal sealed class RootBoard(KvTable table)
     }
 
     /// <summary>
-    /// Whether a pinned root is still the newest, so that the writer cannot have missed the pin. If not, pins the
-    /// newest instead, and the caller must check again.
+    /// Whether the store version that a reader has just pinned is still the newest, so that the writer will see the pin
+    /// before it frees that version. If not, pins the newest instead, and the caller must check again.
     /// </summary>
     public bool IsSafe(ref StoreRoot root, PinTable.Slot slot)
     {

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 
 namespace Quorate.Mvcc;
 
-/// <summary>Everything a reader sees, published whole once per batch. Immutable.</summary>
+/// <summary>One immutable version of the whole store. The writer publishes one for readers after each batch.</summary>
 internal sealed record StoreRoot
 {
-    /// <summary>The number of the batch that created this root. It is local to this process.</summary>
+    /// <summary>The number of the write batch that created this version. It is local to this process.</summary>
     public required long Batch { get; init; }
 
     /// <summary>The index's root node.</summary>
@@ -35,7 +35,9 @@ internal sealed record StoreRoot
     /// <inheritdoc cref="FloorTable.LastCompaction"/>
     public Revision LastCompaction => Tables.Floors.LastCompaction(CompactRevision);
 
-    /// <summary>The same root with every floor and the compact revision raised to at least a revision.</summary>
+    /// <summary>
+    /// Returns a copy in which the store and every key range are compacted at least to the given revision.
+    /// </summary>
     public StoreRoot WithoutHistoryBefore(Revision revision)
     {
         var compact = revision > CompactRevision ? revision : CompactRevision;
@@ -64,10 +66,10 @@ internal sealed record StoreRoot
     /// <inheritdoc cref="StateImport.BumpMarker"/>
     public long BumpMarker { get; init; }
 
-    /// <summary>The time of the newest revision in Unix milliseconds; 0 if it has no stamp.</summary>
+    /// <summary>The time of the newest revision in Unix milliseconds; 0 if it is unknown.</summary>
     public long LastStampMs { get; init; }
 
-    /// <summary>The names that the records' stamps refer to.</summary>
+    /// <summary>The interned author names that the records refer to.</summary>
     public required AuthorNames Authors { get; init; }
 
     /// <summary>The replicated tables other than the keys.</summary>
@@ -86,7 +88,7 @@ internal sealed record StoreRoot
 
     public required StateMachineStats Stats { get; init; }
 
-    /// <summary>When and by whom a record was written. It is valid while this root is pinned.</summary>
+    /// <summary>When and by whom a record was written. The result is valid while the view is open.</summary>
     public unsafe Stamp StampOf(Record* record) => Authors.Unpack(record).At(TimeOf(record));
 
     /// <summary>When a record was written, or 0 if that is unknown. It never decreases with the revision.</summary>

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The writer's working state: the contents of the next root. Changes of one entry share one revision, counted by
-/// sub-revisions; an entry that changes nothing takes no revision.
+/// The writer's working state, which is published as the next <see cref="StoreRoot"/>. Changes of one entry share one
+/// revision, counted by sub-revisions; an entry that changes nothing takes no revision.
 /// </summary>
 internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions options)
 {
@@ -102,7 +102,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <summary>Replaces the replicated request ids.</summary>
     public void Replace(SessionTable sessions) => Replace(at: 3, sessions);
 
-    /// <summary>Replaces the replicated pins and reservations.</summary>
+    /// <summary>Replaces the replicated compaction pins and key reservations.</summary>
     public void Replace(ClaimTable claims) => Replace(at: 4, claims);
 
     /// <summary>Replaces the replicated ages of leases.</summary>
@@ -124,7 +124,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <summary>The keys of a lease, in order.</summary>
     public List<byte[]> KeysOf(long lease) => Leased.Of(lease);
 
-    /// <summary>Replaces the floors and the compact revision, none of which may fall.</summary>
+    /// <summary>Sets the compact revisions of the store and of each key range. None of them may decrease.</summary>
     public void RaiseFloors(FloorTable floors, Revision compact)
     {
         var (before, isCompaction) = (Floors, floors.LastCompaction(compact) > CompactRevision);
@@ -256,8 +256,8 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         _hash.Add(_lastChange, value: []);
     }
 
-    // Returns the stamp for a change, and advances the store's time on an entry's first change. A command proposed just
-    // before the feature level enabled stamps has none; it gets the previous time and an unknown author.
+    // Returns the time and author of a change, and advances the store's time on an entry's first change. A command
+    // proposed just before the feature level enabled these fields gets the previous time and an unknown author.
     private Stamp TakeStamp()
     {
         var stamp = FeatureLevel < Stamp.FirstLevel ? default : CommandHead.StampOf(_command.Span);

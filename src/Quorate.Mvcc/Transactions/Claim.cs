@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>An active pin or reservation.</summary>
+/// <summary>A transaction's active compaction pin or key reservation.</summary>
 /// <param name="Terms">What was granted; its revision is never 0.</param>
-/// <param name="GrantedAt">The log index that granted it. Its time counts from when that was applied.</param>
+/// <param name="GrantedAt">The log index of the grant. The TTL counts from when that entry was applied.</param>
 public sealed record Claim(ClaimCommand Terms, ulong GrantedAt);

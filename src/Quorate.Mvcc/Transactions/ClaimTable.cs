@@ -19,10 +19,12 @@ public sealed class ClaimTable : ReplicatedTable
     private ClaimTable(ImmutableArray<Claim> pins, ImmutableArray<Claim> reservations) =>
         (_pins, _reservations) = (pins, reservations);
 
-    /// <summary>The pins, then the reservations.</summary>
+    /// <summary>The compaction pins, followed by the key reservations.</summary>
     public IEnumerable<Claim> Claims => _pins.Concat(_reservations);
 
-    /// <summary>The pin beyond which nothing may be compacted; null when there is none.</summary>
+    /// <summary>
+    /// The compaction pin with the lowest revision, which no compaction may pass; null if there is none.
+    /// </summary>
     public ClaimCommand? OldestPin => _pins.MinBy(static pin => pin.Terms.Revision.Value)?.Terms;
 
     /// <inheritdoc/>
@@ -88,7 +90,9 @@ public sealed class ClaimTable : ReplicatedTable
     internal IReadOnlyList<KeySpan> ReservedBy(ulong transactionId) =>
         _reservations.FirstOrDefault(claim => claim.Terms.TransactionId == transactionId)?.Terms.Spans ?? [];
 
-    /// <summary>Adds a claim, replacing the transaction's existing claim of the same kind.</summary>
+    /// <summary>
+    /// Adds a compaction pin or key reservation, replacing the transaction's existing one of that kind.
+    /// </summary>
     internal ApplyError Grant(Claim claim, out ClaimTable table)
     {
         table = this;
@@ -118,7 +122,7 @@ public sealed class ClaimTable : ReplicatedTable
         return ApplyError.None;
     }
 
-    /// <summary>Returns the table without the released claims.</summary>
+    /// <summary>Returns the table without the released compaction pins and key reservations.</summary>
     internal ClaimTable Without(ReleaseCommand release)
     {
         return new ClaimTable(_pins.RemoveAll(IsNamed), _reservations.RemoveAll(IsNamed));

@@ -22,7 +22,8 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
                 : CheckLimits()?.ToResult() ?? new ApplyResult { Deleted = Write() };
         }
 
-        // A commit that a reservation blocked will be retried, and still needs its claims.
+        // A commit blocked by another transaction's reservation will be retried, so it keeps its own reservation and
+        // compaction pin.
         if (commit.TransactionId != 0 && result.Error != ApplyError.Reserved)
         {
             batch.Replace(batch.Tables.Claims.Without(new ReleaseCommand(commit.TransactionId)));

@@ -15,10 +15,10 @@ public sealed unsafe class TailView : IDisposable
 
     private TailView(ReadView view, SpanSet touched) => (_view, _touched) = (view, touched);
 
-    /// <summary>The store's revision after the entries.</summary>
+    /// <summary>The store's revision after the pending log entries.</summary>
     public Revision Revision => _copy.CurrentRevision;
 
-    /// <summary>The rolling hash after the entries.</summary>
+    /// <summary>The rolling hash after the pending log entries.</summary>
     internal ulong Hash => _copy.Hash;
 
     /// <summary>
@@ -74,7 +74,7 @@ public sealed unsafe class TailView : IDisposable
         return page;
     }
 
-    /// <summary>Copies a value that the entries write; null if they do not write it.</summary>
+    /// <summary>Copies a value that the pending log entries write; null if they do not write it.</summary>
     internal byte[]? Find(ValueId id)
     {
         using var copy = _copy.OpenView();

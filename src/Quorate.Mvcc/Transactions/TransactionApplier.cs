@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Applies commit, claim and release commands.</summary>
+/// <summary>Applies transaction commits, and grants and releases compaction pins and key reservations.</summary>
 internal static class TransactionApplier
 {
     /// <summary>Applies the command at log index <paramref name="index"/>. Null means that it is malformed.</summary>

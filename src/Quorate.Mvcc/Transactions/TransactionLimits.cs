@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>The bounds of commits, claims and request ids.</summary>
+/// <summary>The limits on commits, compaction pins, key reservations and request ids.</summary>
 public static class TransactionLimits
 {
     /// <summary>The overhead counted for each span, condition, put and adjustment of a commit.</summary>
@@ -21,10 +21,10 @@ public static class TransactionLimits
     /// <summary>The most reservations at a time. Apply enforces this, so it is part of the format.</summary>
     public const int ReservationsMax = 32;
 
-    /// <summary>The maximum duration of a pin that is not renewed: an hour.</summary>
+    /// <summary>The maximum duration of a compaction pin that is not renewed: an hour.</summary>
     public const int PinMsMax = 3_600_000;
 
-    /// <summary>The most pins at a time. Apply enforces this, so it is part of the format.</summary>
+    /// <summary>The most compaction pins at a time. Apply enforces this, so it is part of the format.</summary>
     public const int PinsMax = 1024;
 
     /// <summary>For how long a request id is remembered: ten minutes.</summary>

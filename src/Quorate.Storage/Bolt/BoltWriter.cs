@@ -27,8 +27,10 @@ public sealed class BoltWriter
     {
     }
 
-    /// <summary>Lays the file out from an outline, if there is one.</summary>
-    /// <param name="buckets">The content, which is not read before <see cref="Write"/>.</param>
+    /// <summary>
+    /// Computes the page layout from <paramref name="outline"/>, or from the content if that is null.
+    /// </summary>
+    /// <param name="buckets">The content. Given an outline, it is not read before <see cref="Write"/>.</param>
     /// <param name="outline">Buckets with the same keys, and any values of the same lengths.</param>
     internal BoltWriter(BoltBucket[] buckets, BoltBucket[]? outline)
     {

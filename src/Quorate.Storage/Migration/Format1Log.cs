@@ -95,7 +95,9 @@ internal sealed class Format1Log : IDisposable
 
     private static ulong U64(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt64LittleEndian(bytes);
 
-    /// <summary>The newest frame that a slot reports as durable. A crash may have torn one of the two slots.</summary>
+    /// <summary>
+    /// Reads the newest durable frame from the slots file. A crash may have torn one of its two slots.
+    /// </summary>
     private ChainEnd ReadSlots(IFileSystem files, string path)
     {
         if (!files.FileExists(path))
@@ -161,7 +163,7 @@ internal sealed class Format1Log : IDisposable
             path, position, $"batch {_end.Number + 1} is missing or damaged, but it was acknowledged: {proof}");
     }
 
-    /// <summary>Finds an intact copy of the frame that begins at an offset and continues the chain.</summary>
+    /// <summary>Finds an intact copy of the frame that begins at an offset and continues the hash chain.</summary>
     private Format1Frame? FindNext(SegmentImage image, int start)
     {
         for (var at = start; at < image.Bytes.Length; at += Block)

@@ -93,7 +93,7 @@ internal sealed class Format1Migration : IDisposable
             entries = _log.Contains(first.Last) ? entries.Where(entry => entry.Id.Index > first.Last.Index) : [];
         }
 
-        // A frame needs space for two copies in its segment.
+        // Limit the frame size, because a segment must have space for two copies of a frame.
         var frameBytes = Math.Min(FrameBytesMax, options.SegmentBytes / 4);
         foreach (var entry in entries)
         {

@@ -127,8 +127,8 @@ internal static partial class DiskSync
         }
     }
 
-    // False on a file system without F_FULLFSYNC, such as SMB, exFAT or FUSE; each has its own errno for that. An I/O
-    // error must not fall back to fsync, which would then succeed.
+    // Returns false on a file system without F_FULLFSYNC, such as SMB, exFAT or FUSE; each has its own errno for that.
+    // An I/O error must not fall back to fsync, which would then succeed.
     private static bool TryFullSync(SafeFileHandle file)
     {
         while (FileControl(file, FullSyncMac) < 0)

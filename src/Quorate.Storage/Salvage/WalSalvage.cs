@@ -51,7 +51,7 @@ internal sealed class WalSalvage
 
     private SlotState? ReadSlot()
     {
-        // Read a copy in memory, so that an I/O error in one slot does not hide the other.
+        // Copy the slots file to memory, so that an I/O error in one of its two slots does not hide the other.
         var copy = new MemoryFileSystem();
         copy.CreateDirectory(_source.WalPath);
         AtomicFile.Write(

@@ -133,7 +133,7 @@ public sealed class SnapshotDirectory
         return null;
     }
 
-    /// <summary>Stops using an unreadable snapshot and sets its file aside.</summary>
+    /// <summary>Stops using an unreadable snapshot and renames its file to <c>*.damaged</c>.</summary>
     public void SetAside(EntryId last, StorageException fault)
     {
         ArgumentNullException.ThrowIfNull(fault);
@@ -191,7 +191,7 @@ public sealed class SnapshotDirectory
     /// <summary>Adds to what <see cref="TakeFacts"/> returns.</summary>
     internal void Report(StorageFact fact) => _facts.Add(fact);
 
-    /// <summary>Reads a complete file back before it gets its name.</summary>
+    /// <summary>Reads a finished temporary file back and verifies it, before it gets its final name.</summary>
     /// <exception cref="DamageException">The disk has not stored what was written.</exception>
     internal void Verify(string temp)
     {

@@ -54,8 +54,8 @@ internal sealed class EntryTable
     }
 
     /// <summary>
-    /// Applies the marker and the base of a frame, before its entries are added. Returns an error if they contradict
-    /// the log, or null.
+    /// Prepares the table for a frame's entries: applies its snapshot installation, if any, and drops the entries that
+    /// the frame replaces. Returns an error if the frame contradicts the log, or null.
     /// </summary>
     /// <param name="marker">Its install marker, or null.</param>
     /// <param name="frameBase">The entry before the frame's first record.</param>

@@ -10,7 +10,7 @@ internal readonly record struct FramePart
 
     public GroupId Group { get; init; }
 
-    /// <summary>Bytes of the group's records, marker included.</summary>
+    /// <summary>The size of the group's records, including any <see cref="InstallMarker"/>.</summary>
     public int RecordBytes { get; init; }
 
     /// <summary>The last entry of the group that was durable before this frame.</summary>

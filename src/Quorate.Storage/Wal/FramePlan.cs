@@ -11,7 +11,7 @@ internal sealed class FramePlan
     /// <summary>The effects on each group in the frame, sorted by group.</summary>
     public required List<PartPlan> Parts { get; init; }
 
-    /// <summary>The state slot to write once the frame is durable; null on the hot path.</summary>
+    /// <summary>The write to <see cref="StateSlots"/> that follows the frame's fsync; null on the hot path.</summary>
     public required SyncedWrite? Slot { get; init; }
 
     /// <summary>

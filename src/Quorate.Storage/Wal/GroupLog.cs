@@ -30,7 +30,8 @@ public sealed class GroupLog
     public LogStore Store { get; }
 
     /// <summary>
-    /// An index known to be committed. It is written to seal frames, which have no batch to supply a commit hint.
+    /// An index known to be committed. It is written to the empty frames that seal an idle log, because those have no
+    /// <see cref="WalBatch"/> to supply one.
     /// </summary>
     public LogIndex CommitHint { get; set; }
 

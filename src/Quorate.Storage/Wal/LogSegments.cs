@@ -4,7 +4,7 @@ namespace Quorate.Storage;
 
 /// <summary>
 /// The segments in use, which all groups share. A segment is removed when no group needs it. One lock guards the
-/// segments, the groups' entry tables and the readers' pins.
+/// segments, the groups' entry tables and the segments' reader counts.
 /// </summary>
 internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
 {
@@ -71,7 +71,7 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     }
 
     /// <summary>
-    /// Pins a segment, so that it stays until <see cref="WalSegment.Pins"/> drops to 0. The caller holds the lock.
+    /// Adds a reader to a segment. A segment is not removed while it has readers. The caller holds the lock.
     /// </summary>
     public WalSegment Pin(ulong id)
     {

@@ -21,10 +21,12 @@ internal sealed class PartPlan(GroupLog log)
     /// <summary>Whether the frame changes the group's term or vote.</summary>
     public bool ChangesHardState { get; set; }
 
-    /// <summary>The locations of the part's entries, starting with the one after the base.</summary>
+    /// <summary>The file locations of this group's entries in the frame, in log order.</summary>
     public List<EntryPlace> Places { get; } = [];
 
-    /// <summary>Computes the locations of the entries in a segment. They follow the marker, if there is one.</summary>
+    /// <summary>
+    /// Computes the locations of the entries in a segment. They follow any <see cref="InstallMarker"/>.
+    /// </summary>
     public void Place(WalBatch? batch, ulong segment, int end)
     {
         Places.Clear();

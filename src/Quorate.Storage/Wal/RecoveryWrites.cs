@@ -1,8 +1,9 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// The overwrites by which recovery makes the last frame and its slot durable. On a copy-on-write file system they
-/// need free space, so they can be resumed. No new frame may be written before all of them are done.
+/// The writes with which recovery makes the last frame and its record in <see cref="StateSlots"/> durable. On a
+/// copy-on-write file system even these overwrites fail if the disk is full, so they can be resumed later. No new frame
+/// may be written before all of them are done.
 /// </summary>
 internal sealed class RecoveryWrites
 {

@@ -14,14 +14,14 @@ internal readonly record struct ChainEnd(ulong Number, ulong Hash)
         Number == 0 || (header.Number == Number + 1 && header.PreviousHash == Hash);
 }
 
-/// <summary>A frame that continues the chain.</summary>
+/// <summary>A frame whose number and hash show that it follows the last valid frame.</summary>
 /// <param name="Header">The header of its intact copy.</param>
 /// <param name="BadCopy">The offset of its damaged copy, or -1.</param>
 internal readonly record struct FoundFrame(FrameHeader Header, int BadCopy);
 
-/// <summary>The result of searching after the end of the chain.</summary>
+/// <summary>The result of searching the bytes after the last valid frame.</summary>
 /// <param name="Proof">The offset of a frame which proves that acknowledged data is missing, or -1.</param>
-/// <param name="ProofNumber">The batch number of that frame.</param>
+/// <param name="ProofNumber">The sequence number of that frame.</param>
 /// <param name="Torn">The offset of the remains of a torn write, or -1.</param>
 internal readonly record struct TailFinding(int Proof, ulong ProofNumber, int Torn);
 
@@ -32,7 +32,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
 
     public ReadOnlySpan<byte> Bytes => bytes;
 
-    /// <summary>Finds an intact copy of the frame that starts at an offset and continues the chain.</summary>
+    /// <summary>Finds an intact copy of the frame that starts at an offset and continues the hash chain.</summary>
     public bool TryContinue(int at, ChainEnd end, out FoundFrame found)
     {
         if (TryReadWhole(at, out var header) && header.Start == at && end.IsContinuedBy(header))
@@ -55,9 +55,9 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
     }
 
     /// <summary>
-    /// Searches for proof that a frame after the end of the chain was acknowledged. A header whose number is at least
-    /// two higher was written only after the frame in between was synced. An intact frame with the next number that
-    /// does not continue the chain must have followed a different frame than the last one found.
+    /// Searches for proof that an acknowledged frame is missing, where n is the last valid frame. A header numbered n+2
+    /// or higher is proof, because it was written only after n+1 was synced. So is an intact frame n+1 that does not
+    /// continue the hash chain, because it must have followed a different frame n.
     /// </summary>
     public TailFinding SearchTail(int from, ChainEnd end)
     {

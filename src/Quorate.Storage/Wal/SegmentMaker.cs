@@ -2,7 +2,7 @@ namespace Quorate.Storage;
 
 /// <summary>
 /// Preallocates segments and removes trimmed ones, in bounded steps on one thread at a time. The writer takes prepared
-/// segments in order, so the chain always continues in the next existing id.
+/// segments in order, so the log always continues in the segment with the next existing id.
 /// </summary>
 internal sealed class SegmentMaker : IDisposable
 {

@@ -146,8 +146,8 @@ public sealed class Wal : IDisposable
 
     /// <summary>
     /// Builds one frame from the groups' batches, without copying their records. Returns false if no segment has space;
-    /// then pump the background and try again. At most one frame is in flight. The batches may be cleared immediately,
-    /// but their records must not change until <see cref="Written"/>.
+    /// then call <see cref="PumpBackground"/> and try again. At most one frame is in flight. The batches may be cleared
+    /// immediately, but their records must not change until <see cref="Written"/>.
     /// </summary>
     public bool TryFrame(IReadOnlyList<WalBatch> batches, out DiskWrite? write)
     {

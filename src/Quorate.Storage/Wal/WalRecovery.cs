@@ -94,7 +94,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         var isWhole = TryReadAll(slots.Newest);
         var config = _replay.Groups.FirstOrDefault(replay => replay.Id == group)?.ToRecovered().Configs.LastOrDefault();
 
-        // Entries may have been written after the slot, but their term cannot be higher than the slot's.
+        // Entries may have been written since the slots file was updated, but not in a higher term than it records.
         return new LogRemains(
             newest.HardState,
             isWhole ? newest.Last : new EntryId(newest.HardState.Term.Next, LogIndex.Zero),
@@ -104,7 +104,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     /// <summary>Closes the opened segments after a failed recovery.</summary>
     public void Abandon() => _segments.ForEach(segment => segment.Dispose());
 
-    // Whether the log is whole and ends with the frame that the slot names.
+    // Whether the log is intact and ends with the frame that the slots file records as durable.
     private bool TryReadAll(SlotState slot)
     {
         try
@@ -250,10 +250,10 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
 
     /// <summary>
     /// Decides whether the log is intact, torn or damaged, from the data after its last valid frame and the newest
-    /// slot.
+    /// record in <see cref="StateSlots"/>.
     /// </summary>
-    /// <param name="behind">What was found after the end.</param>
-    /// <param name="slotIsLater">Whether the slot refers to a frame after the end.</param>
+    /// <param name="behind">What was found after the last valid frame.</param>
+    /// <param name="slotIsLater">Whether the slots file records a later frame as durable.</param>
     private static LogEnd JudgeEnd(TailKind behind, bool slotIsLater) => (behind, slotIsLater) switch
     {
         (TailKind.Nothing, false) => LogEnd.Whole,
@@ -351,7 +351,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
 
         _facts.Add(new StorageFact.NoRoom(full.Path));
 
-        // A frame that the slot names is durable, because the slot is written only after the frame's sync.
+        // A frame recorded in the slots file is durable, because that file is written only after the frame's sync.
         var isDurable = slots.Newest.Number == _end.Number || IsOnDisk(image, frame.Header);
         foreach (var group in _replay.Groups)
         {

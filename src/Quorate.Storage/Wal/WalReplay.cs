@@ -12,8 +12,8 @@ internal sealed class WalReplay
 
     public ulong Frames { get; private set; }
 
-    /// <summary>Replays the next frame of the chain.</summary>
-    /// <exception cref="DamageException">It contradicts those before it.</exception>
+    /// <summary>Replays the next frame of the log.</summary>
+    /// <exception cref="DamageException">The frame contradicts earlier frames.</exception>
     public void Take(SegmentImage image, in FrameHeader frame)
     {
         var at = frame.Offset + frame.Bytes;
@@ -70,7 +70,7 @@ internal sealed class GroupReplay(GroupId id)
 
         _hardState = part.HardState;
 
-        // A seal may carry an older hint, and the commit index never decreases.
+        // Take the maximum, because the empty frame that seals an idle log may carry an older commit index.
         _commitHint = LogIndex.Max(_commitHint, part.CommitHint);
         _install = marker?.Metadata ?? _install;
     }
@@ -123,13 +123,15 @@ internal sealed class GroupReplay(GroupId id)
     private static DamageException Damage(SegmentImage image, int at, string what) =>
         new(image.Segment.File.Path, at, what);
 
-    /// <summary>Applies a part's marker and base. Returns an error if they contradict the log, or null.</summary>
+    /// <summary>
+    /// Applies a frame's snapshot installation and truncation. Returns an error if they contradict the log, or null.
+    /// </summary>
     private string? Begin(InstallMarker? marker, EntryId partBase, bool hasEntries)
     {
         var before = Table.Before.Index;
         if (!_isBegun)
         {
-            // Older segments were trimmed, so the log starts at the base entry of the first part replayed.
+            // Older segments were trimmed, so the log starts with the first frame that is replayed.
             Table.Restart(partBase);
             _isBegun = true;
         }
