@@ -132,6 +132,7 @@ public sealed class StateMachine : IDisposable
                 entry.Id.Index == _batch.Applied.Index + 1 && entry.Id.Term >= _batch.Applied.Term,
                 "entries are applied in the order of the log, none twice and none left out");
             var before = _batch.Revision;
+            _table.Segments?.Logged.Entry = (entry.Id.Index, entry.Payload);
             var result = _applier.Apply(entry);
             if (!defersReads && result.Pending is { } pending)
             {
@@ -162,6 +163,7 @@ public sealed class StateMachine : IDisposable
             }
         }
 
+        _table.Segments?.Logged.Entry = default;
         _isBroken = false;
         Publish();
     }

@@ -51,6 +51,9 @@ public sealed class StateMachineOptions
     /// <summary>For tests: freed memory is overwritten and never used again, so that a late reader is caught.</summary>
     internal bool PoisonFreedMemory { get; init; }
 
+    /// <summary>For tests: checkpoints link WAL files for values of any size, however much space that wastes.</summary>
+    internal bool LinksAllValues { get; init; }
+
     /// <summary>Throws one exception that lists all invalid settings.</summary>
     public void Validate()
     {

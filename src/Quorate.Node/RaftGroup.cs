@@ -58,8 +58,9 @@ internal sealed class RaftGroup : IDisposable
             UnappliedBytes = () => Apply!.QueuedBytes,
         };
         var eraser = new PurgeEraser(start.Checkpoints, state, process.Wal, options.ElectionTicks, process.Logger);
+        var linker = new ValueLinker(start.Checkpoints, process.Wal, Log.Log.Store);
         var snapshots = new SnapshotCoordinator(
-            _context, start.Checkpoints, state, _space, eraser, sender, process.Facts, process.Background.Wake,
+            _context, start.Checkpoints, state, _space, eraser, linker, sender, process.Facts, process.Background.Wake,
             process.FreeSpaceFor);
         _snapshots = snapshots;
         _scrubber = new Scrubber(options, process.Logger, _context.Clock, state, start, snapshots.Want)
@@ -85,7 +86,8 @@ internal sealed class RaftGroup : IDisposable
         Watches = new WatchHub(state.OpenView, options.WatchStepBytes) { GraceTicks = options.Ticks(WatchGrace) };
         var time = new MemberTime(process.Seams.Clock ?? process.Seams.Stopwatch, Clock, options.TickInterval);
         Leases = new GroupLeases(_context, view, Status, state, time);
-        var checkpoints = new CheckpointDriver(options, state, start.Snapshot, snapshots, process.Seams.TrimMemory);
+        var checkpoints =
+            new CheckpointDriver(options, state, start.Snapshot, snapshots, linker, process.Seams.TrimMemory);
         Apply = new ApplyLoop(_context, waiters, state, checkpoints, snapshots, ranges, Watches) { Leases = Leases };
         Repairer.Progressed = Apply.Retry;
 

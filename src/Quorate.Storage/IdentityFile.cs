@@ -13,7 +13,7 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     public const string Name = "identity";
 
     /// <summary>The directory format that this program writes. A new one needs a fixture in tests/fixtures.</summary>
-    public const uint Version = 4;
+    public const uint Version = 5;
 
     // Formats 1 and 2 hold one copy of the identity. Format 1 also has an older log and older snapshots.
     private const uint Format1 = 1;

@@ -156,6 +156,17 @@ public sealed class LogStore
     /// <summary>Drops the entries of the oldest segment. The caller holds the lock.</summary>
     internal void DropSegment(ulong segment) => _table.DropSegment(segment);
 
+    /// <summary>Finds where a durable entry's payload is stored. The segment is null if the entry is gone.</summary>
+    internal (WalSegment? Segment, int PayloadOffset) Locate(LogIndex index)
+    {
+        lock (_segments.Gate)
+        {
+            return _table.TryGet(index, out var place)
+                ? (_segments.Get(place.Segment), place.Offset + EntryRecord.PayloadOffset)
+                : default;
+        }
+    }
+
     internal void Trim(LogIndex upTo)
     {
         lock (_segments.Gate)

@@ -43,6 +43,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         _values = ValueReader.ForScan(_set);
         _rewriteBytes =
             rewrites ? Math.Max(owner.Options.SegmentBytes, RewrittenPerFlushed * _view.Stats.UnflushedBytes) : 0;
+        LargeValues = owner.Table.Segments!.Logged.ToArray();
         (Owner, TailEnd, Rewrites) = (owner, tailEnd, rewrites);
         (Applied, Compact, CompactedBytes) = (_view.Applied, _view.CompactRevision.Value, owner.Table.CompactedBytes);
     }
@@ -62,8 +63,17 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <inheritdoc cref="FloorTable.Purges"/>
     public long Purges { get; }
 
-    /// <summary>Segments below this id are rewritten if any version is dead. Set it before the first step.</summary>
+    /// <summary>The id of the first segment that was written after a purge. Set it before the first step.</summary>
     public ulong FirstCleanId { get; set; }
+
+    /// <summary>Whether a segment of the finished checkpoint may still hold purged values.</summary>
+    public bool MayHoldPurged => _result.Exists(segment => segment.MayHoldPurged(FirstCleanId));
+
+    /// <summary>The large values that this checkpoint saves for the first time.</summary>
+    public LoggedValue[] LargeValues { get; }
+
+    /// <summary>The large values that may stay in their WAL files. Set it before the first step.</summary>
+    public Queue<ValueLink> Links { get; set; } = new();
 
     /// <summary>The end of the unflushed values when the checkpoint began.</summary>
     public (long Row, long Bytes) TailEnd { get; }
@@ -177,7 +187,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         if (_at < _marked.Length)
         {
             var segment = _marked[_at];
-            ReplacedBytes += segment.Info.FileBytes;
+            ReplacedBytes += segment.DiskBytes;
             Seek(segment.FirstRevision, segment.FirstRow, segment.LastRow);
         }
         else
@@ -203,8 +213,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             if (_floors.Keeps(record))
             {
                 var value = ReadLost(record) is { } remains ? remains : ReadVerified(record);
-                _writer.Add(SegmentRow.Of(record, Owner.Table.Authors), value, record->Row);
-                WrittenBytes += bytes;
+                var row = SegmentRow.Of(record, Owner.Table.Authors);
+                WrittenBytes += _writer.Add(row, value, record->Row, FindLink(record->Row)) ? row.Length : bytes;
                 read += bytes;
             }
             else
@@ -212,6 +222,19 @@ internal sealed unsafe class StateCheckpoint : IDisposable
                 read += Record.HeadBytes;
             }
         }
+    }
+
+    private ValueLink? FindLink(long row)
+    {
+        while (Links.TryPeek(out var link) && link.Row <= row)
+        {
+            if (Links.Dequeue().Row == row)
+            {
+                return link;
+            }
+        }
+
+        return null;
     }
 
     // A segment with a damaged index must be rewritten before the next startup, even if one of its values is lost. This

@@ -31,8 +31,22 @@ internal interface ISegmentFile : IDisposable
     /// <summary>The worst damage that is known.</summary>
     SegmentDamage Damage { get; }
 
-    /// <summary>Appends bytes, makes them durable and verifies them.</summary>
+    /// <summary>The bytes of its linked WAL file that the segment does not use; null if it has no such file.</summary>
+    int? UnusedLinkedBytes => null;
+
+    /// <summary>Appends bytes, makes them durable and verifies them. Linked values are left out.</summary>
     void Append(ReadOnlySpan<byte> bytes);
+
+    /// <summary>
+    /// Verifies a value's copy in a WAL file, and makes it part of the segment at the given offset. Returns false if
+    /// the value must be appended instead. All linked values of a segment must be in the same WAL file.
+    /// </summary>
+    bool TryLink(int offset, ReadOnlySpan<byte> value, ValueLink source) => false;
+
+    /// <summary>Saves the positions of the linked values. Call it after the last append.</summary>
+    void Complete()
+    {
+    }
 
     /// <summary>Reads at an offset. It may wait for the disk.</summary>
     /// <returns>How many bytes there were before the end of the file or an unreadable block.</returns>

@@ -48,7 +48,7 @@ internal static class RewritePlan
     // Rewriting a segment once a third of it is dead keeps the files within 1.5 times their live bytes, and copies at
     // most two bytes for each one that it frees.
     private static bool NeedsRewrite(Segment segment, ulong firstCleanId) =>
-        segment.Info.LiveBytes * 3 <= segment.Info.FileBytes * 2
-        || segment.Info.MayHoldPurged(firstCleanId)
+        segment.Info.LiveBytes * 3 <= segment.DiskBytes * 2
+        || segment.MayHoldPurged(firstCleanId)
         || segment.File.Damage is SegmentDamage.Index or SegmentDamage.Recovered;
 }

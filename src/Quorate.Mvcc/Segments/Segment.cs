@@ -16,6 +16,16 @@ internal sealed record Segment(
     /// <summary>The row number of its last version.</summary>
     public long LastRow => Rows is null ? FirstRow + Offsets.Length - 1 : Rows[^1];
 
+    /// <summary>The disk space that the segment takes.</summary>
+    public long DiskBytes => Info.FileBytes + (File.UnusedLinkedBytes ?? 0);
+
+    /// <summary>
+    /// Whether the segment predates the last purge and may still hold purged values, either as dead versions or in the
+    /// other log entries of a linked WAL file.
+    /// </summary>
+    public bool MayHoldPurged(ulong firstCleanId) =>
+        Info.Id < firstCleanId && (Info.Dead.Length > 0 || File.UnusedLinkedBytes is not null);
+
     /// <summary>The place of a version in the file.</summary>
     public int OrdinalOf(long row)
     {

@@ -20,16 +20,11 @@ internal sealed record SegmentInfo(
     /// </summary>
     public byte[] Dead { get; init; } = [];
 
-    /// <summary>The length of the file.</summary>
+    /// <summary>The length of the segment, including any values in a linked WAL file.</summary>
     public long FileBytes => (long)IndexOffset + IndexBytes;
 
     /// <summary>How many versions are not dead.</summary>
     public int LiveRows => Rows - Dead.Sum(static bits => BitOperations.PopCount(bits));
-
-    /// <summary>
-    /// Whether the file may still hold purged values: it has dead versions, and predates the last purge.
-    /// </summary>
-    public bool MayHoldPurged(ulong firstCleanId) => Id < firstCleanId && Dead.Length > 0;
 
     /// <summary>Whether compaction has removed the version at this place.</summary>
     public bool IsDead(int ordinal) => Dead.Length > 0 && (Dead[ordinal >> 3] & (1 << (ordinal & 7))) != 0;

@@ -25,6 +25,9 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
     /// </summary>
     public (long Row, long Bytes) TailEnd { get; private set; } = (1, 0);
 
+    /// <summary>Where the log holds the large values that are not in a segment yet.</summary>
+    public LoggedValues Logged { get; } = new(options);
+
     /// <inheritdoc cref="StateMachineStats.UnflushedBytes"/>
     public long UnflushedBytes => TailEnd.Bytes - _flushedBytes;
 
@@ -51,6 +54,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         }
 
         TailEnd = (row + 1, TailEnd.Bytes + SegmentRow.BytesOf(keyAndStampBytes, value.Length));
+        Logged.Add(row, value);
         return row;
     }
 
@@ -77,6 +81,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
             log.Retire(tail[flushed++].Chunk);
         }
 
+        Logged.RemoveBefore(end);
         _flushedBytes = checkpoint.TailEnd.Bytes;
         Use(files, tail[flushed..], end, checkpoint.Root!.Meta, checkpoint.Root.Tables);
     }
@@ -108,7 +113,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         files = [.. files.Select(segment => segment.BornIn == 0 ? segment with { BornIn = _batch } : segment)];
         var floors = new HistoryFloors(tables.Floors.Ranges, meta.CompactRevision.Value);
         Current = new SegmentSet(files, tail, tailStart, meta.Revision.Value + 1, floors, ResizeCache());
-        FileBytes = files.Sum(static segment => segment.Info.FileBytes);
+        FileBytes = files.Sum(static segment => segment.DiskBytes);
         _hasRewriteLeft = RewritePlan.Choose(files, options.SegmentBytes, options.SegmentBytes).Contains(true);
     }
 

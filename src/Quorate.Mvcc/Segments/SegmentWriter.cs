@@ -14,6 +14,7 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
     private readonly NativeBuffer<int> _offsets = new();
     private readonly NativeBuffer<long> _rows = new();
     private ISegmentFile? _file;
+    private (string? Path, int Bytes) _linked;
     private int _valuesEnd;
     private long _firstRevision;
 
@@ -24,8 +25,18 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
     /// <param name="row">Its entry in the index.</param>
     /// <param name="value">Its value.</param>
     /// <param name="number">Its <see cref="Record.Row"/>.</param>
-    public void Add(in SegmentRow row, ReadOnlySpan<byte> value, long number)
+    /// <param name="link">A copy of the value in a WAL file that may be used instead of writing it.</param>
+    /// <returns>Whether the value was linked.</returns>
+    public bool Add(in SegmentRow row, ReadOnlySpan<byte> value, long number, ValueLink? link = null)
     {
+        // A segment links at most one WAL file. It must also have space for the small values in that file, or it would
+        // end early and the next segment would link the same file.
+        if (link is not null && link.Path != _linked.Path
+            && (_linked.Path is not null || _valuesEnd + _index.Length > options.SegmentBytes / 2))
+        {
+            Seal();
+        }
+
         if (_file is null)
         {
             _created.Add(_file = options.Store!.Create());
@@ -36,9 +47,15 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
         _offsets.Add(_valuesEnd);
         _rows.Add(number);
         row.Write(_index.Append(row.Length));
-        value.CopyTo(_values.Append(value.Length));
+        var isLinked = link is not null && _file.TryLink(_valuesEnd, value, link);
+        if (!isLinked)
+        {
+            value.CopyTo(_values.Append(value.Length));
+        }
+
+        _linked = (link?.Path ?? _linked.Path, _linked.Bytes + (isLinked ? value.Length : 0));
         _valuesEnd += value.Length;
-        if (_valuesEnd + _index.Length >= options.SegmentBytes)
+        if (_valuesEnd - _linked.Bytes + _index.Length >= options.SegmentBytes)
         {
             Seal();
         }
@@ -46,6 +63,8 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
         {
             Write(_file, _values);
         }
+
+        return isLinked;
     }
 
     /// <summary>Completes the current segment, if there is one. The next version begins another.</summary>
@@ -73,9 +92,10 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
             _offsets.Span.ToArray());
         Write(file, _values);
         Write(file, _index);
+        file.Complete();
         _offsets.Clear();
         _rows.Clear();
-        _file = null;
+        (_file, _linked) = (null, default);
         onSealed(segment);
     }
 

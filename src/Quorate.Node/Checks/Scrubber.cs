@@ -182,11 +182,7 @@ internal sealed class Scrubber : IDisposable
                     yield return 1;
                 }
 
-                if (file is not null)
-                {
-                    _segments.CheckExists(file);
-                }
-
+                file?.CheckFiles();
                 if (file?.Damage == SegmentDamage.Index)
                 {
                     _wantSnapshot();

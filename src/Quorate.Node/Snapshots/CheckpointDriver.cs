@@ -11,12 +11,14 @@ namespace Quorate.Node;
 /// <param name="state">The state in use.</param>
 /// <param name="loaded">The snapshot that the state was loaded from, if any.</param>
 /// <param name="snapshots">Writes the checkpoints.</param>
+/// <param name="linker">Aligns checkpoints of large values with the ends of WAL files.</param>
 /// <param name="trimMemory">Returns freed memory to the system.</param>
 internal sealed class CheckpointDriver(
     MemberOptions options,
     StateInUse state,
     SnapshotMetadata? loaded,
     SnapshotCoordinator snapshots,
+    ValueLinker linker,
     Action? trimMemory)
 {
     // Apply waits for the running checkpoint once this many segments' worth of values are in memory. When memory is
@@ -100,7 +102,7 @@ internal sealed class CheckpointDriver(
         var (applied, unflushed) = (new LogIndex(machine.Applied.Index), machine.Stats.UnflushedBytes);
         _mostMemorySinceTrim = Math.Max(_mostMemorySinceTrim, machine.Stats.NativeBytes);
         _isOverLimit = unflushed >= (state.IsMemoryLow ? 1L : ThrottleSegments) * machine.Options.SegmentBytes;
-        var isDue = isWanted || unflushed >= machine.Options.SegmentBytes || IsReclaimDue(machine)
+        var isDue = isWanted || _isOverLimit || linker.IsCheckpointDue(machine) || IsReclaimDue(machine)
             || _schedule.IsDue(applied, snapshots.NewestBytes);
         if (isDue && applied != LogIndex.Zero && snapshots.MayTake)
         {

@@ -54,7 +54,7 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
             return;
         }
 
-        _clean = root.Segments.Any(segment => segment.MayHoldPurged(_firstCleanId))
+        _clean = checkpoint.MayHoldPurged
             ? null
             : (new LogIndex(checkpoint.Applied.Index), [.. root.Segments.Select(static segment => segment.Id)]);
 

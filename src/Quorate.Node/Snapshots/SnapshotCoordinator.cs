@@ -39,20 +39,21 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// <param name="state">The state in use.</param>
     /// <param name="space">The free disk space.</param>
     /// <param name="eraser">Removes purged versions from the files.</param>
+    /// <param name="linker">Chooses the values that a checkpoint leaves in WAL files.</param>
     /// <param name="link">Sends snapshot chunks.</param>
     /// <param name="facts">Logs storage events.</param>
     /// <param name="wake">Called when there is work to do.</param>
     /// <param name="freeSpace">Called with the size of a snapshot before it is received.</param>
     public SnapshotCoordinator(
         GroupContext context, CheckpointStore store, StateInUse state, DiskSpace space, PurgeEraser eraser,
-        ISnapshotLink link, StorageLogger facts, Action wake, Action<long> freeSpace)
+        ValueLinker linker, ISnapshotLink link, StorageLogger facts, Action wake, Action<long> freeSpace)
     {
         _store = store;
         _options = context.Options;
         _facts = facts;
         _wake = wake;
         _space = space;
-        _taker = new SnapshotTaker(store, state, space, eraser, context.Options, context.Inbox, context.Facts);
+        _taker = new SnapshotTaker(store, state, space, eraser, linker, context.Options, context.Inbox, context.Facts);
         _sender = new SnapshotSender(store, context.Options, link, context.Inbox, _taker.Want);
         _receiver = new SnapshotReceiver(
             store, context.Options, link, context.Inbox, context.Facts, freeSpace + space.OnSnapshotOffered);

@@ -9,8 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 /// <remarks>The log is trimmed only after the checkpoint is durable and every byte of it has been read back.</remarks>
 internal sealed class SnapshotTaker(
-    CheckpointStore store, StateInUse state, DiskSpace space, PurgeEraser eraser, MemberOptions options, Inbox inbox,
-    GroupLogger facts) : IDisposable
+    CheckpointStore store, StateInUse state, DiskSpace space, PurgeEraser eraser, ValueLinker linker,
+    MemberOptions options, Inbox inbox, GroupLogger facts) : IDisposable
 {
     // Rewriting segments needs more free space than a plain checkpoint, so it backs off longer after a failure.
     // The delay has a low cap, because a repaired value stays only in memory until its segment is rewritten.
@@ -53,6 +53,9 @@ internal sealed class SnapshotTaker(
         checkpoint.LimitRewriting(space.RewriteBytesMax);
         space.OnCheckpointBegun();
         eraser.OnBegun(checkpoint);
+
+        // When disk space is low, the WAL must be able to reuse its files.
+        checkpoint.Links = linker.Choose(space.Pressure == DiskPressure.None ? checkpoint.LargeValues : []);
     }
 
     public void Tick()

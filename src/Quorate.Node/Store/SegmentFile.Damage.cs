@@ -97,13 +97,13 @@ internal sealed partial class SegmentFile
         {
             for (var read = -1; read != 0 && done < target.Length; done += read)
             {
-                var length = Math.Min(target.Length - done, BlockBytes - (int)((offset + done) % BlockBytes));
-                read = file.Read(offset + done, target.Slice(done, length));
+                var (source, at, length) = Locate(offset + done, target.Length - done);
+                read = source.Read(at, target.Slice(done, Math.Min(length, BlockBytes - (int)(at % BlockBytes))));
             }
         }
         catch (StorageException fault)
         {
-            _badBlock = new BadBlock((offset + done) & -BlockBytes, fault);
+            _badBlock = new BadBlock(Link is null ? (offset + done) & -BlockBytes : offset + done, fault);
         }
 
         return done;
@@ -115,7 +115,8 @@ internal sealed partial class SegmentFile
     // A whole disk may fail briefly, so a block counts as bad only if another part of the file is readable meanwhile.
     private bool IsBadBlock(long offset)
     {
-        var other = offset < BlockBytes ? Length - 1 : 0;
+        var (source, start, _) = Locate(offset, 1);
+        var other = source != file || start >= BlockBytes ? 0 : Link?.Map.FirstOffset ?? Length - 1;
         return CanRead(other) && !CanRead(offset) && CanRead(other);
 
         bool CanRead(long at) => Read(at, stackalloc byte[1]) == 1;

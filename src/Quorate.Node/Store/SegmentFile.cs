@@ -23,7 +23,7 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
         {
             try
             {
-                return file.Length;
+                return file.Length + (Link?.Map.LinkedBytes ?? 0);
             }
             catch (StorageException fault)
             {
@@ -38,21 +38,8 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
     /// <inheritdoc/>
     public void Append(ReadOnlySpan<byte> bytes)
     {
-        file.Write(_written, bytes);
-        file.Sync();
-        var buffer = ArrayPool<byte>.Shared.Rent(VerifyBytes);
-        for (int length; (length = Math.Min(bytes.Length, VerifyBytes)) > 0; bytes = bytes[length..])
-        {
-            DamageCheck.Read(file, _written, buffer.AsSpan(0, length));
-            if (!bytes.StartsWith(buffer.AsSpan(0, length)))
-            {
-                throw new DamageException(file.Path, _written, "the disk has not stored what was written");
-            }
-
-            _written += length;
-        }
-
-        ArrayPool<byte>.Shared.Return(buffer);
+        WriteDurably(file, _written, bytes);
+        _written += bytes.Length;
     }
 
     /// <inheritdoc/>
@@ -65,7 +52,15 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
 
         try
         {
-            return file.Read(offset, target);
+            var done = 0;
+            for (var isShort = false; !isShort && done < target.Length;)
+            {
+                var piece = Locate(offset + done, target.Length - done);
+                var read = piece.File.Read(piece.Offset, target.Slice(done, piece.Length));
+                (done, isShort) = (done + read, read < piece.Length);
+            }
+
+            return done;
         }
         catch (ReopenException fault)
         {
@@ -79,8 +74,22 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
     }
 
     /// <inheritdoc/>
-    public bool TryReadResident(long offset, Span<byte> target) =>
-        file is IResidentFile resident && resident.TryReadResident(offset, target);
+    public bool TryReadResident(long offset, Span<byte> target)
+    {
+        while (!target.IsEmpty)
+        {
+            var (source, at, length) = Locate(offset, target.Length);
+            if (source is not IResidentFile resident || !resident.TryReadResident(at, target[..length]))
+            {
+                return false;
+            }
+
+            target = target[length..];
+            offset += length;
+        }
+
+        return true;
+    }
 
     /// <summary>Releases one reference. Releasing the last one closes the file.</summary>
     public void Dispose()
@@ -88,6 +97,31 @@ internal sealed partial class SegmentFile(SegmentStore store, ulong id, IFile fi
         if (store.Release(this))
         {
             file.Dispose();
+            Link?.File.Dispose();
         }
+    }
+
+    private static void WriteDurably(IFile file, long offset, ReadOnlySpan<byte> bytes)
+    {
+        file.Write(offset, bytes);
+        file.Sync();
+        ReadBack(file, offset, bytes);
+    }
+
+    private static void ReadBack(IFile file, long offset, ReadOnlySpan<byte> bytes)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(VerifyBytes);
+        for (int length; (length = Math.Min(bytes.Length, VerifyBytes)) > 0; bytes = bytes[length..])
+        {
+            DamageCheck.Read(file, offset, buffer.AsSpan(0, length));
+            if (!bytes.StartsWith(buffer.AsSpan(0, length)))
+            {
+                throw new DamageException(file.Path, offset, "the disk has not stored what was written");
+            }
+
+            offset += length;
+        }
+
+        ArrayPool<byte>.Shared.Return(buffer);
     }
 }

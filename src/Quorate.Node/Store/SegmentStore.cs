@@ -17,6 +17,7 @@ internal sealed class SegmentStore : IRecordStore
     private volatile SegmentFaults[] _damaged = [];
     private long _damageChanges;
     private volatile string? _memoryDamage;
+    private volatile bool _canLink;
     private ulong _lastId;
     private long _closed;
 
@@ -24,8 +25,14 @@ internal sealed class SegmentStore : IRecordStore
     {
         _directory = directory;
         _pool = FilePool.For(directory.Files);
+        _canLink = Files is ILinkingFileSystem;
         _lastId = ListFiles().LastOrDefault();
     }
+
+    public IFileSystem Files => _directory.Files;
+
+    /// <summary>Whether to try hard links to WAL files. They fail if the WAL is on another device.</summary>
+    public bool CanLink => _canLink;
 
     /// <summary>The id of the next file to create.</summary>
     public ulong NextId => Interlocked.Read(ref _lastId) + 1;
@@ -64,21 +71,34 @@ internal sealed class SegmentStore : IRecordStore
             return shared;
         }
 
-        var path = PathOf(id);
+        var file = OpenPart(PathOf(id));
         try
         {
-            return Register(id, _pool.Open(path, writable: false));
+            return Register(id, file, OpenLink(id));
         }
-        catch (StorageException fault)
+        catch (StorageException)
         {
-            throw ListFiles().Contains(id)
-                ? new DamageException(path, 0, $"it cannot be opened ({fault.Message})", fault)
-                : new DamageException(path, 0, $"segment {Path.GetFileName(path)} is missing");
+            file.Dispose();
+            throw;
         }
     }
 
+    /// <summary>Gives a new segment a hard link to a WAL file. Returns null if that is not possible.</summary>
+    public SegmentLink? TryLink(ulong id, ValueLink source)
+    {
+        var path = SegmentLink.ValuesPathOf(PathOf(id));
+        if (_canLink && ((ILinkingFileSystem)Files).TryLink(source.Path, path))
+        {
+            return new SegmentLink(OpenPart(path), new LinkMap(source.FileBytes));
+        }
+
+        // Stop trying until the next startup, unless the cause is that a snapshot from the leader has replaced the log.
+        _canLink = _canLink && !Files.FileExists(source.Path);
+        return null;
+    }
+
     /// <summary>Returns another reference to a file if it is open; otherwise returns null.</summary>
-    public ISegmentFile? TryShare(ulong id)
+    public SegmentFile? TryShare(ulong id)
     {
         lock (_gate)
         {
@@ -91,21 +111,9 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    /// <summary>
-    /// Reports damage if an open file has been deleted from disk. The open handle is still readable, so the data is
-    /// then rewritten to a new file.
-    /// </summary>
-    public void CheckExists(ISegmentFile file)
-    {
-        if (!_directory.Files.FileExists(PathOf(file.Id)))
-        {
-            _ = file.IndexDamaged(0, "the file is missing");
-        }
-    }
-
-    /// <summary>The ids of all files.</summary>
+    /// <summary>The ids of all segments that have any file.</summary>
     public List<ulong> ListFiles() =>
-        [.. _directory.Files.List(_directory.Location).Select(SnapshotFormat.SegmentIdOf).OfType<ulong>()];
+        [.. Files.List(_directory.Location).Select(SnapshotFormat.SegmentIdOf).OfType<ulong>().Distinct()];
 
     /// <summary>The ids of the files that nothing has open.</summary>
     public List<ulong> ListClosed()
@@ -117,16 +125,25 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    /// <summary>Deletes a file that nothing has open and no checkpoint lists.</summary>
-    public void Delete(ulong id) => _directory.Files.Delete(PathOf(id));
+    /// <summary>Deletes the files of a segment that nothing has open and no checkpoint lists.</summary>
+    public void Delete(ulong id)
+    {
+        string[] paths = [PathOf(id), SegmentLink.MapPathOf(PathOf(id)), SegmentLink.ValuesPathOf(PathOf(id))];
+        Array.ForEach(Array.FindAll(paths, Files.FileExists), Files.Delete);
+    }
 
     /// <summary>
     /// Removes the given number of bytes from the end of a file that is being deleted. Returns false, and changes
-    /// nothing, if no bytes would remain.
+    /// nothing, if no bytes would remain. A linked WAL file is never shortened, because the WAL may still use it.
     /// </summary>
     public bool TryShorten(ulong id, int bytes)
     {
-        using var file = _directory.Files.Open(PathOf(id), writable: true);
+        if (!Files.FileExists(PathOf(id)))
+        {
+            return false;
+        }
+
+        using var file = Files.Open(PathOf(id), writable: true);
         var length = file.Length - bytes;
         if (length > 0)
         {
@@ -174,9 +191,35 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    private SegmentFile Register(ulong id, IFile opened)
+    private SegmentLink? OpenLink(ulong id)
     {
-        var file = new SegmentFile(this, id, opened);
+        if (!SegmentLink.Exists(Files, PathOf(id)))
+        {
+            return null;
+        }
+
+        using var file = OpenPart(SegmentLink.MapPathOf(PathOf(id)));
+        var map = SegmentLink.ReadMap(file, id);
+        return new SegmentLink(OpenPart(SegmentLink.ValuesPathOf(PathOf(id))), map);
+    }
+
+    private IFile OpenPart(string path)
+    {
+        try
+        {
+            return _pool.Open(path, writable: false);
+        }
+        catch (StorageException fault)
+        {
+            throw Files.List(_directory.Location).Contains(Path.GetFileName(path))
+                ? new DamageException(path, 0, $"it cannot be opened ({fault.Message})", fault)
+                : new DamageException(path, 0, $"segment {Path.GetFileName(path)} is missing");
+        }
+    }
+
+    private SegmentFile Register(ulong id, IFile opened, SegmentLink? link = null)
+    {
+        var file = new SegmentFile(this, id, opened) { Link = link };
         lock (_gate)
         {
             // Files are opened by one thread at a time; see CheckpointStore.

@@ -17,6 +17,9 @@ internal sealed class RealFile : IFile, IUncachedFile, IResidentFile
 
     public string Path { get; }
 
+    /// <summary>Whether all writes go through the page cache, because their data will be read soon.</summary>
+    public bool CachesWrites { get; set; }
+
     public long Length => SystemFault.Guard(Path, "measure", () => RandomAccess.GetLength(_handle));
 
     /// <inheritdoc cref="DirectWriter.FallbackReason"/>
@@ -70,7 +73,7 @@ internal sealed class RealFile : IFile, IUncachedFile, IResidentFile
     {
         try
         {
-            if (_direct?.TryWrite(offset, buffers) != true)
+            if (CachesWrites || _direct?.TryWrite(offset, buffers) != true)
             {
                 RandomAccess.Write(_handle, buffers, offset);
             }

@@ -1,7 +1,7 @@
 namespace Quorate.Storage;
 
 /// <summary>The operating system's file system.</summary>
-public sealed class RealFileSystem : IFileSystem
+public sealed class RealFileSystem : IFileSystem, ILinkingFileSystem
 {
     private readonly Action<string> _syncDirectory;
 
@@ -90,6 +90,14 @@ public sealed class RealFileSystem : IFileSystem
 
         return held;
     }
+
+    void ILinkingFileSystem.Allocate(string path, long bytes)
+    {
+        SystemFault.Guard(path, "create", () => RealFile.Preallocate(path, bytes));
+        OnCreated(path);
+    }
+
+    bool ILinkingFileSystem.TryLink(string existing, string link) => HardLink.TryCreate(existing, link);
 
     private void OnCreated(string path)
     {

@@ -8,6 +8,12 @@ namespace Quorate.Storage;
 internal static class SnapshotFormat
 {
     public const string Extension = ".snap";
+
+    /// <summary>The extension of a segment's hard link to the WAL file that holds its large values.</summary>
+    public const string ValuesExtension = ".val";
+
+    /// <summary>The extension of the file that lists where a segment's values are in its linked WAL file.</summary>
+    public const string MapExtension = ".map";
     public const int BlockContent = 64 * 1024;
     public const int BlockOverhead = 8;
     public const int FooterBytes = 32;
@@ -39,11 +45,11 @@ internal static class SnapshotFormat
     /// <summary>The name of a segment file, which holds values for snapshots; see docs/format/segment.md.</summary>
     public static string SegmentNameOf(ulong id) => $"{id:x16}.seg";
 
-    /// <summary>The id in a file name, or null if it is not a segment's.</summary>
+    /// <summary>The id in a file name, or null if it is not one of a segment's files.</summary>
     public static ulong? SegmentIdOf(string name) =>
         name.Length > 16
         && ulong.TryParse(name.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, null, out var id)
-        && SegmentNameOf(id) == name ? id : null;
+        && name[..16] == $"{id:x16}" && name[16..] is ".seg" or ValuesExtension or MapExtension ? id : null;
 
     public static byte[] MakeHeader(SnapshotMetadata metadata, LogIdentity identity)
     {

@@ -75,9 +75,16 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     /// </summary>
     public WalSegment Pin(ulong id)
     {
+        var segment = Get(id);
+        segment.Pins++;
+        return segment;
+    }
+
+    /// <summary>Returns a segment that holds a durable entry. The caller holds the lock.</summary>
+    public WalSegment Get(ulong id)
+    {
         var segment = segments.Find(segment => segment.Id == id);
         Invariant.Holds(segment is not null, "every durable entry stands in a segment of the log");
-        segment.Pins++;
         return segment;
     }
 
@@ -104,13 +111,16 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         lock (Gate)
         {
             spares = IsErasing || segments.Exists(static segment => segment.IsDamaged) ? 0 : spares;
+
+            // A linked segment cannot be recycled, so it is useless as a spare.
+            spares = segments.Exists(static segment => segment.MayBeLinked) ? 0 : spares;
             if (segments.Count <= spares || segments[spares].Id >= OldestNeeded())
             {
                 return null;
             }
 
             var oldest = segments[0];
-            if (oldest.Pins > 0 || (length > 0 && (oldest.Length != length || oldest.IsDamaged)))
+            if (oldest.Pins > 0 || (length > 0 && (oldest.Length != length || oldest.IsDamaged || oldest.MayBeLinked)))
             {
                 return null;
             }

@@ -56,6 +56,9 @@ internal sealed class SegmentMaker : IDisposable
     /// <summary>Whether to delete prepared segments until the writer needs one. Background thread only.</summary>
     public bool ShedsPrepared { get; set; }
 
+    /// <summary>The newest segment when a checkpoint last wanted to link one. Background thread only.</summary>
+    public ulong? LinkWantedAt { get; set; }
+
     /// <summary>The id of the next segment to prepare. Background thread only.</summary>
     public ulong NextId => _nextId;
 
@@ -104,6 +107,7 @@ internal sealed class SegmentMaker : IDisposable
         }
         catch (DiskFullException fault)
         {
+            LinkWantedAt = null;
             Abandon();
             if (!NoRoom)
             {
@@ -207,9 +211,16 @@ internal sealed class SegmentMaker : IDisposable
 
     private bool TryBegin(int bytes)
     {
-        if (_files.FileExists(TempPath))
+        DeleteTemp();
+
+        // Small frames sync more slowly in a file that was not zeroed. So only the next two segments after those that
+        // were already prepared are made linkable.
+        if (_nextId <= LinkWantedAt + (uint)_options.SegmentsAhead + 2 && GrowthBytesMax is null && TryAllocate(bytes))
         {
-            _files.Delete(TempPath);
+            var id = _nextId;
+            Finish(_files.Open(TempPath, writable: true), bytes, recycled: false, isLinkable: true);
+            _facts.Add(new StorageFact.SegmentCreated(id, bytes));
+            return true;
         }
 
         if (_segments.DetachOldest(spares: 0, bytes) is { } trimmed)
@@ -274,9 +285,33 @@ internal sealed class SegmentMaker : IDisposable
         _facts.Add(new StorageFact.SegmentRecycled(trimmed.Id, id));
     }
 
-    private void Finish(IFile file, int bytes, bool recycled)
+    private bool TryAllocate(int bytes)
     {
-        var form = new SegmentForm(_options.Block, recycled);
+        try
+        {
+            ((ILinkingFileSystem)_files).Allocate(TempPath, bytes);
+            return true;
+        }
+        catch (StorageException)
+        {
+            // Fall back to an ordinary segment, because recycling one works even on a full disk.
+            LinkWantedAt = null;
+            DeleteTemp();
+            return false;
+        }
+    }
+
+    private void DeleteTemp()
+    {
+        if (_files.FileExists(TempPath))
+        {
+            _files.Delete(TempPath);
+        }
+    }
+
+    private void Finish(IFile file, int bytes, bool recycled, bool isLinkable = false)
+    {
+        var form = new SegmentForm(_options.Block, recycled) { IsLinkable = isLinkable };
         using (file)
         {
             file.Write(0, SegmentHeader.Make(_nextId, bytes, form, _identity));
@@ -286,7 +321,7 @@ internal sealed class SegmentMaker : IDisposable
         var path = PathOf(_nextId);
         _files.Rename(TempPath, path);
         _files.SyncDirectory(_directory);
-        var segment = new WalSegment(_nextId, _files.Open(path, writable: true), bytes, form);
+        var segment = new WalSegment(_nextId, _files.Open(path, writable: true), bytes, form) { MayBeLinked = false };
         _nextId++;
         lock (_gate)
         {
@@ -338,10 +373,7 @@ internal sealed class SegmentMaker : IDisposable
         _making = null;
         try
         {
-            if (_files.FileExists(TempPath))
-            {
-                _files.Delete(TempPath);
-            }
+            DeleteTemp();
         }
         catch (DiskFullException fault)
         {

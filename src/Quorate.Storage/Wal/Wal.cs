@@ -227,6 +227,23 @@ public sealed class Wal : IDisposable
     internal void BeginErasing() => _segments.FirstClean = _maker.NextId;
 
     /// <summary>
+    /// Returns whether a checkpoint may create a hard link to a segment, which is then never overwritten. Either way,
+    /// the next new segments are made linkable. Background thread only.
+    /// </summary>
+    internal bool TryReserveForLink(WalSegment segment)
+    {
+        lock (_segments.Gate)
+        {
+            // The newest segment is still being written, and those before FirstClean may hold purged values.
+            var isAllowed = segment is { IsLinkable: true, IsDamaged: false }
+                && segment.Id < _segments.Newest && segment.Id >= _segments.FirstClean;
+            segment.MayBeLinked |= isAllowed;
+            _maker.LinkWantedAt = _segments.Newest;
+            return isAllowed;
+        }
+    }
+
+    /// <summary>
     /// Limits the WAL's disk space; see <see cref="SegmentMaker.GrowthBytesMax"/>. Background thread only.
     /// </summary>
     internal void Limit(long? growthBytesMax, bool shedsPrepared) =>

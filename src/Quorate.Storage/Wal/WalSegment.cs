@@ -13,12 +13,21 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
 
     public ulong Id { get; } = id;
 
-    public IFile File { get; } = file;
+    public IFile File { get; } = Configure(file, form);
 
     public int Length { get; } = length;
 
     /// <summary>Whether the segment is reused, so that its unwritten space holds old frames instead of zeros.</summary>
     public bool Recycled => form.Recycled;
+
+    /// <inheritdoc cref="SegmentForm.IsLinkable"/>
+    public bool IsLinkable => form.IsLinkable;
+
+    /// <summary>
+    /// Whether a checkpoint may have a hard link to the file, which must then never be overwritten. This is assumed for
+    /// every linkable segment found at startup. Guarded by the lock of <c>LogSegments</c>.
+    /// </summary>
+    public bool MayBeLinked { get; set; } = form.IsLinkable;
 
     /// <summary>The alignment of frames.</summary>
     public int Block => form.Block;
@@ -50,6 +59,12 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
     public void Dispose() => File.Dispose();
 
     public override string ToString() => $"segment {Id}";
+
+    private static IFile Configure(IFile file, SegmentForm form)
+    {
+        (file as RealFile)?.CachesWrites = form.IsLinkable;
+        return file;
+    }
 }
 
 /// <summary>The layout of a segment.</summary>
@@ -57,7 +72,11 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
 /// <param name="Recycled">
 /// Whether the segment is reused, so that its unwritten space holds old frames instead of zeros.
 /// </param>
-internal readonly record struct SegmentForm(int Block, bool Recycled);
+internal readonly record struct SegmentForm(int Block, bool Recycled)
+{
+    /// <summary>Whether a checkpoint may keep the file through a hard link. Such a file was not zeroed first.</summary>
+    public bool IsLinkable { get; init; }
+}
 
 /// <summary>The first 512 bytes of a segment. Zeros follow up to the first frame.</summary>
 internal static class SegmentHeader
@@ -76,7 +95,7 @@ internal static class SegmentHeader
         var bytes = new byte[form.Block];
         Magic.CopyTo(bytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), VersionOf(form.Block));
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(12), form.Recycled ? 1u : 0u);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(12), form.Recycled ? 1u : form.IsLinkable ? 2u : 0u);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(16), id);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(24), length);
         identity.Write(bytes.AsSpan(32));
@@ -115,9 +134,9 @@ internal static class SegmentHeader
 
         CheckOwner(bytes, path, identity);
         CheckPlace(bytes, fileLength, path, id);
-        return new SegmentForm(
-            version == SmallBlocks ? FrameHeader.BlockMin : FrameHeader.BlockMax,
-            Recycled: BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]) == 1);
+        var kind = BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]);
+        var block = version == SmallBlocks ? FrameHeader.BlockMin : FrameHeader.BlockMax;
+        return new SegmentForm(block, Recycled: kind == 1) { IsLinkable = kind == 2 };
     }
 
     /// <summary>The owner and the file length that a header states; null if it is damaged.</summary>

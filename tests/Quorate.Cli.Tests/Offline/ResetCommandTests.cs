@@ -116,7 +116,7 @@ public sealed class ResetCommandTests : IDisposable
         var second = bytes.Length / 2;
         bytes[8] = bytes[second + 8] = 9;
         File.WriteAllBytes(identity, bytes);
-        await Refused(path, "has directory format 9, but this version reads format 4: upgrade Quorate");
+        await Refused(path, "has directory format 9, but this version reads format 5: upgrade Quorate");
 
         bytes[8] = bytes[second + 8] = 3;
         bytes[20] = bytes[second + 20] ^= 1;

@@ -40,7 +40,7 @@ internal sealed class DirectorySalvage
             names.Remove(Path.GetFileName(foreign.Path));
         }
 
-        _segments = [.. names.Select(SnapshotFormat.SegmentIdOf).OfType<ulong>()];
+        _segments = [.. names.Select(SnapshotFormat.SegmentIdOf).OfType<ulong>().Distinct()];
         var snapshots = names.Select(SnapshotFormat.LastOf).OfType<EntryId>().Reverse().ToList();
         _newest = snapshots.FirstOrDefault();
         snapshots.ForEach(last => source.Files.Check(() => ReadSnapshot(last)));

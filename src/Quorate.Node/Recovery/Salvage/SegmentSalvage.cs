@@ -9,7 +9,7 @@ internal sealed class SegmentSalvage
 {
     private readonly List<Row> _rows = [];
     private readonly byte[] _index;
-    private readonly Func<long, int, bool> _isUnreadable;
+    private readonly SegmentRemains _remains;
 
     /// <summary>Reads a segment, verifies its live values, and reports its damage.</summary>
     /// <param name="source">The directory.</param>
@@ -18,7 +18,8 @@ internal sealed class SegmentSalvage
     public SegmentSalvage(SalvageSource source, ulong id, SegmentInfo? info)
     {
         var path = Path.Join(source.SnapshotPath, SnapshotFormat.SegmentNameOf(id));
-        var (files, bytes) = (source.Files, source.Files.ReadAll(path));
+        _remains = new SegmentRemains(source.Files, path, id);
+        var (files, bytes) = (source.Files, _remains.Read(info));
         var start = info?.IndexOffset ?? FindSuffix(bytes).FirstOrDefault(bytes.Length);
         Info = info ?? new SegmentInfo(id, Rows: 0, start, bytes.Length - start, IndexChecksum: 0, LiveBytes: 0);
         if (bytes.Length != Info.FileBytes)
@@ -32,7 +33,6 @@ internal sealed class SegmentSalvage
         }
 
         _index = bytes[start..];
-        _isUnreadable = (offset, length) => files.IsUnreadable(path, offset, length);
         IsVerified = info is not null && VerifyIndex(files, path);
         if (!IsVerified)
         {
@@ -44,7 +44,8 @@ internal sealed class SegmentSalvage
         foreach (var row in _rows.Where(static row => !row.IsIntact))
         {
             var version = Read(row).Version;
-            files.Report(new DamageFinding(path, row.ValueOffset, "checksum mismatch in the value")
+            var (file, offset) = _remains.Locate(row.ValueOffset);
+            files.Report(new DamageFinding(file, offset, "checksum mismatch in the value")
             {
                 Key = version.Key.ToArray(),
                 Revision = version.ModRevision,
@@ -116,6 +117,7 @@ internal sealed class SegmentSalvage
 
     private bool VerifyIndex(SalvageFiles files, string path)
     {
+        var start = _remains.Locate(Info.IndexOffset).Offset;
         var syndrome = StateFormat.Checksum(0, _index) ^ Info.IndexChecksum;
         var correction = CrcCorrection.Find(_index.Length, syndrome);
         correction?.Flip(_index);
@@ -124,13 +126,13 @@ internal sealed class SegmentSalvage
             || SumValues(positions) != Info.IndexOffset - SegmentInfo.Magic.Length)
         {
             correction?.Flip(_index);
-            files.Report(path, Info.IndexOffset, "checksum mismatch in the segment's index");
+            files.Report(path, start, "checksum mismatch in the segment's index");
             return false;
         }
 
         if (correction is { Offset: var offset })
         {
-            files.Report(path, Info.IndexOffset + offset, "one byte of the index is wrong; its checksum restores it");
+            files.Report(path, start + offset, "one byte of the index is wrong; its checksum restores it");
         }
 
         return true;
@@ -161,7 +163,7 @@ internal sealed class SegmentSalvage
             if ((uint)ordinal >= Info.Rows || !Info.IsDead(ordinal))
             {
                 var isIntact = offset >= 0 && offset + row.ValueLength <= Info.IndexOffset
-                    && !_isUnreadable(offset, row.ValueLength)
+                    && !_remains.IsUnreadable(offset, row.ValueLength)
                     && StateFormat.Checksum(0, bytes.AsSpan((int)offset, row.ValueLength)) == row.Checksum;
                 rows.Add(new Row(at, (int)offset, isIntact));
             }

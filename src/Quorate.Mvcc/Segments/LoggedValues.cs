@@ -1,0 +1,37 @@
+namespace Quorate.Mvcc;
+
+/// <summary>Tracks where the log holds the large values that were applied since the last checkpoint.</summary>
+internal sealed class LoggedValues(StateMachineOptions options)
+{
+    // A value is large if it takes at least this fraction of a segment, which is 16 KiB by default.
+    private const int LargeShare = 1024;
+
+    private readonly int _bytesMin = options.LinksAllValues ? 1 : options.SegmentBytes / LargeShare;
+    private readonly Queue<LoggedValue> _values = new();
+
+    /// <summary>The log entry that is being applied.</summary>
+    public (ulong Index, ReadOnlyMemory<byte> Payload) Entry { get; set; }
+
+    /// <summary>The total length of the tracked values.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Tracks a new value if it is large and is part of the entry. A computed value is not.</summary>
+    public void Add(long row, ReadOnlySpan<byte> value)
+    {
+        if (value.Length >= _bytesMin && Entry.Payload.Span.Overlaps(value, out var offset))
+        {
+            _values.Enqueue(new LoggedValue(row, Entry.Index, offset, value.Length));
+            Bytes += value.Length;
+        }
+    }
+
+    public void RemoveBefore(long row)
+    {
+        while (_values.TryPeek(out var oldest) && oldest.Row < row)
+        {
+            Bytes -= _values.Dequeue().Length;
+        }
+    }
+
+    public LoggedValue[] ToArray() => [.. _values];
+}

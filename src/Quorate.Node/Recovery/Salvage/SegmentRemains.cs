@@ -1,0 +1,61 @@
+using Quorate.Mvcc;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>Reads a segment that may be damaged, including the values in its linked WAL file.</summary>
+internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
+{
+    private LinkMap? _map;
+
+    /// <summary>Returns the segment's bytes, with zeros where they are unreadable. Call it first.</summary>
+    /// <param name="info">The segment's entry in a checkpoint; null if that is lost.</param>
+    public byte[] Read(SegmentInfo? info)
+    {
+        var own = files.ReadAll(path);
+        if (!SegmentLink.Exists(files.CreateOverlay(), path))
+        {
+            return own;
+        }
+
+        var (linked, mapPath) = (files.ReadAll(SegmentLink.ValuesPathOf(path)), SegmentLink.MapPathOf(path));
+        var encoded = files.ReadAll(mapPath);
+        _map = LinkMap.Decode(encoded, id);
+        if (_map is null || !encoded.AsSpan().SequenceEqual(_map.Encode(id)))
+        {
+            files.Report(mapPath, 0, _map is null ? "invalid value map" : "one copy of the value map is damaged");
+        }
+
+        if (_map is null)
+        {
+            // The index still ends the segment's own file. Move it to its offset, so that the lost keys can be listed.
+            return info is null || info.IndexBytes > own.Length || own.Length > info.FileBytes
+                ? own
+                : [.. own[..^info.IndexBytes], .. new byte[info.FileBytes - own.Length], .. own[^info.IndexBytes..]];
+        }
+
+        var bytes = new byte[own.Length + _map.LinkedBytes];
+        for (var at = 0; at < bytes.Length;)
+        {
+            var (isLinked, offset, length) = _map.Locate(at, bytes.Length - at);
+            var source = isLinked ? linked : own;
+            var (start, end) = ((int)Math.Min(offset, source.Length), (int)Math.Min(offset + length, source.Length));
+            source.AsSpan(start..end).CopyTo(bytes.AsSpan(at));
+            at += length;
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Translates an offset in the segment to a file and an offset in that file.</summary>
+    public (string Path, long Offset) Locate(long offset) => _map?.Locate(offset, 1) is { } piece
+        ? (piece.IsLinked ? SegmentLink.ValuesPathOf(path) : path, piece.Offset)
+        : (path, offset);
+
+    /// <summary>Whether the value at an offset of the segment is on a page that could not be read.</summary>
+    public bool IsUnreadable(long offset, int length)
+    {
+        var (file, at) = Locate(offset);
+        return files.IsUnreadable(file, at, length);
+    }
+}

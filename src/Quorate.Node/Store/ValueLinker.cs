@@ -1,0 +1,59 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Chooses the large values that a checkpoint leaves in their WAL files instead of writing them again; see
+/// docs/adr/0044-large-values-written-once.md.
+/// </summary>
+internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
+{
+    // A checkpoint copies the values in the WAL file that is still being written. So under a load of large values, it
+    // starts while at most this fraction of that file has been applied.
+    private const int StartShare = 8;
+
+    /// <summary>Whether enough values are unsaved to start a checkpoint. Only the apply loop may call this.</summary>
+    public bool IsCheckpointDue(StateMachine machine)
+    {
+        var (unflushed, usual) = (machine.Stats.UnflushedBytes, (long)machine.Options.SegmentBytes);
+        if (!IsMostOf(machine.Table.Segments?.Logged.Bytes ?? 0, Math.Max(unflushed, usual)) || !store.Segments.CanLink)
+        {
+            return unflushed >= usual;
+        }
+
+        return unflushed >= 2 * usual || (log.Locate(new LogIndex(machine.Applied.Index)) is ({ } file, var offset)
+            && offset <= file.Length / StartShare);
+    }
+
+    /// <summary>Returns the values to link, in the same order. Only the background loop may call this.</summary>
+    public Queue<ValueLink> Choose(LoggedValue[] values)
+    {
+        var links = new Queue<ValueLink>();
+        var byFile = (store.Segments.CanLink ? values : [])
+            .Select(value => (Value: value, Entry: log.Locate(new LogIndex(value.Entry))))
+            .GroupBy(static located => located.Entry.Segment);
+        foreach (var group in byFile)
+        {
+            if (group.Key is not { } file)
+            {
+                continue;
+            }
+
+            var fileBytes = store.StateOptions.LinksAllValues ? 0 : file.Length;
+            if (IsMostOf(group.Sum(static located => located.Value.Length), fileBytes) && wal.TryReserveForLink(file))
+            {
+                foreach (var (value, entry) in group)
+                {
+                    links.Enqueue(new(value.Row, file.File.Path, fileBytes, entry.PayloadOffset + value.Offset));
+                }
+            }
+        }
+
+        return links;
+    }
+
+    // A link keeps the whole WAL file on disk, so the values must fill at least three quarters of it.
+    private static bool IsMostOf(long part, long whole) => part * 4 >= whole * 3;
+}
