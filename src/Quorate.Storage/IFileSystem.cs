@@ -45,11 +45,14 @@ public interface IFileSystem
 /// <summary>A file system that may support hard links, which let a checkpoint keep a WAL file.</summary>
 internal interface ILinkingFileSystem
 {
+    /// <summary>Whether the other members may be called on this operating system.</summary>
+    bool IsSupported => true;
+
     /// <summary>Creates a file that reads as zeros, and reserves its disk space without writing it.</summary>
     void Allocate(string path, long bytes);
 
-    /// <summary>Creates a hard link, which is durable once its directory is synced. Returns false on failure.</summary>
-    bool TryLink(string existing, string link);
+    /// <summary>Creates a hard link, which is durable once its directory is synced.</summary>
+    void Link(string existing, string link);
 }
 
 /// <summary>An open file. Calls at different offsets may run at once.</summary>

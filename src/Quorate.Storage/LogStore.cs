@@ -167,6 +167,10 @@ public sealed class LogStore
         }
     }
 
+    /// <inheritdoc cref="LogSegments.Damaged"/>
+    internal void ReportDamage(WalSegment segment, long offset, string what) =>
+        _segments.Damaged(segment, new DamageException(segment.File.Path, offset, what));
+
     internal void Trim(LogIndex upTo)
     {
         lock (_segments.Gate)

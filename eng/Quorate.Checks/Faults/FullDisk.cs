@@ -78,7 +78,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         }
 
         await Cluster.WaitAsync("checkpoint", TimeSpan.FromMinutes(1), () => Task.FromResult(
-            node.FindFiles("snapshots/*.seg").Sum(static file => file.Exists ? file.Length : 0)
+            node.FindFiles("snapshots/*").Sum(static file => file.Exists ? file.Length : 0)
             > (101 * value.Length) - IdleUnflushedBytes));
         await _lone.Client.PutAsync(node.Url, "unflushed", value);
         await Fill(Path.Combine(node.Data, ".filling"), leftBytes: 1024L * _leftKiB);

@@ -27,7 +27,9 @@ internal sealed class Mutants(CheckContext context) : ICheck
         var chosen = _mutants.Where((_, at) => _mutants.Count == 1 || at % _part.Of == _part.Number - 1).ToList();
         var copy = new SourceCopy(_part.Number);
         var lived = 0;
-        foreach (var mutant in chosen)
+
+        // Consecutive mutants of one project rebuild only that project.
+        foreach (var mutant in chosen.OrderBy(static mutant => mutant.File, StringComparer.Ordinal))
         {
             var clock = Stopwatch.StartNew();
             var verdict = copy.Judge(mutant, _seeds > 0 ? _seeds : mutant.Seeds);

@@ -12,4 +12,5 @@ internal readonly record struct LoggedValue(long Row, ulong Entry, int Offset, i
 /// <param name="Path">The WAL file.</param>
 /// <param name="FileBytes">The disk space that keeping the WAL file takes.</param>
 /// <param name="Offset">Where the value begins in the WAL file.</param>
-internal sealed record ValueLink(long Row, string Path, int FileBytes, int Offset);
+/// <param name="ReportDamage">Marks the WAL file as damaged, given an offset and a description.</param>
+internal sealed record ValueLink(long Row, string Path, int FileBytes, int Offset, Action<long, string> ReportDamage);

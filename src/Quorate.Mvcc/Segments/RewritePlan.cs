@@ -14,6 +14,18 @@ internal static class RewritePlan
     public static bool[] Choose(Segment[] segments, int segmentBytes, long bytesMax, ulong firstCleanId = 0)
     {
         var chosen = Array.ConvertAll(segments, static segment => segment.Info.LiveBytes == 0);
+
+        // After a purge every linked segment is rewritten, which can take long. Those with dead versions go first,
+        // because they are the most likely to hold the purged values.
+        for (var at = 0; at < segments.Length && bytesMax > 0; at++)
+        {
+            if (segments[at] is { Info.Dead.Length: > 0, File.Damage: not SegmentDamage.Value } segment
+                && segment.MayHoldPurged(firstCleanId))
+            {
+                Take(at);
+            }
+        }
+
         for (var first = 0; first < segments.Length && bytesMax > 0;)
         {
             var end = first;
@@ -29,8 +41,7 @@ internal static class RewritePlan
             {
                 if (mergesAll || NeedsRewrite(segments[at], firstCleanId))
                 {
-                    chosen[at] = true;
-                    bytesMax -= segments[at].Info.LiveBytes;
+                    Take(at);
                 }
             }
 
@@ -38,6 +49,12 @@ internal static class RewritePlan
         }
 
         return chosen;
+
+        void Take(int at)
+        {
+            bytesMax -= chosen[at] ? 0 : segments[at].Info.LiveBytes;
+            chosen[at] = true;
+        }
     }
 
     // A segment with a damaged value cannot be rewritten, because that value cannot be copied.

@@ -24,7 +24,7 @@ internal sealed class CheckpointStore
     private readonly Queue<ulong> _garbage = new();
     private long _changes = 1;
     private long _cleanedAt;
-    private bool _hasFreedInThisTick;
+    private int _pauseTicks;
 
     /// <param name="snapshots">The directory of the roots and segments.</param>
     /// <param name="options">The settings of the state machines.</param>
@@ -87,7 +87,7 @@ internal sealed class CheckpointStore
     }
 
     /// <summary>Advances time by one tick.</summary>
-    public void Tick() => _hasFreedInThisTick = false;
+    public void Tick() => _pauseTicks = Math.Max(0, _pauseTicks - 1);
 
     /// <summary>Deletes a segment that is no longer needed. Returns false if there was nothing to do.</summary>
     /// <param name="isPaced">Whether to delete large segments in parts, one for each <see cref="Tick"/>.</param>
@@ -95,7 +95,7 @@ internal sealed class CheckpointStore
     {
         var changes = Changes;
         isPaced &= StateOptions.SegmentBytes > FreedBytesPerTick && _garbage.Count <= PacedFilesMax;
-        if ((_garbage.Count == 0 && changes == _cleanedAt) || (isPaced && _hasFreedInThisTick))
+        if ((_garbage.Count == 0 && changes == _cleanedAt) || (isPaced && _pauseTicks > 0))
         {
             return false;
         }
@@ -104,9 +104,11 @@ internal sealed class CheckpointStore
         {
             if (_garbage.TryPeek(out var id))
             {
-                _hasFreedInThisTick = true;
+                _pauseTicks = 1;
                 if (!isPaced || !Segments.TryShorten(id, FreedBytesPerTick))
                 {
+                    // A linked WAL file is freed all at once, so pause for as long as freeing it in parts would take.
+                    _pauseTicks += isPaced && Segments.IsLinked(id) ? StateOptions.SegmentBytes / FreedBytesPerTick : 0;
                     Segments.Delete(_garbage.Dequeue());
                 }
 

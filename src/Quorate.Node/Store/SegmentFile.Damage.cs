@@ -43,6 +43,8 @@ internal sealed partial class SegmentFile
     {
         var (name, error) = (SegmentReader.Describe(row), FindReadError(offset, offset + row.ValueLength));
         var what = error is null ? $"checksum mismatch in {name}" : $"{name} cannot be read ({error.Message})";
+        var (source, at, _) = Locate(offset, row.ValueLength);
+        what += Link is null ? "" : $" (stored at offset {at} of {Path.GetFileName(source.Path)})";
         var faults = EnsureFaults();
         if (faults.Find(offset) is null)
         {

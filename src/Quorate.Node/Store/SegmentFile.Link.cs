@@ -15,20 +15,20 @@ internal sealed partial class SegmentFile
     /// <inheritdoc/>
     public bool TryLink(int offset, ReadOnlySpan<byte> value, ValueLink source)
     {
+        if ((Link ??= store.TryLink(id, source)) is not { } link)
+        {
+            return false;
+        }
+
         try
         {
-            if ((Link ??= store.TryLink(id, source)) is not { } link)
-            {
-                return false;
-            }
-
             ReadBack(link.File, source.Offset, value);
             link.Map.Add(offset, value.Length, source.Offset);
             return true;
         }
-        catch (DamageException) when (Link is not null)
+        catch (DamageException damage)
         {
-            // The copy in the WAL is damaged, so the caller writes the value from memory.
+            source.ReportDamage(damage.Offset, damage.What);
             return false;
         }
     }

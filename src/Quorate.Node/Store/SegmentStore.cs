@@ -25,7 +25,7 @@ internal sealed class SegmentStore : IRecordStore
     {
         _directory = directory;
         _pool = FilePool.For(directory.Files);
-        _canLink = Files is ILinkingFileSystem;
+        _canLink = Files is ILinkingFileSystem { IsSupported: true };
         _lastId = ListFiles().LastOrDefault();
     }
 
@@ -48,6 +48,9 @@ internal sealed class SegmentStore : IRecordStore
 
     /// <summary>Whether every damaged value counts as lost. Offline tools have no repairer.</summary>
     public bool HasNoPeers { get; set; }
+
+    /// <summary>Whether a segment opens even if its linked file or map is lost. Only salvage sets this.</summary>
+    public bool IgnoresLostLinks { get; set; }
 
     /// <summary>Describes a value that changed in memory before it was written; null if none has.</summary>
     public string? MemoryDamage => _memoryDamage;
@@ -87,14 +90,18 @@ internal sealed class SegmentStore : IRecordStore
     public SegmentLink? TryLink(ulong id, ValueLink source)
     {
         var path = SegmentLink.ValuesPathOf(PathOf(id));
-        if (_canLink && ((ILinkingFileSystem)Files).TryLink(source.Path, path))
+        try
         {
-            return new SegmentLink(OpenPart(path), new LinkMap(source.FileBytes));
+            ((ILinkingFileSystem)Files).Link(source.Path, path);
+        }
+        catch (StorageException fault) when (fault is not DiskFullException)
+        {
+            // Stop linking until the next startup, unless a snapshot from the leader has just replaced the log.
+            _canLink = !Files.FileExists(source.Path);
+            return null;
         }
 
-        // Stop trying until the next startup, unless the cause is that a snapshot from the leader has replaced the log.
-        _canLink = _canLink && !Files.FileExists(source.Path);
-        return null;
+        return new SegmentLink(OpenPart(path), new LinkMap(source.FileBytes));
     }
 
     /// <summary>Returns another reference to a file if it is open; otherwise returns null.</summary>
@@ -191,16 +198,29 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
+    /// <summary>Whether a segment has a linked WAL file.</summary>
+    public bool IsLinked(ulong id) => SegmentLink.Exists(Files, PathOf(id));
+
     private SegmentLink? OpenLink(ulong id)
     {
-        if (!SegmentLink.Exists(Files, PathOf(id)))
+        if (!IsLinked(id))
         {
             return null;
         }
 
-        using var file = OpenPart(SegmentLink.MapPathOf(PathOf(id)));
-        var map = SegmentLink.ReadMap(file, id);
-        return new SegmentLink(OpenPart(SegmentLink.ValuesPathOf(PathOf(id))), map);
+        LinkMap? map = null;
+        var values = SegmentLink.ValuesPathOf(PathOf(id));
+        try
+        {
+            using var file = OpenPart(SegmentLink.MapPathOf(PathOf(id)));
+            map = SegmentLink.ReadMap(file, id);
+            return new SegmentLink(OpenPart(values), map);
+        }
+        catch (DamageException) when (IgnoresLostLinks)
+        {
+            // The map still locates the values in the segment's own file.
+            return map is null ? null : new SegmentLink(new MemoryFile(values), map);
+        }
     }
 
     private IFile OpenPart(string path)

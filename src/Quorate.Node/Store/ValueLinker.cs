@@ -23,8 +23,8 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
             return unflushed >= usual;
         }
 
-        return unflushed >= 2 * usual || (log.Locate(new LogIndex(machine.Applied.Index)) is ({ } file, var offset)
-            && offset <= file.Length / StartShare);
+        var (file, offset) = log.Locate(new LogIndex(machine.Applied.Index));
+        return unflushed >= usual * 3 / 2 || offset <= file?.Length / StartShare;
     }
 
     /// <summary>Returns the values to link, in the same order. Only the background loop may call this.</summary>
@@ -44,9 +44,10 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
             var fileBytes = store.StateOptions.LinksAllValues ? 0 : file.Length;
             if (IsMostOf(group.Sum(static located => located.Value.Length), fileBytes) && wal.TryReserveForLink(file))
             {
+                Action<long, string> report = (offset, what) => log.ReportDamage(file, offset, what);
                 foreach (var (value, entry) in group)
                 {
-                    links.Enqueue(new(value.Row, file.File.Path, fileBytes, entry.PayloadOffset + value.Offset));
+                    links.Enqueue(new(value.Row, file.File.Path, fileBytes, entry.PayloadOffset + value.Offset, report));
                 }
             }
         }

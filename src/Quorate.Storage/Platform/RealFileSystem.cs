@@ -19,6 +19,8 @@ public sealed class RealFileSystem : IFileSystem, ILinkingFileSystem
     /// <summary>Whether files and directories that root creates are given to the owner of their parent.</summary>
     internal bool InheritsOwner { get; init; }
 
+    bool ILinkingFileSystem.IsSupported => LinuxFiles.IsSupported;
+
     /// <inheritdoc/>
     public void CreateDirectory(string path)
     {
@@ -93,11 +95,12 @@ public sealed class RealFileSystem : IFileSystem, ILinkingFileSystem
 
     void ILinkingFileSystem.Allocate(string path, long bytes)
     {
-        SystemFault.Guard(path, "create", () => RealFile.Preallocate(path, bytes));
+        SystemFault.Guard(path, "create", () => LinuxFiles.Allocate(path, bytes));
         OnCreated(path);
     }
 
-    bool ILinkingFileSystem.TryLink(string existing, string link) => HardLink.TryCreate(existing, link);
+    void ILinkingFileSystem.Link(string existing, string link) =>
+        SystemFault.Guard(link, "create the hard link", () => LinuxFiles.CreateHardLink(existing, link));
 
     private void OnCreated(string path)
     {

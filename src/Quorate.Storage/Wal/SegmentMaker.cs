@@ -89,7 +89,8 @@ internal sealed class SegmentMaker : IDisposable
         {
             if (!_unfitLeaves && _prepared.TryPeek(out var next) && next.Length >= LengthFor(frameBytes, next.Block))
             {
-                _waitingBytes = 0;
+                // No checkpoint can have linked a segment that has no frames yet.
+                (_waitingBytes, next.MayBeLinked) = (0, false);
                 return _prepared.Dequeue();
             }
 
@@ -321,7 +322,7 @@ internal sealed class SegmentMaker : IDisposable
         var path = PathOf(_nextId);
         _files.Rename(TempPath, path);
         _files.SyncDirectory(_directory);
-        var segment = new WalSegment(_nextId, _files.Open(path, writable: true), bytes, form) { MayBeLinked = false };
+        var segment = new WalSegment(_nextId, _files.Open(path, writable: true), bytes, form);
         _nextId++;
         lock (_gate)
         {

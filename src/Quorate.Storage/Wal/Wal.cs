@@ -227,7 +227,7 @@ public sealed class Wal : IDisposable
     internal void BeginErasing() => _segments.FirstClean = _maker.NextId;
 
     /// <summary>
-    /// Returns whether a checkpoint may create a hard link to a segment, which is then never overwritten. Either way,
+    /// Returns whether a checkpoint may create a hard link to a segment, which is then never recycled. Either way,
     /// the next new segments are made linkable. Background thread only.
     /// </summary>
     internal bool TryReserveForLink(WalSegment segment)

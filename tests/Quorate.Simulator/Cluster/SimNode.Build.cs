@@ -20,6 +20,7 @@ internal sealed partial class SimNode
         ChunkBytes = 1024 << (Number % 3),
         RetiredNodesMax = 16,
         SegmentBytes = _cluster.Plan.StoreSegmentBytes << (Number % 2),
+        LinksAllValues = _cluster.Plan.LinksAllValues,
         PoisonFreedMemory = _cluster.Plan.IsPoisoned,
         FeatureLevel = _cluster.Checker.Features.OldLevel + (IsNextBuild ? 1u : 0),
         LaterTables = IsNextBuild && _cluster.Checker.Features.IsNextMadeUp ? [NextLevelTable.Empty] : [],

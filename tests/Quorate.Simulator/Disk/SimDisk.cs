@@ -16,7 +16,7 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
     private readonly SortedDictionary<string, SimInode?> _durableNames = new(StringComparer.Ordinal) { ["/"] = null };
 
     /// <summary>The size of all its files.</summary>
-    public long UsedBytes => _names.Values.Sum(static inode => (long)(inode?.Length ?? 0));
+    public long UsedBytes => _names.Values.Distinct().Sum(static inode => (long)(inode?.Length ?? 0));
 
     public bool Exists(string path) => _names.ContainsKey(path);
 
@@ -62,9 +62,14 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
     public SimInode CreateFile(string path)
     {
         var inode = new SimInode();
-        Change(new NameChange(path, inode, IsDelete: false, From: null));
+        Link(inode, path);
         return inode;
     }
+
+    public void Link(SimInode inode, string path) => Change(new NameChange(path, inode, IsDelete: false, From: null));
+
+    /// <summary>Whether the WAL has a name for this file, which a segment may have linked.</summary>
+    public bool IsInWal(SimInode inode) => _names.Any(file => file.Value == inode && !IsInStore(file.Key));
 
     public void Rename(string source, string target) =>
         Change(new NameChange(target, _names[source], IsDelete: false, From: source));
@@ -145,8 +150,11 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
     }
 
     /// <summary>The files that have rotted.</summary>
-    public IEnumerable<string> RottedFiles() =>
-        _names.Where(static file => file.Value is { IsRotted: true }).Select(static file => file.Key);
+    /// <remarks>A segment is also listed if its linked file or its map has rotted.</remarks>
+    public IEnumerable<string> RottedFiles() => _names.Where(static file => file.Value is { IsRotted: true })
+        .SelectMany(static file => Path.GetExtension(file.Key) is ".val" or ".map"
+            ? new[] { file.Key, Path.ChangeExtension(file.Key, ".seg") }
+            : [file.Key]);
 
     internal static bool IsSegment(string path) => path.EndsWith(".seg", StringComparison.Ordinal);
 

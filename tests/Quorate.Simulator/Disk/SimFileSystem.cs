@@ -6,7 +6,8 @@ namespace Quorate.Simulator;
 /// The disk as one process of a node sees it. Every call is a possible crash point. It is stricter than a real one:
 /// deleting a segment that is still open fails the seed.
 /// </summary>
-internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults faults) : IFileSystem
+internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults faults)
+    : IFileSystem, ILinkingFileSystem
 {
     private readonly Dictionary<SimInode, int> _openCounts = [];
 
@@ -52,6 +53,19 @@ internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults
         Touch(path, StoreCall.Read);
         path = Normal(path);
         return Open(path, disk.Find(path) ?? throw Missing(path), writable);
+    }
+
+    public void Allocate(string path, long bytes)
+    {
+        using var file = Create(path);
+        file.SetLength(bytes);
+    }
+
+    public void Link(string existing, string link)
+    {
+        Touch(link, StoreCall.Write);
+        RefuseWhenFull(link);
+        disk.Link(disk.Find(Normal(existing)) ?? throw Missing(existing), Normal(link));
     }
 
     public void Rename(string from, string to)

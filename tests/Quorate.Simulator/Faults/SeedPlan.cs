@@ -40,6 +40,7 @@ internal sealed class SeedPlan
         WatchClients = workload.WatchClients ?? random.Fork("watch clients").Below(4);
         WatchStepBytes = random.Fork("watch step").Pick([1, 500, 1 << 20]);
         StoreSegmentBytes = workload.StoreSegmentBytes ?? (random.Fork("store segments").Pick([4, 16, 64, 256]) << 10);
+        LinksAllValues = DiskBytes is null && random.Fork("links").Chance(0.3);
         UnloadsBeforeInstall = random.Fork("unload").Chance(0.5);
         SnapshotSendBytesPerSecond = random.Fork("send rate").Pick([256, 128 << 10, 128 << 10]) << 10;
         ValueCacheBytes = random.Fork("value cache").Pick([0, 4096, 64 * 1024]);
@@ -92,6 +93,9 @@ internal sealed class SeedPlan
 
     public int ValueCacheBytes { get; }
 
+    /// <summary>Whether checkpoints leave even small values in WAL files, as they normally do large ones.</summary>
+    public bool LinksAllValues { get; }
+
     /// <summary>Whether a member drops its keys before it loads a snapshot, as one with a large state does.</summary>
     public bool UnloadsBeforeInstall { get; }
 
@@ -135,7 +139,7 @@ internal sealed class SeedPlan
         + $"election={ElectionTicks} heartbeat={HeartbeatTicks} "
         + $"snapshot={SnapshotCount} keep={KeepEntries} segment={SegmentBytes} keys={Keys} {Bounds} "
         + $"store=[{StoreSegmentBytes} {ValueCacheBytes} {SnapshotSendBytesPerSecond} {UnloadsBeforeInstall}] "
-        + $"faults=[{string.Join(' ', FaultKinds.Order().Select(FaultTable.NameOf))}]";
+        + $"links={LinksAllValues} faults=[{string.Join(' ', FaultKinds.Order().Select(FaultTable.NameOf))}]";
 
     private static HashSet<FaultKind> Draw(SimRandom random, Workload workload)
     {

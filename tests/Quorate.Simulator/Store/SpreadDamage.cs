@@ -80,18 +80,23 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         using var view = node.Member!.OpenView();
         using var versions = new VersionCursor(view, revision: 0, isScan: true);
         var (values, segments) = (new List<Stored>(), view.Root.Segments!);
+        SimSegment? files = null;
         while (versions.MoveNext() && versions.Row < segments.TailStart)
         {
             var (segment, offset) = segments.Locate(versions.Row);
-            var file = values is [.., var last] && last.Segment == segment.Info.Id ? last.File : FileOf(node, segment);
-            values.Add(new Stored(versions.Id, segment.Info.Id, file, offset, versions.SupersededAt is null));
+            files = files?.Info.Id == segment.Info.Id ? files : FilesOf(node, segment);
+            var (file, at) = files.Locate(offset);
+            values.Add(new Stored(versions.Id, segment.Info.Id, file, at, versions.SupersededAt is null));
         }
 
         return values.FindAll(static value => value.Id.Length > 0);
     }
 
-    private static SimInode FileOf(SimNode node, Segment segment) =>
-        StoreRot.FileOf(node.Disk, new StoreProbe(node.Member!), segment.Info);
+    private static SimSegment FilesOf(SimNode node, Segment segment) =>
+        new(node.Disk, new StoreProbe(node.Member!), segment);
+
+    // Damage to a linked file that the WAL still uses would cost the member its log, which other workloads cover.
+    private static bool MayDamage(SimNode node, SimInode file) => !node.Disk.IsInWal(file);
 
     private static string? FindViolation(SimNode node, HashSet<ValueId> lost)
     {
@@ -114,7 +119,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         var unrepaired = values.Find(value => !value.IsIntact && !lost.Contains(value.Id)
             && !(blocked.Contains(value.Segment) && known.Exists(one => one.Id == value.Id && one.Copy is not null)));
         return unrepaired is not null ? $"has not repaired {unrepaired.Id} in segment {unrepaired.Segment}"
-            : Array.Find(probe.Segments, segment => !StoreRot.IsIndexIntact(FileOf(node, segment), segment.Info))
+            : Array.Find(probe.Segments, segment => !FilesOf(node, segment).IsIndexIntact)
                 is { } damaged ? $"has not rewritten the index of segment {damaged.Info.Id}"
             : null;
     }
@@ -150,7 +155,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     private void StrikeCurrentValues(SimNode node)
     {
         var values = node.IsUp && random.Chance(0.5)
-            ? ListValues(node).FindAll(value => value.IsCurrent && IsKeptElsewhere(node, value.Id))
+            ? ListValues(node).FindAll(value =>
+                value.IsCurrent && IsKeptElsewhere(node, value.Id) && MayDamage(node, value.File))
             : [];
         if (values.Count > 0)
         {
@@ -175,7 +181,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
             var (id, spared) = (random.Pick(copies[0]).Id, random.Below(2 * copies.Count));
             foreach (var node in cluster.Nodes.Where(node => node.Number != spared))
             {
-                if (copies[node.Number].Find(value => value.Id == id) is { } value)
+                if (copies[node.Number].Find(value => value.Id == id) is { } value && MayDamage(node, value.File))
                 {
                     Flip(value.File, value.Offset + random.Below(id.Length));
                     node.NoteRot(FaultKind.SeveralDamaged);
@@ -199,14 +205,16 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
             return;
         }
 
-        var segment = random.Pick(segments);
-        var file = FileOf(node, segment);
-        var at = random.Below(random.Chance(0.8) ? segment.Info.IndexOffset : file.Length);
+        var segment = FilesOf(node, random.Pick(segments));
+        var index = segment.Locate(segment.Info.IndexOffset);
+        var (file, at) =
+            segment.Locate(random.Below(random.Chance(0.8) ? segment.Info.IndexOffset : (int)segment.Info.FileBytes));
         var isBlock = !file.IsRotted && file.Length > BlockBytes && random.Chance(0.5);
         var (start, end) = isBlock ? (at & -BlockBytes, (at & -BlockBytes) + BlockBytes) : (at, at + 1);
-        var hitsIndex = end > segment.Info.IndexOffset;
-        if ((hitsIndex && !mayLoseIndex && (isBlock || file.IsRotted)) || ListValues(node).Exists(value =>
-            value.File == file && value.Offset < end && value.Offset + value.Id.Length > start && !mayHit(value.Id)))
+        var hitsIndex = file == index.File && end > index.Offset;
+        if (!MayDamage(node, file) || (hitsIndex && !mayLoseIndex && (isBlock || file.IsRotted))
+            || ListValues(node).Exists(value => value.File == file
+                && value.Offset < end && value.Offset + value.Id.Length > start && !mayHit(value.Id)))
         {
             return;
         }
@@ -247,6 +255,6 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
 
     private sealed record Stored(ValueId Id, ulong Segment, SimInode File, int Offset, bool IsCurrent)
     {
-        public bool IsIntact => StoreRot.IsIntact(File, Offset, Id);
+        public bool IsIntact => SimSegment.IsIntact(File, Offset, Id);
     }
 }

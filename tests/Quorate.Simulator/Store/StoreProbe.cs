@@ -9,6 +9,8 @@ internal readonly struct StoreProbe(Member member)
 {
     public CheckpointStore Store => StoreOf(Snapshots);
 
+    public string Folder => SimFileSystem.Normal(Store.Snapshots.Location);
+
     public ApplyLoop Apply => GroupOf(member).Apply;
 
     /// <summary>The segments of the state in use.</summary>

@@ -21,22 +21,21 @@ internal static class StoreRot
             return false;
         }
 
-        var info = random.Pick(probe.Segments).Info;
-        var file = kind == FaultKind.RootRotted
-            ? disk.Find($"{FolderOf(probe)}/{SnapshotFormat.NameOf(newest.Last)}")!
-            : FileOf(disk, probe, info);
+        var segment = new SimSegment(disk, probe, random.Pick(probe.Segments));
+        var root = disk.Find($"{probe.Folder}/{SnapshotFormat.NameOf(newest.Last)}")!;
         var (start, end) = kind switch
         {
-            FaultKind.ValueRotted => (SegmentInfo.Magic.Length, info.IndexOffset),
-            FaultKind.IndexRotted => (info.IndexOffset, file.Length),
-            _ => (0, file.Length),
+            FaultKind.ValueRotted => (SegmentInfo.Magic.Length, segment.Info.IndexOffset),
+            FaultKind.IndexRotted => (segment.Info.IndexOffset, (int)segment.Info.FileBytes),
+            _ => (0, root.Length),
         };
         if (start == end)
         {
             return false;
         }
 
-        var at = random.Between(start, end - 1);
+        var offset = random.Between(start, end - 1);
+        var (file, at) = kind == FaultKind.RootRotted ? (root, offset) : segment.Locate(offset);
         file.Rot(at, [(byte)(file.Cached[at] ^ (1 << random.Below(8)))]);
         return true;
     }
@@ -50,35 +49,6 @@ internal static class StoreRot
         var probe = new StoreProbe(member);
         return probe.IsReceiving || probe.Store.Segments.Damaged.Count > 0
             || probe.Store.Snapshots.List().Any(root => root.Last.Index.Value > member.Machine.Applied.Index)
-            || probe.Segments.Select(static segment => segment.Info)
-                .Any(info => FileOf(disk, probe, info) is { IsRotted: true } file && IsDamaged(file, info));
+            || probe.Segments.Any(segment => new SimSegment(disk, probe, segment).IsDamaged());
     }
-
-    public static SimInode FileOf(SimDisk disk, StoreProbe probe, SegmentInfo info) =>
-        disk.Find($"{FolderOf(probe)}/{SnapshotFormat.SegmentNameOf(info.Id)}")
-        ?? throw new CheckerException("Segments", $"segment {info.Id} is in use, but its file is gone");
-
-    public static bool IsIntact(SimInode file, int offset, ValueId id) =>
-        !file.IsUnreadable(offset, id.Length) && id.Matches(file.Cached.Slice(offset, id.Length));
-
-    public static bool IsIndexIntact(SimInode file, SegmentInfo info) =>
-        !file.IsUnreadable(info.IndexOffset, info.IndexBytes)
-        && StateFormat.Checksum(0, file.Cached[info.IndexOffset..]) == info.IndexChecksum;
-
-    private static bool IsDamaged(SimInode file, SegmentInfo info)
-    {
-        var index = file.Cached[info.IndexOffset..];
-        var isDamaged = !IsIndexIntact(file, info);
-        for (var (ordinal, offset) = (0, SegmentInfo.Magic.Length); ordinal < info.Rows && !isDamaged; ordinal++)
-        {
-            var row = SegmentRow.Read(index);
-            isDamaged = !info.IsDead(ordinal) && !IsIntact(file, offset, ValueId.Of(row));
-            index = index[row.Length..];
-            offset += row.ValueLength;
-        }
-
-        return isDamaged;
-    }
-
-    private static string FolderOf(StoreProbe probe) => SimFileSystem.Normal(probe.Store.Snapshots.Location);
 }

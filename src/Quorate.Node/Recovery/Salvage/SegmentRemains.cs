@@ -13,7 +13,13 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
     public byte[] Read(SegmentInfo? info)
     {
         var own = files.ReadAll(path);
-        if (!SegmentLink.Exists(files.CreateOverlay(), path))
+
+        // A file that is too short but ends with an intact index had linked values, even if both other files are gone.
+        var gap = info is not null && own.Length >= info.IndexBytes
+            && StateFormat.Checksum(0, own.AsSpan(^info.IndexBytes)) == info.IndexChecksum
+            ? info.FileBytes - own.Length
+            : 0;
+        if (gap <= 0 && !SegmentLink.Exists(files.CreateOverlay(), path))
         {
             return own;
         }
@@ -28,10 +34,8 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
 
         if (_map is null)
         {
-            // The index still ends the segment's own file. Move it to its offset, so that the lost keys can be listed.
-            return info is null || info.IndexBytes > own.Length || own.Length > info.FileBytes
-                ? own
-                : [.. own[..^info.IndexBytes], .. new byte[info.FileBytes - own.Length], .. own[^info.IndexBytes..]];
+            // Move the index to its offset in the segment, so that the keys of the lost values can be listed.
+            return gap <= 0 ? own : [.. own[..^info!.IndexBytes], .. new byte[gap], .. own[^info.IndexBytes..]];
         }
 
         var bytes = new byte[own.Length + _map.LinkedBytes];

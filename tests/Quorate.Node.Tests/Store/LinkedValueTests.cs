@@ -1,0 +1,220 @@
+using System.Text;
+using Quorate.Mvcc;
+using Quorate.Node.Tests.Members;
+using Quorate.Storage;
+using static Quorate.Node.Tests.Store.StoreSteps;
+
+namespace Quorate.Node.Tests.Store;
+
+/// <summary>Checkpoints leave large values in their WAL files. These tests use real files and hard links.</summary>
+public sealed class LinkedValueTests : IDisposable
+{
+    private const int FileBytes = 256 << 10;
+    private const int ValueBytes = 16_000;
+    private const int KeysPerFile = 14;
+
+    private readonly string _root = Directory.CreateTempSubdirectory("quorate-linked-").FullName;
+    private readonly TestCluster _cluster = TestCluster.OfList(1);
+    private readonly TestNode _node;
+    private int _keys;
+
+    public LinkedValueTests()
+    {
+        _node = _cluster[1];
+        _node.Seen = static _ => new RealFileSystem();
+        _node.Build = new StateMachineOptions { SegmentBytes = FileBytes };
+        _node.Options = new MemberOptions
+        {
+            Name = _node.Name,
+            DataDirectory = _root,
+            InitialCluster = [new(_node.Name, [_node.Url])],
+            SegmentBytes = FileBytes,
+            KeepEntries = 0,
+            ValueCacheBytes = 0,
+        };
+        Restart();
+        PutLarge(7 * KeysPerFile);
+    }
+
+    [Fact]
+    public void Most_large_values_are_not_written_to_segment_files()
+    {
+        var before = SizeOf("*.seg");
+
+        PutLarge(10 * KeysPerFile);
+
+        Assert.InRange(SizeOf("*.seg") - before, 0, 10 * KeysPerFile * ValueBytes / 8);
+        Restart();
+        AssertAllReadable();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Linked_files_are_not_overwritten_when_the_WAL_recycles_its_files_again(bool restarts)
+    {
+        var linked = Files("*.val").ToDictionary(static path => path, File.ReadAllBytes);
+        Assert.NotEmpty(linked);
+        if (restarts)
+        {
+            Restart();
+        }
+
+        // Pauses cause small checkpoints, which link nothing.
+        for (var round = 0; round < 12; round++)
+        {
+            PutLarge(KeysPerFile / 2);
+            _cluster.Tick(300);
+        }
+
+        Assert.All(linked, static file => Assert.True(file.Value.AsSpan().SequenceEqual(File.ReadAllBytes(file.Key))));
+        AssertAllReadable();
+    }
+
+    [Fact]
+    public void Value_that_is_damaged_in_the_WAL_is_written_from_memory_instead()
+    {
+        PutLarge(KeysPerFile / 2);
+        var marker = Encoding.ASCII.GetBytes($"<{_keys - 1}>");
+        Assert.Contains(Files("*.wal"), path => Rot.FlipFirst(new RealFileSystem(), path, marker));
+
+        PutLarge(4 * KeysPerFile);
+
+        Assert.Single(Find($"={_keys - (4 * KeysPerFile) - 1}>", "*.val"));
+        AssertAllReadable();
+    }
+
+    [Fact]
+    public void Compaction_deletes_the_linked_files_of_deleted_values()
+    {
+        Assert.NotEmpty(Files("*.val"));
+        for (var key = 0; key < _keys; key++)
+        {
+            Run(_cluster, PutOf(key, bytes: 10));
+        }
+
+        Run(_cluster, new CompactCommand());
+
+        _cluster.Until(() => Files("*.val").Length + Files("*.map").Length == 0);
+    }
+
+    [Fact]
+    public void Purge_erases_a_value_that_only_a_linked_WAL_file_still_holds()
+    {
+        byte[] key = [.. "password"u8];
+        PutLarge(KeysPerFile / 2);
+        Run(_cluster, new PutCommand(key, "correct horse"u8.ToArray()));
+        Run(_cluster, new PutCommand(key, "rotated"u8.ToArray()));
+        Run(_cluster, new CompactCommand());
+        PutLarge(8 * KeysPerFile);
+        Assert.EndsWith(".val", Assert.Single(Find("correct horse", "*")), StringComparison.Ordinal);
+
+        Run(_cluster, PurgeOf(key));
+
+        _cluster.Until(() => Files("erased").Length > 0);
+        Assert.Empty(Find("correct horse", "*"));
+        AssertAllReadable();
+    }
+
+    [Theory]
+    [InlineData("*.val")]
+    [InlineData("*.map")]
+    public void Running_node_rewrites_a_segment_after_one_of_its_files_is_deleted(string pattern)
+    {
+        var path = Files(pattern)[0];
+
+        File.Delete(path);
+
+        _cluster.Until(() => !File.Exists(Path.ChangeExtension(path, ".seg")), 3 * Minute);
+        Restart();
+        AssertAllReadable();
+    }
+
+    [Theory]
+    [InlineData(30)]
+    [InlineData(4096 + 30)]
+    public void Node_starts_with_one_damaged_copy_of_a_value_map_and_replaces_the_file(int offset)
+    {
+        PutLarge(4 * KeysPerFile);
+        var path = Files("*.map")[0];
+        var bytes = File.ReadAllBytes(path);
+        bytes[offset] ^= 1;
+        File.WriteAllBytes(path, bytes);
+
+        Restart();
+
+        AssertAllReadable();
+        _cluster.Until(() => !File.Exists(path), 3 * Minute);
+    }
+
+    [Theory]
+    [InlineData(".val")]
+    [InlineData(".map")]
+    [InlineData(".val", ".map")]
+    public void Salvage_lists_the_values_of_a_missing_file_and_keeps_all_others(params string[] extensions)
+    {
+        PutLarge(8 * KeysPerFile);
+        _node.Stop();
+        var (path, intact) = (Files("*.val")[0], Salvage());
+
+        Array.ForEach(extensions, extension => File.Delete(Path.ChangeExtension(path, extension)));
+
+        var report = Salvage();
+        Assert.Equal((true, _keys), (intact.Intact, intact.Keys));
+        Assert.InRange(report.Lost.Count, KeysPerFile - 1, KeysPerFile + 1);
+        Assert.Equal(_keys, report.Keys + report.Lost.Count);
+    }
+
+    [Fact]
+    public void Damaged_linked_value_is_never_returned_and_is_the_only_one_that_salvage_loses()
+    {
+        const int key = (6 * KeysPerFile) + 5;
+        PutLarge(8 * KeysPerFile);
+        var path = Assert.Single(Find($"<{key}>", "*"));
+
+        Rot.FlipFirst(new RealFileSystem(), path, Encoding.ASCII.GetBytes($"<{key}>"));
+
+        Assert.Contains(".val", Assert.Throws<DamageException>(() => Get(_node, key)).What, StringComparison.Ordinal);
+        _node.Stop();
+        Assert.Equal($"key{key}", Encoding.ASCII.GetString(Assert.Single(Salvage().Lost).Key.Span));
+    }
+
+    public void Dispose()
+    {
+        _cluster.Dispose();
+        Directory.Delete(_root, recursive: true);
+    }
+
+    private SalvageReport Salvage()
+    {
+        using var run = new SalvageRun(new RealFileSystem(), _root, generation: null);
+        return run.Report(backup: null, keepsUncertain: false);
+    }
+
+    private void Restart()
+    {
+        _node.Stop();
+        _node.Start();
+        _cluster.UntilLed();
+        _cluster.Tick(100);
+    }
+
+    private void PutLarge(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            Run(_cluster, PutOf(_keys++, ValueBytes));
+        }
+    }
+
+    private void AssertAllReadable() =>
+        Assert.All(Enumerable.Range(0, _keys), key => Assert.Equal(ValueOf(key, ValueBytes), Get(_node, key)));
+
+    private string[] Files(string pattern) =>
+        [.. Directory.GetFiles(_root, pattern, SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
+
+    private long SizeOf(string pattern) => Files(pattern).Sum(static path => new FileInfo(path).Length);
+
+    private string[] Find(string text, string pattern) => Array.FindAll(Files(pattern), path =>
+        Path.HasExtension(path) && File.ReadAllBytes(path).AsSpan().IndexOf(Encoding.ASCII.GetBytes(text)) >= 0);
+}
