@@ -13,6 +13,7 @@ internal sealed class SnapshotSender(
     : IDisposable
 {
     private const int GiveUpElections = 5;
+    private const double BurstSeconds = 0.1;
     private readonly List<Transfer> _transfers = [];
     private readonly byte[] _chunk = new byte[Math.Min(options.SnapshotChunkBytes, SnapshotChunk.DataBytesMax)];
     private long _allowance = options.BytesPerTick(options.SnapshotSendBytesPerSecond);
@@ -50,7 +51,7 @@ internal sealed class SnapshotSender(
 
     public void Tick()
     {
-        _allowance = Math.Min(_allowance, 0) + options.BytesPerTick(options.SnapshotSendBytesPerSecond);
+        RefillAllowance();
         for (var i = _transfers.Count - 1; i >= 0; i--)
         {
             var transfer = _transfers[i];
@@ -101,6 +102,15 @@ internal sealed class SnapshotSender(
 
     /// <summary>Closes the snapshots being sent.</summary>
     public void Dispose() => _transfers.ForEach(static transfer => transfer.Source?.Dispose());
+
+    // A token bucket. The window is often full while the receiver fsyncs, so a transfer reaches the configured rate
+    // only if unused allowance carries over to later ticks. An idle sender accumulates none.
+    private void RefillAllowance()
+    {
+        var perTick = options.BytesPerTick(options.SnapshotSendBytesPerSecond);
+        var burst = _transfers.Count == 0 ? 0 : (long)(options.SnapshotSendBytesPerSecond * BurstSeconds);
+        _allowance = Math.Min(_allowance, Math.Max(0, burst - perTick)) + perTick;
+    }
 
     private void SendNext(Transfer transfer)
     {
