@@ -17,6 +17,9 @@ public sealed class Writers(Cluster cluster, int connections, string prefix)
     private long _unknown;
     private volatile bool _stopped;
 
+    /// <summary>The length to which shorter values are padded.</summary>
+    public int ValueBytes { get; init; }
+
     public long Acknowledged => Interlocked.Read(ref _acknowledged);
 
     public string Counts => $"{Acknowledged:N0} acknowledged, {_refused:N0} refused, {_unknown:N0} unknown";
@@ -70,7 +73,8 @@ public sealed class Writers(Cluster cluster, int connections, string prefix)
         for (var count = 0; !_stopped; count++)
         {
             await _gate.PassAsync();
-            var (key, value) = ($"{prefix}-{number}-{count}", $"value {count} of {number} in {prefix}");
+            var key = $"{prefix}-{number}-{count}";
+            var value = $"value {count} of {number} in {prefix}".PadRight(ValueBytes, '.');
             var nodes = cluster.Nodes;
             switch (await client.PutAsync(nodes[target % nodes.Count].Url, key, value))
             {

@@ -12,6 +12,7 @@ internal sealed class KillAll(CheckContext context) : ICheck
     private readonly int _rounds = context.Number("--rounds", 3, whenShort: 2);
     private readonly int _writes = context.Number("--writes", 20_000, whenShort: 2000);
     private readonly int _connections = context.Number("--connections", 32);
+    private readonly int _valueBytes = context.Number("--value-bytes", 0);
     private readonly bool _rollback = context.Switch("--rollback");
     private readonly Cluster _cluster = context.NewCluster(nodes: 3);
     private readonly ConcurrentDictionary<string, string> _acknowledged = [];
@@ -54,7 +55,7 @@ internal sealed class KillAll(CheckContext context) : ICheck
     // Writes until enough is acknowledged, then kills all three while writes are under way.
     private async Task RoundAsync(int round)
     {
-        var writers = new Writers(_cluster, _connections, $"round{round}");
+        var writers = new Writers(_cluster, _connections, $"round{round}") { ValueBytes = _valueBytes };
         var clock = Stopwatch.StartNew();
         writers.Start();
         await Cluster.WaitAsync(
