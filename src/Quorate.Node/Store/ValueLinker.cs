@@ -47,7 +47,8 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
                 Action<long, string> report = (offset, what) => log.ReportDamage(file, offset, what);
                 foreach (var (value, entry) in group)
                 {
-                    links.Enqueue(new(value.Row, file.File.Path, fileBytes, entry.PayloadOffset + value.Offset, report));
+                    var start = entry.PayloadOffset + value.Offset;
+                    links.Enqueue(new ValueLink(value.Row, file.File.Path, fileBytes, start, report));
                 }
             }
         }
