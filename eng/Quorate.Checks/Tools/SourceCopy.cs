@@ -21,12 +21,12 @@ internal sealed partial class SourceCopy
             throw new InvalidOperationException($"The simulator does not build: {output}");
         }
 
-        CopyTree(SimulatorOutput, UnmutatedOutput);
+        CopyTree(OutputOf(Simulator), UnmutatedOutput);
     }
 
     private string Simulator => Path.Combine(_root, "tests", "Quorate.Simulator");
 
-    private string SimulatorOutput => Path.Combine(Simulator, "bin", "Release", "net10.0");
+    private string MutatedOutput => Path.Combine(_root, "mutated");
 
     private string UnmutatedOutput => Path.Combine(_root, "unmutated");
 
@@ -44,10 +44,9 @@ internal sealed partial class SourceCopy
         File.WriteAllText(file, original.Replace(mutant.Text, mutant.Replacement, StringComparison.Ordinal));
         try
         {
-            var project = mutant.Tests.Length > 0 ? ProjectOf(mutant.Tests) : Simulator;
-            var (built, output) = Build(project);
+            var (built, output) = mutant.Tests.Length > 0 ? Build(ProjectOf(mutant.Tests)) : BuildSimulator(mutant);
             return built != 0 ? new MutantResult(false, $"LIVED: it does not build: {output.Split('\n')[0]}")
-                : mutant.Tests.Length > 0 ? RunTests(mutant, project)
+                : mutant.Tests.Length > 0 ? RunTests(mutant, ProjectOf(mutant.Tests))
                 : RunSeeds(mutant, seeds);
         }
         finally
@@ -56,13 +55,29 @@ internal sealed partial class SourceCopy
         }
     }
 
-    private (int Exit, string Output) Build(string project) => Run(
+    private static string OutputOf(string project) => Path.Combine(project, "bin", "Release", "net10.0");
+
+    // Compiles only the mutated assembly, and puts it into a copy of the simulator. Other assemblies therefore do not
+    // see a mutated constant.
+    private (int Exit, string Output) BuildSimulator(Mutant mutant)
+    {
+        var name = mutant.File.Split('/')[1];
+        var project = Path.Combine(_root, "src", name);
+        var result = Build(project, "--no-restore", "--no-dependencies", "-maxCpuCount:1");
+        CopyTree(UnmutatedOutput, MutatedOutput);
+        Copy(Path.Combine(OutputOf(project), $"{name}.dll"), Path.Combine(MutatedOutput, $"{name}.dll"));
+        return result;
+    }
+
+    private (int Exit, string Output) Build(string project, params string[] options) => Run(
+    [
         "build", project, "-c", "Release", "--nologo", "-v", "quiet", "-p:TreatWarningsAsErrors=false",
-        "-p:EnforceCodeStyleInBuild=false", "-p:RunAnalyzers=false");
+        "-p:EnforceCodeStyleInBuild=false", "-p:RunAnalyzers=false", .. options,
+    ]);
 
     private MutantResult RunSeeds(Mutant mutant, int seeds)
     {
-        var (exit, output) = Simulate(SimulatorOutput, "1", seeds);
+        var (exit, output) = Simulate(MutatedOutput, "1", seeds);
         var objection = Objection().Match(output);
         var seed = objection.Groups[1].Value;
         return (exit, objection.Success) switch
