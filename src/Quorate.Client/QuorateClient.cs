@@ -209,7 +209,8 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
         return options with { };
     }
 
-    // IOptions resolves to defaults even if nothing is registered, so the settings count only if they have endpoints.
+    // Prefers QuorateClientSettings to QuorateClientOptions, but only if the settings have endpoints. A null check is
+    // not enough, because IOptions returns default settings even if none were registered.
     private static QuorateClientOptions FindOptions(IServiceProvider services) =>
         services.GetService<IOptions<QuorateClientSettings>>()?.Value is { HasEndpoints: true } settings
             ? settings.ToOptions()

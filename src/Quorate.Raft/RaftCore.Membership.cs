@@ -104,7 +104,7 @@ public sealed partial class RaftCore
             EndTransfer(leader, "this member is no longer a voter");
         }
 
-        // The new configuration's quorum may already be satisfied.
+        // Check for a quorum again: the responses received so far may already form one in the new configuration.
         leader.HasNewAcknowledgements = true;
         leader.HasNewEchoes = true;
         return id;

@@ -6,8 +6,8 @@ namespace Quorate.Raft;
 /// </summary>
 /// <remarks>
 /// Invariants: write ids are consecutive; <c>Persisted &lt;= Handed</c>, unless an installed snapshot lies between
-/// them; a write covers only entries of the current log. A truncation shortens the pending writes, so that the
-/// acknowledgement of <c>10@5</c> never counts for a later rewrite of <c>10@5</c>.
+/// them; a write covers only entries of the current log. A truncation lowers the last index of pending writes, so
+/// that acknowledging an old write never marks a rewritten entry as durable, even one with the same index and term.
 /// </remarks>
 internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
 {
@@ -40,7 +40,10 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
 
     public bool IsIdle => _unacknowledged.Count == 0;
 
-    /// <summary>Records at startup that the recovered state counts as durable only after one more write.</summary>
+    /// <summary>
+    /// Records at startup that recovery could not sync the end of the log. The recovered state becomes durable only
+    /// when the next write completes.
+    /// </summary>
     public void AwaitSync(PendingSync pending)
     {
         HandedHardState = default;

@@ -2,7 +2,8 @@ namespace Quorate.Storage;
 
 /// <summary>
 /// Scans a data directory and removes the leftovers of a crash or an identity change. Unknown files are reported and
-/// left alone. It runs under the directory's lock, once the current identity is durable.
+/// left alone. It runs under the directory's lock, once the current identity is durable. A generation is the log,
+/// snapshots and peer file that belong to one identity of the node.
 /// </summary>
 internal sealed class DirectoryInventory(IFileSystem files, string path, FactList facts)
 {
@@ -25,15 +26,20 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     // An entry that the file system creates, and that does not make a directory non-empty.
     private const string LostAndFound = "lost+found";
 
-    /// <summary>The file name that retains a generation's identity after a quorum recovery.</summary>
+    /// <summary>
+    /// The name under which the old identity file is kept after a quorum recovery. While that file exists, the old log
+    /// and snapshots are kept too.
+    /// </summary>
     public static string KeptNameOf(DirectoryLife life) => $"{KeptPrefix}{life.Number}";
 
     /// <summary>
-    /// The file name that retains a generation's identity after its log was lost. At most one such file exists.
+    /// The name under which the old identity file is kept after its log was lost. At most one such file exists.
     /// </summary>
     public static string DamagedNameOf(DirectoryLife life) => $"{DamagedPrefix}{life.Number}";
 
-    /// <summary>The generations that are retained from before a recovery or damage.</summary>
+    /// <summary>
+    /// Lists the generations (the log and snapshots of one identity) kept after a quorum recovery or a lost log.
+    /// </summary>
     public IReadOnlyList<DirectoryLife> Kept() =>
         [.. files.List(path).Select(KeptLifeOf).OfType<DirectoryLife>()];
 
@@ -59,7 +65,8 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     }
 
     /// <summary>
-    /// Removes the files of other generations that are not retained. A failure is reported, and retried next time.
+    /// Removes temporary files, and the files of generations that are neither current nor retained. A file that cannot
+    /// be removed is reported as a <c>LeftoverStays</c> event, and the next call tries again.
     /// </summary>
     public void Clean(DirectoryLife current)
     {
@@ -99,7 +106,8 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     }
 
     /// <summary>
-    /// Stops retaining the generation whose log was lost, so that the next <see cref="Clean"/> removes it.
+    /// Deletes the identity file that was kept when a log was lost, so that the next <see cref="Clean"/> removes the
+    /// other files of that identity.
     /// </summary>
     public void ForgetDamaged()
     {
@@ -193,7 +201,8 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
             return true;
         }
 
-        // A retained copy of the current identity is left over from a recovery that was interrupted or undone.
+        // A recovery keeps a copy of the identity that it replaces. If that identity is still current, the recovery was
+        // interrupted or undone, and the copy is a leftover.
         return KeptLifeOf(name) is { } keptLife
             ? keptLife == current
             : DirectoryLife.Of(name) is { } life && life != current && !kept.Contains(life);

@@ -40,15 +40,19 @@ public sealed record DiskWrite(IFile File, long Offset, IReadOnlyList<ReadOnlyMe
     /// <summary>How many entry records are in the frame.</summary>
     public int Records { get; internal init; }
 
-    /// <summary>Whether this is the first frame of a segment, so that a preallocated segment was used up.</summary>
+    /// <summary>
+    /// Whether this is the first frame of a segment, which leaves one fewer preallocated segment in reserve.
+    /// </summary>
     public bool BeginsSegment { get; internal init; }
 
-    /// <summary>The frame's effects, which <see cref="Wal.Written"/> applies.</summary>
+    /// <summary>
+    /// How the log's state changes once the frame is durable. <see cref="Wal.Written"/> applies these changes.
+    /// </summary>
     internal FramePlan? Plan { get; init; }
 
     /// <summary>
-    /// Writes and syncs the frame, blocking. If the term or vote changed or the log is going idle, it then writes the
-    /// state slot, but only after the frame is durable.
+    /// Writes and syncs the frame, blocking. If the term or vote changed or the log is going idle, it also writes the
+    /// state slot (a separate record of each group's term, vote and last entry), but only after the frame is durable.
     /// </summary>
     public static void Run(DiskWrite write)
     {

@@ -2,12 +2,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Quorate.Fuzz;
 
-/// <summary>Formats every message, and records an exception that the product caught and logged as a finding.</summary>
+/// <summary>
+/// A logger that treats any logged exception as a bug found by the fuzzer. It also formats every message.
+/// </summary>
 internal sealed class FailingLogger : ILogger
 {
     private FindingException? _finding;
 
-    /// <summary>Throws the first finding, if there is one.</summary>
+    /// <summary>Throws if any exception was logged, with the first one as the inner exception.</summary>
     public void ThrowIfFailed()
     {
         if (_finding is not null)

@@ -89,7 +89,7 @@ public sealed unsafe class KeyIndexTests
         Assert.True(held > 0);
     }
 
-    // Leaked blocks would force new allocations at the next fill.
+    // Fills and empties the tree repeatedly. If emptying leaked blocks, each refill would allocate more memory.
     [Theory]
     [MemberData(nameof(Shapes))]
     public void A_tree_that_is_emptied_gives_all_its_blocks_back(string shape, int count)

@@ -46,7 +46,7 @@ public sealed class KvHashTests
     }
 
     [Fact]
-    public void Hash_includes_deletes_until_compaction_and_omits_unreadable_versions()
+    public void Hash_includes_tombstones_and_omits_the_same_versions_as_etcd_after_compaction()
     {
         using var store = new StoreDriver();
         store.Put("a", "1");
@@ -61,7 +61,8 @@ public sealed class KvHashTests
         Assert.Equal(Crc([.. a, .. b]), HashOf(store, 3).Hash);
         Assert.Equal(Crc([.. b, .. gone]), HashOf(store, 0).Hash);
 
-        // When no key remains, etcd omits only the delete at the compact revision.
+        // If no key exists at the hashed revision, etcd hashes every stored version except a tombstone at the compact
+        // revision.
         store.Delete("b");
         byte[] last = [.. Key(5, 0), (byte)'t', 0x0A, 1, (byte)'b'];
         Assert.Equal(Crc([.. a, .. b, .. gone, .. last]), HashOf(store, 5).Hash);
@@ -71,7 +72,7 @@ public sealed class KvHashTests
     }
 
     [Fact]
-    public void Unreadable_revision_has_no_hash()
+    public void Compacted_or_future_revision_has_no_hash()
     {
         using var store = new StoreDriver();
         store.Put("a", "1");

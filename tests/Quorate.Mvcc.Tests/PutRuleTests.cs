@@ -21,7 +21,7 @@ public sealed class PutRuleTests
 
     [Theory]
     [MemberData(nameof(Puts))]
-    public void Put_has_the_same_result_alone_in_a_transaction_and_with_a_header(
+    public void Plain_put_matches_a_put_in_a_transaction_and_a_put_with_a_command_header(
         bool exists, long lease, bool ignoreValue, bool ignoreLease, bool prevKv)
     {
         var put = new PutCommand(Bytes("k"), Bytes("new"), lease, ignoreValue, ignoreLease, prevKv);
@@ -44,8 +44,8 @@ public sealed class PutRuleTests
             first.Error);
         Assert.Equal(first.Error, withHead.Results[^1].Error);
 
-        // If both the key and the lease are missing, etcd reports the lease for a plain put but the key in a
-        // transaction. The error affects the state hash.
+        // If both the key and the lease are missing, etcd returns LeaseNotFound for a plain put but KeyNotFound in a
+        // transaction. The error is part of the state hash, so the two snapshots differ in that case.
         var hasBoth = lease != 0 && !exists && (ignoreValue || ignoreLease);
         Assert.Equal(hasBoth ? ApplyError.KeyNotFound : first.Error, second.Error);
         Assert.Equal(!hasBoth, SnapshotOf(alone.State).SequenceEqual(SnapshotOf(inTxn.State)));

@@ -9,8 +9,8 @@ namespace Quorate.Checks;
 
 /// <summary>
 /// Measures how large numbers of streams, watchers or leases at one node affect other clients, and how much memory they
-/// take. Every put must succeed, and watchers must get every event. The parts prefixes, expiry and renewals compare
-/// timings with the etcd given by --etcd, and have no short form.
+/// take. Every put must succeed, and watchers must get every event. The scenarios "prefixes", "expiry" and "renewals"
+/// compare timings with the etcd given by --etcd, and are left out of a short run.
 /// </summary>
 internal sealed class Crowds(CheckContext context) : ICheck
 {

@@ -30,7 +30,10 @@ internal sealed class ElectionRunner(
         return Task.CompletedTask;
     }
 
-    /// <summary>Stops before any hosted service does, because resigning may need an embedded node.</summary>
+    /// <summary>
+    /// Stops campaigning before the host stops any hosted service, because resigning may need an embedded node to be
+    /// running.
+    /// </summary>
     public Task StoppingAsync(CancellationToken cancellationToken) => StopAsync(cancellationToken);
 
     /// <inheritdoc/>
@@ -103,8 +106,9 @@ internal sealed class ElectionRunner(
         var lease = await client.Lease.KeepNewAsync(options.LeaseDuration, stopping.Token).ConfigureAwait(false);
         _isFailing = false;
 
-        // Treat the lease as lost at the shutdown timeout. Disposing the client then does not release the leadership,
-        // so a service that is still running stays protected until the lease expires.
+        // Treat the lease as lost once the host's shutdown timeout passes, so that disposing the client does not
+        // resign. If the leader's service is still running by then, no other candidate is elected until the lease
+        // expires.
         using var lost = new CancellationSignal(KeptLease.SignalOf(lease), _deadline);
         try
         {

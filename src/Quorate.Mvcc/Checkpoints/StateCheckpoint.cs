@@ -63,7 +63,10 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <inheritdoc cref="FloorTable.Purges"/>
     public long Purges { get; }
 
-    /// <summary>The id of the first segment that was written after a purge. Set it before the first step.</summary>
+    /// <summary>
+    /// The id of the first segment written after a purge. Older segments may still hold purged values. Set it before
+    /// the first call to <c>Step</c>.
+    /// </summary>
     public ulong FirstCleanId { get; set; }
 
     /// <summary>Whether a segment of the finished checkpoint may still hold purged values.</summary>
@@ -72,7 +75,10 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <summary>The large values that this checkpoint saves for the first time.</summary>
     public LoggedValue[] LargeValues { get; }
 
-    /// <summary>The large values that may stay in their WAL files. Set it before the first step.</summary>
+    /// <summary>
+    /// The WAL positions of large values that a new segment may refer to instead of copying them. Set it before the
+    /// first call to <c>Step</c>.
+    /// </summary>
     public Queue<ValueLink> Links { get; set; } = new();
 
     /// <summary>The end of the unflushed values when the checkpoint began.</summary>
@@ -90,7 +96,10 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <summary>How many bytes it has written to new segments so far.</summary>
     public long WrittenBytes { get; private set; }
 
-    /// <summary>The checkpoint's root; null until all segments are durable.</summary>
+    /// <summary>
+    /// The content of the snapshot file: the list of segments and the state other than keys. Null until all segments
+    /// are durable.
+    /// </summary>
     public CheckpointRoot? Root { get; private set; }
 
     /// <summary>Limits the bytes copied out of sparse segments, approximately. Call it before the first step.</summary>
@@ -149,8 +158,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             return;
         }
 
-        // Start with every row marked dead and unmark the live ones. The scan does not visit records that the compactor
-        // has already dropped from memory.
+        // Start with every row marked dead and unmark the live ones. Marking the dead rows directly would miss those
+        // that the compactor has already dropped from memory, because the scan does not visit them.
         var segment = _marked[_at];
         var dead = new byte[(segment.Info.Rows + 7) / 8];
         dead.AsSpan().Fill(byte.MaxValue);
@@ -237,14 +246,15 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         return null;
     }
 
-    // A segment with a damaged index must be rewritten before the next startup, even if one of its values is lost. This
-    // returns that value's damaged bytes. They keep their original checksum, so reads still detect the damage.
+    // Returns the raw bytes of a damaged value if the segment being copied has a damaged index, and otherwise null.
+    // Such a segment must be rewritten before the next startup, so a damaged value must not stop the copy. The bytes
+    // keep their original checksum, so reads still detect the damage.
     private byte[]? ReadLost(Record* record) => _withDamagedIndex is { } segment
         ? segment.File.ReadLost(segment.Offsets[segment.OrdinalOf(record->Row)], record->ValueLength)
         : null;
 
-    // Verifies an unflushed value before it is written. If memory has corrupted it, the only good copy is in the WAL,
-    // which would be trimmed after this checkpoint.
+    // Reads a value, and verifies its checksum if it is not in a segment yet. If it was corrupted in memory, the
+    // checkpoint must fail: the only good copy is in the WAL, which is trimmed after a successful checkpoint.
     private ReadOnlySpan<byte> ReadVerified(Record* record)
     {
         var value = _values.Read(record);
@@ -255,7 +265,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
 
     private void Seek(long revision, long firstRow, long lastRow)
     {
-        // Skip the records before firstRow, because the revision may begin in an earlier segment.
+        // The scan starts at the revision's first record, which may be in an earlier segment. Skip ahead to firstRow.
         (_records, _lastRow) = (RecordScan.From(_view.Root.Records, revision), lastRow);
         var ahead = _records;
         while (ahead.Next() is var record && record is not null && record->Row < firstRow)

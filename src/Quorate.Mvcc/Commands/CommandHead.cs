@@ -16,8 +16,9 @@ public readonly record struct CommandHead(
     string? Principal = null, ulong AuthRevision = 0, ulong Session = 0, ulong Request = 0)
 {
     /// <summary>
-    /// A log index from before the first attempt. Unless it is 0, the header has a write id instead of a request id:
-    /// <see cref="Session"/> is a slot of <see cref="WriteSlots"/>, and <see cref="Request"/> a sequence number.
+    /// A log index from before the client first sent this write, or 0. If it is not 0, the header has a write id
+    /// instead of a request id: <see cref="Session"/> is then the client's slot in the deduplication table
+    /// <see cref="WriteSlots"/>, and <see cref="Request"/> is a sequence number in that slot.
     /// </summary>
     internal ulong Floor { get; init; }
 

@@ -70,7 +70,7 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         }
     }
 
-    /// <summary>Counts a record as garbage that a compaction may free.</summary>
+    /// <summary>Adds a record's size to its chunk's count of bytes that a compaction may be able to free.</summary>
     public void Doubt(ulong position, Record* record) => chunks.ChunkOf(position).DoubtfulBytes += record->Bytes;
 
     /// <summary>The last record that is not newer than a revision, or null.</summary>
@@ -100,7 +100,10 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         return found;
     }
 
-    /// <summary>Replaces a run of parts. The caller must retire the chunks that are no longer used.</summary>
+    /// <summary>
+    /// Replaces consecutive parts (byte ranges of chunks) of the log. The caller must call <c>Retire</c> for each chunk
+    /// that is no longer used.
+    /// </summary>
     public void Replace(int first, int count, ReadOnlySpan<ChunkPart> replacement)
     {
         // Build a new array, because readers may still be using the old one.
@@ -172,7 +175,7 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
 
         if (Count > 0)
         {
-            // Safe to change in place: readers for which this is the last part use their own end offset.
+            // Setting the last part's End in place is safe: current readers ignore it and use RecordSequence.TailEnd.
             _parts[Count - 1] = _parts[Count - 1] with { End = _parts[Count - 1].Chunk.Used };
         }
 

@@ -112,7 +112,7 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         }
     }
 
-    // Returns whether to continue.
+    // Returns whether to continue with the next key.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool Visit(Record* record)
     {

@@ -17,7 +17,7 @@ internal sealed class BackOff(int firstTicks, int doublingsMax = 5)
     /// <summary>Records a failure and starts the next delay.</summary>
     public void Failed() => _ticksLeft = (long)firstTicks << Math.Min(_failures++, doublingsMax);
 
-    /// <summary>The cause of the failure may be gone: ends the wait.</summary>
+    /// <summary>Ends the current delay early, for use when the cause of the failure may be gone.</summary>
     public void Skip() => _ticksLeft = 0;
 
     /// <summary>Resets the backoff.</summary>

@@ -38,9 +38,10 @@ public interface IHostedMember
     ReadView OpenView();
 
     /// <summary>
-    /// The latest users and roles that this member has applied, without opening a view. They can be stale, and at
-    /// startup they can be older than before the restart, so even <see cref="AuthTable.IsEnabled"/> may not be set yet.
-    /// Authorize a read against <see cref="ReadView.Auth"/> of the view that it uses. Apply authorizes writes again.
+    /// Gets the latest users and roles that this member has applied, without opening a view. They can be stale. At
+    /// startup they can even be older than before the restart, so <see cref="AuthTable.IsEnabled"/> may still be false.
+    /// A read must therefore be authorized against <see cref="ReadView.Auth"/> of the view that it reads. A write is
+    /// authorized again when it is applied.
     /// </summary>
     /// <exception cref="MemberRestartingException">The member is being replaced.</exception>
     internal AuthTable Auth
@@ -59,8 +60,8 @@ public interface IHostedMember
     internal uint FeatureLevel => 0;
 
     /// <summary>
-    /// Whether revisions are about to get stamps (a time and an author): there is a leader and all members support
-    /// them, but the cluster's feature level has not risen yet.
+    /// Whether the cluster is about to start recording a time and an author for each revision: there is a leader and
+    /// all members support that feature, but the cluster's feature level has not been raised yet.
     /// </summary>
     internal bool IsAboutToStamp => false;
 

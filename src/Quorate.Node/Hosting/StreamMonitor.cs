@@ -141,7 +141,7 @@ internal sealed class StreamMonitor
     }
 }
 
-/// <summary>Ends long-lived calls for one reason.</summary>
+/// <summary>Tells long-lived calls that they must end, and why.</summary>
 /// <param name="token">Cancelled when the calls must end.</param>
 internal sealed class StreamSignal(CancellationToken token)
 {

@@ -4,13 +4,16 @@ namespace Quorate.Node;
 [Flags]
 internal enum StreamNeeds
 {
-    /// <summary>Nothing: the call is served from a view that it already holds.</summary>
+    /// <summary>The call needs nothing from the member, because it reads from a view that is already open.</summary>
     None = 0,
 
     /// <summary>The node is an active member of a cluster, and the same member as when the call began.</summary>
     Membership = 1,
 
-    /// <summary>A follower's disk accepts the leader's entries, with no gap longer than the request timeout.</summary>
+    /// <summary>
+    /// As a follower, the member is never unable to write the leader's entries to disk for longer than the request
+    /// timeout.
+    /// </summary>
     Disk = 2,
 
     /// <summary>

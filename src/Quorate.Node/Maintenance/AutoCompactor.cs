@@ -10,7 +10,8 @@ namespace Quorate.Node;
 /// <param name="ticksOf">Converts a duration to ticks.</param>
 internal sealed class AutoCompactor(HistoryKept history, Func<TimeSpan, int> ticksOf) : IProposalWaiter
 {
-    // As in etcd, check every tenth of the period (capped at an hour), or every five minutes in revision mode.
+    // As in etcd, check for a due compaction ten times per retention period, and at least ten times per hour. If
+    // retention is a number of revisions, check every five minutes.
     private const int NotesPerPeriod = 10;
     private static readonly TimeSpan LongestPeriod = TimeSpan.FromHours(1);
     private static readonly TimeSpan CountingInterval = TimeSpan.FromMinutes(5);
@@ -23,7 +24,7 @@ internal sealed class AutoCompactor(HistoryKept history, Func<TimeSpan, int> tic
     private bool _underWay;
     private long _nextTick;
 
-    /// <summary>The command to propose now, or null.</summary>
+    /// <summary>Returns the encoded compaction command to propose now, or null if none is due.</summary>
     /// <param name="current">The store's revision.</param>
     /// <param name="compact">Its compact revision.</param>
     /// <param name="leads">Whether this member leads.</param>

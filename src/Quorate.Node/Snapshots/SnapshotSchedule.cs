@@ -4,10 +4,11 @@ namespace Quorate.Node;
 
 /// <summary>Decides when the next local snapshot is due. Owned by the apply loop.</summary>
 /// <remarks>
-/// This bounds the log. Every checkpoint rewrites the small tables in its root, so a large root makes checkpoints less
-/// frequent. One is due when the applied bytes exceed both the configured size and the root's size. It is also due
-/// after the configured number of entries, unless a large root would write more than eight bytes per byte of log. See
-/// <see cref="CheckpointDriver"/> for the other triggers.
+/// Snapshots bound the size of the log. Each one rewrites the whole root file (the segment list and all state other
+/// than keys), so a large root makes snapshots less frequent. A snapshot is due when the bytes applied since the last
+/// one exceed both the configured size and the root's size. It is also due after the configured number of entries,
+/// unless the root exceeds both the configured size and eight times those bytes. See <see cref="CheckpointDriver"/> for
+/// the other triggers.
 /// </remarks>
 internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
 {
@@ -20,7 +21,7 @@ internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
 
     /// <summary>Whether a snapshot is due.</summary>
     /// <param name="applied">The last entry applied.</param>
-    /// <param name="snapshotBytes">The size of the newest root.</param>
+    /// <param name="snapshotBytes">The size of the newest snapshot's root file, without its segments.</param>
     public bool IsDue(LogIndex applied, long snapshotBytes)
     {
         var isWorthIt = snapshotBytes <= options.SnapshotLogBytes || _logBytes * BytesPerLogByteMax >= snapshotBytes;

@@ -71,8 +71,9 @@ public sealed class Wal : IDisposable
     /// </summary>
     internal bool IsErasing => _segments.IsErasing || _maker.HasUnfinishedFile;
 
-    // While erasing, the WAL writes only one frame to each old segment and moves on, so that the segment can be
-    // trimmed. Prepared segments count as old too, because a recycled one still holds old data.
+    // While old data is being erased (see BeginErasing), the WAL moves on from an old segment as soon as that segment
+    // has a frame, so that it can be trimmed. Segments preallocated before the erasing began count as old too, because
+    // a recycled file still holds old data.
     private bool LeavesSegmentEarly =>
         _segment.Id < _segments.FirstClean && _position > _segment.FirstFrame && _maker.HasPrepared;
 
@@ -205,7 +206,8 @@ public sealed class Wal : IDisposable
     /// </summary>
     public bool PumpBackground()
     {
-        // Finish recovery's writes first, because an old segment may be removed only once the last frame is durable.
+        // First finish the writes that recovery postponed on a full disk. An old segment may be removed only once the
+        // log's last frame is durable.
         if (_postponed is { } writes)
         {
             if (writes.TryRun() is not null)
@@ -227,14 +229,16 @@ public sealed class Wal : IDisposable
     internal void BeginErasing() => _segments.FirstClean = _maker.NextId;
 
     /// <summary>
-    /// Returns whether a checkpoint may create a hard link to a segment, which is then never recycled. Either way,
-    /// the next new segments are made linkable. Background thread only.
+    /// Reserves a segment so that a checkpoint can hard-link it, or returns false if that is not allowed. A reserved
+    /// segment is never recycled. In both cases, this requests that the next new segments be created in a form that
+    /// allows hard links. Background thread only.
     /// </summary>
     internal bool TryReserveForLink(WalSegment segment)
     {
         lock (_segments.Gate)
         {
-            // The newest segment is still being written, and those before FirstClean may hold purged values.
+            // Never hard-link the newest segment, which is still being written, or a segment before FirstClean, which
+            // may hold purged values.
             var isAllowed = segment is { IsLinkable: true, IsDamaged: false }
                 && segment.Id < _segments.Newest && segment.Id >= _segments.FirstClean;
             segment.MayBeLinked |= isAllowed;
@@ -452,7 +456,9 @@ public sealed class Wal : IDisposable
         return handOvers;
     }
 
-    /// <summary>The state of every group after the frame, including groups that have no part in it.</summary>
+    /// <summary>
+    /// Returns each group's state as of the frame being built, including groups that the frame does not change.
+    /// </summary>
     private SlotState StateWithFrame() => new(_end.Number, _end.Hash, [.. _groups.Select(log =>
         _parts.Find(part => part.Log == log) is { } part
             ? new GroupState(log.Id, part.Last, part.Part.HardState)

@@ -25,7 +25,7 @@ public sealed class S3BackupTests : IAsyncLifetime
 
     [Fact]
     [Trait("Tier", "System")]
-    public async Task Large_backup_is_sent_in_parts_and_restored_through_errors_and_broken_connections()
+    public async Task Multipart_backup_and_its_restore_succeed_despite_server_errors_and_broken_connections()
     {
         await StartNodeAsync();
         for (var key = 0; key < 9; key++)

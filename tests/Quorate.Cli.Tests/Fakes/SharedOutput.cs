@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Cli.Tests.Fakes;
 
-/// <summary>Written by a command while a test reads it.</summary>
+/// <summary>An output stream that a test can read while a command is still writing to it.</summary>
 internal sealed class SharedOutput : MemoryStream
 {
     private readonly Lock _gate = new();

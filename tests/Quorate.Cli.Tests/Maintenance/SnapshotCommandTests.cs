@@ -172,7 +172,8 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
         BoltEntry marker = new(RevisionKey(revision), default);
         await AssertHashedAsync(version, marker);
 
-        // The empty entry survives writes and compactions, and the next backup has it at the same position.
+        // The empty marker entry from the restore survives writes and compactions, and the next backup has it at the
+        // same position.
         await TestRun.OfAsync(["put", "c", "1", .. at]);
         await TestRun.OfAsync(["compact", $"{revision + 1}", .. at]);
         await TestRun.OfAsync(["snapshot", "save", Saved, .. at]);

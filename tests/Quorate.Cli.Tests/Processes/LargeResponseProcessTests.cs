@@ -6,7 +6,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Cli.Tests.Processes;
 
-/// <summary>Small transactions whose responses would not fit in the heap of a real node.</summary>
+/// <summary>Sends a real node small transaction requests whose responses would not fit in its heap.</summary>
 [UnsupportedOSPlatform("windows")]
 [Trait("Tier", "System")]
 public sealed class LargeResponseProcessTests

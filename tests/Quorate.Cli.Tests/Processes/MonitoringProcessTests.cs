@@ -73,7 +73,8 @@ public sealed class MonitoringProcessTests
 
     private static string UrlIn(string line) => line.Split(' ')[^1].TrimEnd('.');
 
-    // OTLP encodes names as plain text.
+    // Starts a fake OTLP collector that passes on each request body as text. Tests can search that text for span names
+    // without decoding the protobuf.
     private static async Task<WebApplication> StartCollectorAsync(
         ChannelWriter<string> exports, string grpcStatus = "0")
     {

@@ -32,7 +32,8 @@ public sealed class TroubleTests(ThreeMembers pair) : IClassFixture<ThreeMembers
         // Match only the message, because the status code differs between etcd versions.
         await ExpectAsync(": etcdserver: rpc not supported for learner", Read, learner);
 
-        // The add request reuses a member's URL, so retries cannot succeed before the killed node is noticed.
+        // The add request is retried until the cluster notices the killed node. It reuses an existing member's URL, so
+        // that the earlier attempts fail too, instead of adding a member.
         cluster.Nodes[1].Kill();
         add.IsLearner = false;
         await ExpectAsync("Unavailable: etcdserver: unhealthy cluster", add, first);

@@ -44,8 +44,9 @@ internal static class RequestChecks
         }
     }
 
-    // The gateway accepts more than protobuf's parser and reads large numbers exactly, so the two are compared on the
-    // JSON that protobuf writes for the message.
+    // The gateway's parser cannot be compared with protobuf's on arbitrary JSON: it accepts more and reads large
+    // numbers exactly. Instead, format the parsed request with protobuf, and check that the gateway reads it back
+    // unchanged.
     private static void CheckJson(JsonElement json)
     {
         var request = (TxnRequest)JsonRequests.Fill(new TxnRequest(), json);

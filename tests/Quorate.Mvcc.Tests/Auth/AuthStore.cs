@@ -10,7 +10,10 @@ internal static class AuthStore
     public static StoreDriver NewSecuredStore(params KeyPermission[] permissions) =>
         NewSecuredStore(FeatureLevels.Latest, permissions);
 
-    /// <summary>Creates the same store as the other overload, at a given feature level.</summary>
+    /// <summary>
+    /// Creates a store at the given feature level with authentication enabled, and a user "alice" whose role "app" has
+    /// the permissions.
+    /// </summary>
     public static StoreDriver NewSecuredStore(uint level, params KeyPermission[] permissions)
     {
         var store = new StoreDriver();

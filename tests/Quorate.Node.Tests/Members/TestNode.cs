@@ -66,7 +66,9 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
 
     public bool Leads => _host?.Raft.Role == RaftRole.Leader;
 
-    /// <summary>The number of identity changes requested, by an invitation or through the host.</summary>
+    /// <summary>
+    /// How many identity changes were requested, by an invitation to another cluster or by a call to the host.
+    /// </summary>
     public int Steps { get; private set; }
 
     /// <summary>The number of identity changes performed.</summary>

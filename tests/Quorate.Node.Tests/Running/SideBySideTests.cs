@@ -1,6 +1,8 @@
 namespace Quorate.Node.Tests.Running;
 
-/// <summary>Two startup tasks run in parallel, but fail as if they had run in sequence.</summary>
+/// <summary>
+/// Two startup tasks run in parallel, but the caller gets the same exception as if they had run in sequence.
+/// </summary>
 public sealed class SideBySideTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
@@ -18,7 +20,7 @@ public sealed class SideBySideTests
         Assert.Throws<FormatException>(() => SideBySide.Run(() => { }, () => throw new FormatException()));
 
     [Fact]
-    public void First_exception_takes_precedence_and_is_thrown_after_both_actions_end()
+    public void If_both_actions_throw_the_exception_of_the_first_action_is_thrown_after_both_end()
     {
         using var firstFails = new ManualResetEventSlim();
         var hasEnded = false;

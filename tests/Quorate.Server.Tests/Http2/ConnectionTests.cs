@@ -71,7 +71,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Repeated_header_block_is_added_to_the_hpack_table_twice()
+    public async Task Identical_header_blocks_each_add_their_own_entry_to_the_hpack_table()
     {
         byte[] remembered = [0x40, .. Header("a", "1")[1..]];
         using var wire = await OpenAsync();

@@ -144,7 +144,7 @@ internal sealed class OddCluster : IAsyncDisposable
             Report($"{name} at {node.Running.Name}, {request}:", result.Fault);
         }
 
-        // An alarm rejects writes, so it must not last for the rest of the round.
+        // The request may have raised an alarm. Clear it, or the remaining writes of this round would be rejected.
         if (result.Succeeded && name.EndsWith("alarm", StringComparison.OrdinalIgnoreCase))
         {
             await node.Running.SendAsync(HttpMethod.Delete, "/alarms?timeout=10s");

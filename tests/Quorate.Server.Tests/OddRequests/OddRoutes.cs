@@ -7,7 +7,7 @@ using Quorate.Server.Api.Http;
 namespace Quorate.Server.Tests.OddRequests;
 
 /// <summary>
-/// Generates odd requests for every route and method of the HTTP API. The test fails if this class defines no inputs
+/// Generates fuzzed requests for every route and method of the HTTP API. The test fails if this class defines no inputs
 /// for a route.
 /// </summary>
 internal sealed class OddRoutes(OddValues values)

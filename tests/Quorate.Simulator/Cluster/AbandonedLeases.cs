@@ -17,12 +17,13 @@ internal sealed class AbandonedLeases(SimCluster cluster, SimRandom random) : IP
     private const long ProbeSeconds = 8;
     private const long RestartAfterUs = 5_000_000;
 
-    // The time that the lease clock may lose: a round trip or two per transfer, and a checkpoint interval plus the
-    // reconnect per restart.
+    // How much each event may delay lease expiry. A leadership transfer costs a round trip or two. A restart costs a
+    // checkpoint interval plus the time to reconnect.
     private const long TransferCostUs = 100_000;
     private const long RestartCostUs = 1_500_000;
 
-    // Limits the wait for expiry if there is no leader. With a leader, the lease time checker enforces its own limit.
+    // How long to wait for expiry beyond the longest TTL. This matters only if there is no leader: with a leader,
+    // Checker.LeaseTimes enforces its own deadline.
     private const long LateSeconds = 4;
     private const double SlowestClock = 0.95;
     private bool _movesLeaders;

@@ -25,8 +25,8 @@ internal sealed class RevisionModel(FaultTable table)
 
     /// <summary>Applies the next entry.</summary>
     /// <param name="command">Its command, if any.</param>
-    /// <param name="head">Has the request id.</param>
-    /// <param name="stamp">The stamp in its header.</param>
+    /// <param name="head">The command's header, which has the request id.</param>
+    /// <param name="stamp">The time and author in that header.</param>
     /// <param name="endedLease">The lease that it ends according to <see cref="ModelStore"/>, or 0.</param>
     public void Apply(Command? command, CommandHead head, RevisionStamp stamp, long endedLease)
     {
@@ -134,8 +134,8 @@ internal sealed class RevisionModel(FaultTable table)
         }
     }
 
-    // Finds the lowest compact revision that leaves only current versions. A put is dropped at the revision that
-    // replaces it, and a delete at the next revision.
+    // Raises the compact revision just enough to leave only the current versions of the keys. An old value is dropped
+    // by compacting at the revision that replaced it, and a tombstone by compacting one revision after it.
     private void Purge(KeySpan keys)
     {
         table.Count(FaultKind.HistoryPurged);

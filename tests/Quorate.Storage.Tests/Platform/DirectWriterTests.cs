@@ -42,7 +42,7 @@ public sealed class DirectWriterTests : IDisposable
 
         var isWritten = writer.TryWrite(0, [new byte[Page]]);
 
-        // Linux reports this name for all ext file systems. Others may not support direct I/O.
+        // The write must succeed on ext2, ext3 and ext4. Other file systems may not support direct I/O.
         Assert.True(isWritten || !new DriveInfo(_root).DriveFormat.StartsWith("ext", StringComparison.Ordinal));
         Assert.Equal(isWritten ? Page : 0, RandomAccess.GetLength(handle));
         Assert.Empty(File.ReadAllBytes(PathOfFile));

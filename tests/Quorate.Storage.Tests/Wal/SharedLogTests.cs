@@ -104,7 +104,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Damage_in_the_record_of_one_group_stops_them_all()
+    public void Damaged_record_of_one_group_prevents_opening_the_whole_log()
     {
         var log = new SharedLog();
         log.Begin(A, 1).Begin(B, 1).Write();

@@ -16,7 +16,10 @@ internal sealed record ImportPlan(IReadOnlyList<ImportChange> Changes, int Uncha
     // Up to this many keys are read one by one, because the range between them may hold the whole store.
     private const int SingleReadsMax = 128;
 
-    /// <summary>Compares in a transaction. Keys in <paramref name="pruned"/> that the file lacks are deleted.</summary>
+    /// <summary>
+    /// Compares the file with the store inside the given transaction. The plan also deletes every stored key in the
+    /// range <paramref name="pruned"/> that the file lacks.
+    /// </summary>
     public static async Task<ImportPlan> ComputeAsync(
         ImportSource source, KeyRange? pruned, ITransaction transaction, CliContext context,
         CancellationToken cancellationToken)
@@ -33,7 +36,8 @@ internal sealed record ImportPlan(IReadOnlyList<ImportChange> Changes, int Uncha
             {
                 var (old, wanted) = (source.Digest(stored.Value.Span), changes.GetValueOrDefault(stored.Key)?.New);
 
-                // A key with a lease counts as changed even if its value is equal. Rewriting it keeps it from expiring.
+                // A key with a lease counts as changed even if its value is equal: the import must rewrite the key
+                // without the lease, or the key would expire.
                 if (wanted?.Hash == old.Hash && stored.Lease.Value == 0)
                 {
                     changes.Remove(stored.Key);

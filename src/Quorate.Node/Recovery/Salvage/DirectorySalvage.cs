@@ -179,7 +179,7 @@ internal sealed class DirectorySalvage
         }
         catch (StateFormatException) when (!isIntact)
         {
-            // The check above has reported the damage.
+            // The snapshot is damaged, which the call to Files.Check above has already reported.
         }
         catch (StateFormatException fault)
         {

@@ -6,7 +6,10 @@ namespace Quorate.Server.Services;
 /// <summary>A page of changes or differences; see <see cref="VersionSelection"/>.</summary>
 internal sealed record TransitionPage(ReadPoint At, KeyTransition[] Items, byte[] Cursor, long From, long To);
 
-/// <summary>The state after a purge, and how many keys it matched, including deleted ones.</summary>
+/// <summary>
+/// The store's revision and compact revision after a purge, and how many keys the purge matched, including deleted
+/// ones.
+/// </summary>
 internal sealed record PurgeResult(Revision At, Revision Compacted, long Matched);
 
 /// <summary>Reads and purges history, including what policies keep across compactions.</summary>
@@ -27,11 +30,13 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
         ReadPageAsync(
             query, onlyReadable ? Privilege.AnyUser : Privilege.Read([query.Keys]), ChangeListing.Select, options);
 
-    /// <summary>Reads a page of differences between two points, or of the keys at one point.</summary>
+    /// <summary>
+    /// Reads a page of the differences between two points in history (revisions or times), or of the keys at one point.
+    /// </summary>
     public ValueTask<Outcome<TransitionPage>> DiffAsync(HistoryQuery query, CallOptions options) =>
         ReadPageAsync(query, Privilege.Read([query.Keys]), DiffListing.Select, options);
 
-    /// <summary>Reads one key as it was at a point.</summary>
+    /// <summary>Reads one key as of a given revision or time.</summary>
     public async ValueTask<Outcome<Found>> GetAsync(byte[] key, StorePoint at, CallOptions options)
     {
         if (!(await DiffAsync(new(new KeySpan(key)) { To = at }, options)).TryGet(out var page, out var error))
@@ -43,7 +48,9 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
         return new Found(found is not null, found ?? default, page.At with { Revision = new(page.To) });
     }
 
-    /// <summary>Starts to read a range as it was at a point. A revision from a cursor overrides the point.</summary>
+    /// <summary>
+    /// Starts to read a range as of a given revision or time. A revision from a paging cursor takes precedence.
+    /// </summary>
     public async ValueTask<Outcome<RangeReading>> RangeAsync(RangeQuery query, StorePoint at, CallOptions options)
     {
         at = query.Revision > 0 ? StorePoint.AtRevision(query.Revision) : at;

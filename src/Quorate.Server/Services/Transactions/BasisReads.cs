@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Reads at a transaction's <see cref="Basis"/> without contacting other members. It keeps no state between calls: a
-/// basis with uncommitted entries is recomputed for each read until they are applied.
+/// Reads from a transaction's <see cref="Basis"/> (the fixed state that it sees) without contacting other members.
+/// Nothing is kept between calls: if that state includes log entries that are not applied yet, each read replays them.
 /// </summary>
 internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts attempts)
 {
@@ -30,8 +30,8 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
     }
 
     /// <summary>
-    /// Returns a transaction base state that includes this member's whole log. Returns null if the log is too far ahead
-    /// of the view, or if applying its entries needs an unreadable value.
+    /// Returns the state that a transaction would read if this member's whole log were applied, committed or not.
+    /// Returns null if the log is too far ahead of the view, or if applying its entries needs an unreadable value.
     /// </summary>
     public async ValueTask<Basis?> FindEndOfLogAsync(ReadView view, CallOptions options)
     {

@@ -58,7 +58,8 @@ internal sealed partial class Http2Sender
             body = LargeBodyOf(stream);
         }
 
-        // Continue even if the reservation fails: the rest of the body is often much shorter, and may still fit.
+        // Continue even if the reservation fails: the rest of the body is often much shorter than the amount requested
+        // here, and may still fit in the memory budget.
         await body.ReserveAsync(stream.Held + bytes, cancellationToken);
     }
 
@@ -76,7 +77,7 @@ internal sealed partial class Http2Sender
     }
 
     // Whether a request exceeds its connection's memory limit. Small requests such as lease renewals are exempt,
-    // because their bodies use less memory than their streams.
+    // because such a body takes less memory than the state of the stream that carries it.
     private bool IsTooMuch(long ofStream) => _held > HeldBytesMax && ofStream >= SendBacklog.LargeBytes;
 
     private bool TryChargeCall(Http2Stream stream)

@@ -3,8 +3,9 @@ using Quorate.Node;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// Tracks a connection's open streams and writes all its output. Thread-safe; no handler runs under its lock. Output
-/// within one <see cref="Burst"/> is sent in a single write, and long bodies are interleaved frame by frame.
+/// Tracks a connection's open streams and writes all its output. Thread-safe; no handler runs under its lock. The
+/// output of one <see cref="Burst"/> (a thread's work for one socket read or finished fsync) is sent in a single write.
+/// Long bodies are interleaved frame by frame.
 /// </summary>
 internal sealed partial class Http2Sender : IThreadPoolWorkItem
 {
