@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Bounds the stored values that the compares of a transaction read during apply, where every later write waits for
-/// them. It is checked before the transaction is proposed, and reads no value itself.
+/// Limits how much stored data a transaction's compares may read, because those reads happen during apply and delay
+/// every later write. The cost is estimated before the transaction is proposed, without reading any value.
 /// </summary>
 /// <remarks>Both branches count, since the one that is taken is known only at apply.</remarks>
 internal unsafe struct CompareCost
@@ -10,7 +10,7 @@ internal unsafe struct CompareCost
     /// <summary>The most values that compares over ranges may read.</summary>
     public const int ValuesMax = 1024;
 
-    /// <summary>The most bytes that all compares may read.</summary>
+    /// <summary>The most bytes of stored values that the compares of one transaction may read in total.</summary>
     public const int BytesMax = 32 << 20;
 
     private long _values;
@@ -18,7 +18,10 @@ internal unsafe struct CompareCost
 
     private readonly bool IsOver => _values > ValuesMax || _bytes > BytesMax;
 
-    /// <summary>Whether a transaction may compare more stored bytes than it contains.</summary>
+    /// <summary>
+    /// Whether the cost of a transaction's compares depends on the stored data, instead of being bounded by the size of
+    /// the request.
+    /// </summary>
     public static bool DependsOnStore(Command command) => command switch
     {
         TxnCommand txn =>
@@ -27,7 +30,9 @@ internal unsafe struct CompareCost
         _ => false,
     };
 
-    /// <summary>Whether a transaction would exceed a limit if it were applied to a view.</summary>
+    /// <summary>
+    /// Whether a transaction's compares would exceed <c>ValuesMax</c> or <c>BytesMax</c>, given the data in the view.
+    /// </summary>
     public static bool IsTooHigh(Command command, ReadView view)
     {
         var cost = default(CompareCost);

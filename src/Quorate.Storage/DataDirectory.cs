@@ -82,7 +82,9 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Whether the log and snapshots are still in directory format 1; see <see cref="Migrate"/>.</summary>
     internal bool NeedsMigration => _content.IsFormat1;
 
-    /// <summary>The file in which a recovery would keep the current identity.</summary>
+    /// <summary>
+    /// The name of the file to which a cluster recovery copies the current identity before replacing it.
+    /// </summary>
     internal string KeptIdentityName => DirectoryInventory.KeptNameOf(_content.Life);
 
     private DirectoryInventory Inventory => new(_files, Path, _facts);
@@ -152,8 +154,8 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Atomically gives the directory a new identity, log and snapshots. The old contents are removed unless a recovery
-    /// retains them. The log must no longer be in use.
+    /// Atomically gives the directory a new identity, log and snapshots. The old files are deleted, except when a
+    /// cluster recovery keeps them. The caller must have stopped using the old log.
     /// </summary>
     /// <exception cref="StorageException">
     /// The change failed. When reopened, the directory has either its old or its new state, intact.
@@ -167,8 +169,8 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Restarts the same member with an empty log, after the log or the state before it was lost. It is atomic, like
-    /// <see cref="Begin"/>. The old files are kept for inspection.
+    /// Gives the member an empty log under the same identity, after it has lost its log or the snapshot that the log
+    /// builds on. The change is atomic, like <see cref="Begin"/>. The old files are kept for inspection.
     /// </summary>
     /// <param name="left">What is still known for certain about the member.</param>
     /// <param name="damage">What was lost.</param>
@@ -190,7 +192,9 @@ public sealed class DataDirectory : IDisposable
             damage.Path, $"{damage.What}; this member restarts with an empty log and catches up from the leader"));
     }
 
-    /// <summary>Deletes what <see cref="BeginAgain"/> has kept. Returns whether there was anything.</summary>
+    /// <summary>
+    /// Deletes the damaged files that <see cref="BeginAgain"/> kept for inspection. Returns whether there were any.
+    /// </summary>
     internal bool RemoveDamaged() => Inventory.RemoveDamaged(_content.Life);
 
     /// <summary>Joins a cluster under a new id and name, with an empty log; see <see cref="Begin"/>.</summary>
@@ -313,7 +317,8 @@ public sealed class DataDirectory : IDisposable
             }
             catch (StorageException)
             {
-                // Delete the partly migrated files, because the earlier version may need their space to run again.
+                // Delete the partly migrated files, so that the previous Quorate release has the disk space to run
+                // again.
                 Inventory.Clean(_content.Life);
                 throw;
             }
@@ -495,8 +500,8 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    // Reads the peers file, which holds the peers' directory ids from before the Raft log recorded them. If the file is
-    // lost, each id is recorded again at the next contact with that peer.
+    // Reads the peers file. It holds the ids of the peers' data directories, as this member learned them before they
+    // were recorded in the Raft log. If the file is lost, each id is learned again at the next contact with that peer.
     private void ReadPeers()
     {
         var name = _content.Life.Peers;
@@ -521,8 +526,8 @@ public sealed class DataDirectory : IDisposable
         return DamageCheck.ReadAll(file);
     }
 
-    // Writes the recovery note and a copy of the current identity. After a crash before the identity is replaced,
-    // neither is used.
+    // Records a cluster recovery and saves a copy of the current identity. If the process crashes before the identity
+    // is replaced, both the record and the copy are ignored.
     private void NoteRecovery(RecoveryNote recovery)
     {
         var notes = RecoveryNotes.ToBytes([.. ReadRecoveries(), recovery]);

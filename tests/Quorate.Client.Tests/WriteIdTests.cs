@@ -78,7 +78,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Outcome_stays_unknown_if_the_response_needs_compacted_history()
+    public async Task Outcome_of_a_retried_write_stays_unknown_if_the_requested_previous_value_was_compacted()
     {
         _proxy.AfterFirst = async () => await Other.CompactAsync((await Other.GetAsync(_key)).Header.Revision);
 
@@ -90,7 +90,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     [InlineData(0L)]
     [InlineData(-1L)]
     [InlineData(null)]
-    public async Task Write_is_not_resent_to_an_older_cluster_or_etcd(long? floor)
+    public async Task Write_is_not_resent_to_a_server_that_does_not_support_write_ids(long? floor)
     {
         _proxy.OnDescribe = response =>
             response.WriteIdFloor = floor ?? throw new RpcException(new Status(StatusCode.Unimplemented, ""));

@@ -66,7 +66,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void A_nested_transaction_gets_the_remainder_of_the_operation_limit()
+    public void A_nested_transaction_shares_the_operation_limit_with_its_parent()
     {
         var nested = new TxnOperation.Txn(Txn(Puts("n", 28), []));
 
@@ -79,7 +79,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void Range_operations_are_limited_across_nesting()
+    public void Limit_on_range_operations_applies_to_the_total_of_all_nested_transactions()
     {
         var compare = Compare("a") with { RangeEnd = Bytes("z") };
         var read = new TxnOperation.Range(new RangeQuery(Bytes("a"), Bytes("z")));
@@ -99,7 +99,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void All_operations_are_limited_across_nesting()
+    public void Limit_on_total_operations_includes_those_of_nested_transactions()
     {
         // 32 nested transactions and their 32 * 511 operations make 16,384.
         var read = new TxnOperation.Range(new RangeQuery(Bytes("a")));
@@ -142,7 +142,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void All_keys_may_be_deleted_and_rewritten()
+    public void A_transaction_may_delete_all_keys_and_then_put_a_key()
     {
         Assert.Null(CommandValidator.Validate(Txn([Delete("\0", "\0"), Op(Put("a"))], [])));
     }

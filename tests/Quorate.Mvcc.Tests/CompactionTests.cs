@@ -18,7 +18,7 @@ public sealed class CompactionTests
             most = Math.Max(most, store.State.Stats.NativeBytes);
         }
 
-        // There are 2,000 live keys of about 350 bytes, and at most half of each chunk is history.
+        // 4 MiB is enough for 2,000 live keys of about 350 bytes, even if old versions fill half of each memory chunk.
         Assert.InRange(most, 0, 4 << 20);
         Assert.Equal(2_000, store.State.Stats.Keys);
 
@@ -89,7 +89,7 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void A_view_from_before_a_compaction_holds_only_what_it_can_see()
+    public void An_open_view_does_not_keep_versions_written_after_it_from_being_reclaimed()
     {
         using var store = new StoreDriver(Small);
         Overwrite(store, keys: 100, puts: 5_000, seed: 3);
@@ -105,7 +105,7 @@ public sealed class CompactionTests
             store.CompactFully();
         }
 
-        // Ten times as much was written since, and the open view retains none of that history.
+        // Ten times as much data was written after the view was opened, yet memory use has barely grown.
         Assert.InRange(store.State.Stats.RecordBytesAllocated, seen, seen + (16 * Small.ChunkBytes));
         Assert.Equal(before, Texts(view.Range(history)));
         view.Dispose();
@@ -147,7 +147,7 @@ public sealed class CompactionTests
         var steps = 0;
         for (var before = Written(); store.State.CompactStep(step); steps++)
         {
-            // Moving a key also updates the index, so it costs a record location and a share of a node.
+            // The 400 extra bytes allow a step to exceed its limit by about one record.
             var after = Written();
             Assert.InRange(before - after, 0, step + 400);
             before = after;
@@ -158,7 +158,7 @@ public sealed class CompactionTests
         long Written() => store.State.Stats.RecordBytes;
     }
 
-    // Views of every age read their own revisions while chunks are rewritten in small steps under them.
+    // Views opened at different times must keep returning the same data while compaction rewrites memory chunks.
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -220,7 +220,7 @@ public sealed class CompactionTests
         store.Apply(new CompactCommand());
         store.CompactFully();
 
-        // 200 chunks were written. Each compaction merges the chunks that the previous one left small.
+        // 200 chunks were written, but few remain, because each compaction merges the small chunks left by the last.
         Assert.InRange(store.State.Table.Log.Count, 1, 40);
     }
 
@@ -277,7 +277,7 @@ public sealed class CompactionTests
         var random = new Random(seed);
         for (var i = 1; i <= 1_500; i++)
         {
-            // One write in ten picks from a larger key set, so that a chain links versions of very different ages.
+            // One write in ten picks from a larger key set, so that some keys have long gaps between their versions.
             var key = random.Next(10) == 0 ? random.Next(400) : random.Next(20);
             foreach (var store in new[] { rewritten, untouched })
             {

@@ -122,7 +122,7 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void A_table_that_is_absent_is_empty()
+    public void A_table_that_is_missing_from_a_snapshot_is_loaded_as_empty()
     {
         using var store = new StoreDriver();
         store.Put("k", "v");

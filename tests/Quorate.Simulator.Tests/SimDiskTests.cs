@@ -56,7 +56,7 @@ public sealed class SimDiskTests
     }
 
     [Fact]
-    public void Unsynced_writes_are_kept_dropped_and_torn()
+    public void Power_failure_may_keep_drop_or_tear_an_unsynced_write()
     {
         var lengths = new SortedSet<int>();
         for (var seed = 0UL; seed < 200; seed++)

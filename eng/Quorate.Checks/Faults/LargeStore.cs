@@ -9,9 +9,10 @@ namespace Quorate.Checks;
 /// <summary>
 /// Checks that a node holds and serves more data than it has memory. One node is filled with values of 0.1 to 4 KiB. It
 /// then serves puts, gets, ranges, a watch from the first revision and a backup, restarts after kill -9, and brings a
-/// new member up to date, from which every key is read back. --restore also starts a node from the backup.
-/// Each process runs in its own memory cgroup. Where none can be created, with --no-cgroup and in the short form,
-/// anonymous memory is compared with the limit instead. Files are evicted from the page cache before they are read.
+/// new member up to date, from which every key is read back. --restore also starts a node from the backup. Each process
+/// runs in its own memory cgroup, except with --no-cgroup, in a short run, or if none can be created. Without a cgroup,
+/// the check compares the process's anonymous memory with the limit. Files are evicted from the page cache before they
+/// are read.
 /// </summary>
 internal sealed class LargeStore(CheckContext context) : ICheck
 {
@@ -241,7 +242,7 @@ internal sealed class LargeStore(CheckContext context) : ICheck
         _revision = _filledRevision + Overwritten().Count();
     }
 
-    // Half of the gets read the revision before the overwrites.
+    // Half of the gets are historical reads, at the revision from before any key was overwritten.
     private Task CheckGetsAsync(ClusterNode node) => ForEachAsync(Enumerable.Range(0, 10_000), 64, async number =>
     {
         var (key, isOld) = (Random.Shared.Next(_keys), number % 2 == 0);

@@ -4,8 +4,9 @@ using System.Net;
 namespace Quorate.Cli.Common;
 
 /// <summary>
-/// The resolver's settings, as in resolv.conf(5). DnsClient ignores the search list, although in Kubernetes a domain is
-/// usually a bare service name, and it finds no name server where loopback is the only interface.
+/// The DNS settings from resolv.conf(5). They are parsed here because the DnsClient library has two gaps. It ignores
+/// the search list, which bare Kubernetes service names need. It also finds no name server on a machine whose only
+/// interface is loopback.
 /// </summary>
 /// <param name="Suffixes">The domains that are appended to a relative name.</param>
 /// <param name="Dots">A name with at least this many dots is tried as it is first (<c>ndots</c>).</param>

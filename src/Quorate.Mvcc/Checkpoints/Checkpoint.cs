@@ -5,7 +5,7 @@ internal sealed class Checkpoint : IDisposable
 {
     private readonly List<ISegmentFile> _files = [];
 
-    /// <summary>Opens the segments of a root. Throws if one is missing.</summary>
+    /// <summary>Opens every segment file that <paramref name="root"/> lists. Throws if one is missing.</summary>
     public Checkpoint(CheckpointRoot root, IRecordStore store)
     {
         Root = root;

@@ -31,8 +31,8 @@ internal readonly ref struct PutReader
     public bool PrevKv => (_flags & CommandFormat.PrevKvFlag) != 0;
 
     /// <summary>
-    /// The length of the header if a payload is a put of a known version without a request id, as most commands are;
-    /// otherwise 0. Its body may still be malformed.
+    /// Returns the offset of the body if the payload is the most common command: a put of a known version without a
+    /// request id. Otherwise returns 0. The body is not validated.
     /// </summary>
     public static int FindPlainBody(ReadOnlySpan<byte> payload) => payload switch
     {
@@ -51,7 +51,9 @@ internal readonly ref struct PutReader
         put.Key.Span,
         put.Value.Span);
 
-    /// <summary>Reads the body that follows the head and fills <paramref name="body"/> exactly.</summary>
+    /// <summary>
+    /// Parses a put from the bytes after the command header. Returns false if they are malformed or have trailing data.
+    /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> body, out PutReader put)
     {
         put = default;

@@ -55,7 +55,7 @@ internal unsafe struct KeyCursor
         return cursor;
     }
 
-    /// <summary>Whether two cursors of the same root are at the same position.</summary>
+    /// <summary>Whether two cursors over the same version of the index are at the same position.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly bool IsAt(in KeyCursor other) => _leaf == other._leaf && (_leaf is null || _at == other._at);
 
@@ -70,8 +70,8 @@ internal unsafe struct KeyCursor
     }
 
     /// <summary>
-    /// Moves to the next leaf, or to <paramref name="end"/> if that comes first, and returns how many of the entries
-    /// that it passed are not tombstones. It reads no records.
+    /// Skips the rest of this leaf, stopping early at <paramref name="end"/>. Returns the number of skipped entries
+    /// that are not tombstones, using only the index.
     /// </summary>
     public int PassLeaf(in KeyCursor end, out int passed)
     {

@@ -43,8 +43,8 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         var realMs = time.NowMs;
         _progress = state.Applied.Index == _progress.Index ? _progress : (state.Applied.Index, realMs);
 
-        // While leases exist, lease checkpoints keep the applied index advancing. If it stops, renewals cannot commit
-        // either: the disks are stalled or full, or this member's leader has no quorum.
+        // While leases exist, periodic lease checkpoint entries keep the applied index advancing. If the index stops
+        // advancing, renewals cannot commit either (stalled or full disks, or no quorum), so the clock must pause.
         var isStalled = state.FeatureLevel >= LeaseCheckpoints.Empty.Level && state.Tables.Leases.Leases.Count > 0
             && realMs - _progress.RealMs > 2 * CheckpointMs;
         IsRunning = !isStalled && IsInContact(raft);
@@ -90,9 +90,9 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         var ageMs = _entries.AgeMs(lease.RenewedAt, NowMs);
         if (checkpoints.AgeMs(lease) is { } checkpointedMs)
         {
-            // The replicated age is the same on all members, but slightly too low: it counts from the first checkpoint
-            // after the renewal. So use the locally measured age, limited to between 0 and MarkMs above the replicated
-            // age.
+            // The age according to the replicated checkpoints is the same on all members. It is slightly too low,
+            // because it starts at the first checkpoint after the renewal. So use the locally measured age, but clamp
+            // it to stay close to the replicated one.
             var replicatedMs = checkpointedMs + ReplicatedMs(checkpoints) - checkpoints.ClockMs;
             ageMs = Math.Clamp(ageMs, replicatedMs, replicatedMs + MarkMs);
         }

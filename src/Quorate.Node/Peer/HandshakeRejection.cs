@@ -17,7 +17,10 @@ internal readonly record struct HandshakeRejection(RefusedBecause Because, strin
     public bool MayPass => IsOfAnother
         || Because is RefusedBecause.Joining or RefusedBecause.Unconfigured or RefusedBecause.EarlierProcess;
 
-    /// <summary>Whether the rejection concerns the member itself rather than one connection.</summary>
+    /// <summary>
+    /// Whether the member would be rejected on any connection, because it has lost acknowledged state or another
+    /// process is running as the same member.
+    /// </summary>
     public bool IsOfMember => Because is RefusedBecause.WentBack or RefusedBecause.Twin;
 
     public void Write(PeerBuffer target)

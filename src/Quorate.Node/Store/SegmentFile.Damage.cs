@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <content>Read errors, damage, and the copies that stand in for damaged values.</content>
+/// <content>Handles read errors and damaged values, and serves intact copies in place of those values.</content>
 internal sealed partial class SegmentFile
 {
     private const int BlockBytes = 4096;
@@ -20,7 +20,10 @@ internal sealed partial class SegmentFile
     /// <inheritdoc/>
     public SegmentDamage Damage => Faults?.Damage ?? SegmentDamage.None;
 
-    /// <summary>Makes reads on this thread wait for a repair. Only for threads that exist to run slow reads.</summary>
+    /// <summary>
+    /// From now on, a read on this thread that finds a damaged value waits for its repair. Call it only on threads that
+    /// are dedicated to slow reads.
+    /// </summary>
     public static void WaitForRepairsOnThisThread() => _waitsForRepair = true;
 
     /// <inheritdoc/>

@@ -5,7 +5,10 @@ public static class TypedCommand
 {
     private const string NoUrl = "URL";
 
-    /// <summary>How to empty a node whose data may exist nowhere else, without creating another cluster.</summary>
+    /// <summary>
+    /// Advice for an operator: how to restart a node empty, without deleting its old data or bootstrapping a new
+    /// cluster.
+    /// </summary>
     internal const string SetDataAside =
         "restart it with --bootstrap never and a new --data-dir and keep the old one, which may hold the only copy of "
         + "its data";
@@ -16,7 +19,10 @@ public static class TypedCommand
     public static string Add(string name, IReadOnlyList<string> peerUrls) =>
         $"quorate member add {Word(name)} --peer-urls {Urls(peerUrls)}";
 
-    /// <summary>The command that replaces a member with a running node. It is run against another member.</summary>
+    /// <summary>
+    /// The command that replaces a member with a running node. It must be sent to a member other than the one being
+    /// replaced.
+    /// </summary>
     /// <param name="old">The member.</param>
     /// <param name="peerUrls">Where the node is reached.</param>
     /// <param name="name">The node's name, where it is not the member's.</param>

@@ -35,7 +35,8 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     }
 
     /// <summary>
-    /// Called under the lock when the WAL needs another preallocated segment: it has used one, or none has space.
+    /// Requests another preallocated WAL segment. Called under the lock when a write starts a new segment, or when the
+    /// next frame fits in no available segment.
     /// </summary>
     public Action? SegmentWanted { get; set; }
 
@@ -82,7 +83,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
             isWriting = _writing;
         }
 
-        // The log thread must not run the node loop inline while another write is waiting for it.
+        // If another write has been submitted, this thread must perform it next, so it must not run the node loop.
         foreach (var (group, upTo) in write.HandOvers)
         {
             WriterOf(group).Inbox.PostPersisted(upTo, mayRunLoop: !isWriting);
@@ -107,7 +108,10 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
         }
     }
 
-    /// <summary>Retries writes that had no space, after the background loop has worked on a segment.</summary>
+    /// <summary>
+    /// Retries writes that are waiting for a WAL segment. Called after each step of background WAL maintenance, which
+    /// may have prepared one.
+    /// </summary>
     public void SegmentsChanged()
     {
         lock (Gate)
@@ -153,20 +157,22 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
         }
         else if (!_wal.NoRoom)
         {
-            // On a full disk every tick already tries to allocate a segment, so new writes need not request one.
+            // Request a segment only if the disk is not full. On a full disk, every tick already retries the
+            // allocation.
             SegmentWanted?.Invoke();
         }
     }
 
     /// <summary>
-    /// Retries a frame that found the disk full, or seals an idle log with an empty frame. The caller holds the lock.
+    /// Retries a write that failed because the disk was full. Otherwise, if the log is idle, seals it by appending an
+    /// empty frame. The caller holds the lock.
     /// </summary>
     internal void Tick()
     {
         if (_stalled is { } stalled)
         {
-            // Reject proposals only if real writes are waiting for space. A stalled seal (the empty frame that an idle
-            // log writes) does not count, because a leader transfers leadership only when a real write is overdue.
+            // Reject proposals only if a Raft group has writes waiting for space. If only an idle log's empty frame has
+            // stalled, keep accepting them: the leader transfers leadership only once a group's write is overdue.
             _noRoom = _groups.Exists(static group => group.HasWrites);
             if (++_stalledTicks == RetryTicks)
             {

@@ -48,7 +48,7 @@ internal readonly struct Privilege
         _ => [],
     };
 
-    /// <summary>The first key or range that it covers, or an empty one. It allocates nothing.</summary>
+    /// <summary>The first key or range that this privilege covers; empty if there is none. Does not allocate.</summary>
     public KeySpan FirstKeys => _subject switch
     {
         Command command => FirstKeysOf(command),
@@ -75,7 +75,7 @@ internal readonly struct Privilege
     /// <summary>The privilege to view a role, which its users and the root role have.</summary>
     public static Privilege SeeRole(string name) => new(Kind.SeeRole, subject: name);
 
-    /// <summary>Whether <see cref="IsHeldBy"/> needs a view for this user.</summary>
+    /// <summary>Whether <see cref="IsHeldBy"/> must read the store to decide for this user.</summary>
     public bool NeedsView(UserPermissions user) =>
         _subject is Command command && CommandPolicy.NeedsView(user, command);
 

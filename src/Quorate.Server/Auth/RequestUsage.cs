@@ -26,8 +26,8 @@ internal record struct RequestUsage
 }
 
 /// <summary>
-/// The first one or two slash-separated segments of a key, or the key itself if it has none. It is an inline copy,
-/// because the buffer of a request is reused.
+/// A key's first one or two path segments, each ending in '/' or ':'. A key without a separator is its own prefix. The
+/// bytes are copied into the struct, because request buffers are reused.
 /// </summary>
 internal readonly struct KeyPrefix : IEquatable<KeyPrefix>
 {

@@ -12,15 +12,15 @@ internal sealed class BackupHistory(IEnumerable<SavedBackup> backups)
     public SavedBackup? Latest => _all.LastOrDefault();
 
     /// <summary>
-    /// The backups that a later one makes redundant, oldest first. A backup with a lower revision than its predecessor
-    /// shows that the disks were rolled back. Such a backup is never listed, because it is evidence of the rollback.
-    /// Earlier backups are not listed either, because they may hold the lost writes.
+    /// The backups that a later one makes redundant, oldest first. If a backup has a lower revision than its
+    /// predecessor, the cluster's disks were rolled back. That backup is excluded, to preserve the evidence. All
+    /// earlier ones are excluded too, because they may hold the lost writes.
     /// </summary>
     public IEnumerable<SavedBackup> Superseded => _all
         .Skip(Enumerable.Range(0, _all.Length).LastOrDefault(IsRollback, -1) + 1)
         .SkipLast(1);
 
-    /// <summary>The backups to delete so that this many remain.</summary>
+    /// <summary>The superseded backups that are not among the newest <paramref name="keep"/> backups.</summary>
     public IEnumerable<SavedBackup> Beyond(int keep) => Superseded.SkipLast(keep - 1);
 
     public BackupHistory With(SavedBackup backup) => new([.. _all, backup]);

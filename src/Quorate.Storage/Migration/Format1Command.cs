@@ -20,11 +20,11 @@ internal static class Format1Command
     {
         if (command is not [1, var kind, .. var body])
         {
-            // The command is too short, or has a version that format 1 could not apply either. It stays invalid.
+            // The command was invalid in format 1 (too short, or of an unknown version), so it must stay invalid.
             return command is [1] ? [2] : command.ToArray();
         }
 
-        // Version 2 adds a byte of flags to the head.
+        // Version 2 adds a flags byte to the command header.
         byte[] converted = [2, kind, 0, .. body];
         var newBody = converted.AsSpan(3);
         if (kind == Compact && body.Length == sizeof(long)

@@ -48,15 +48,21 @@ internal sealed class SegmentMaker : IDisposable
     public DiskFullException? Refused => _refused;
 
     /// <summary>
-    /// The disk space that new segments may take; null unless space is low. With a limit, only one segment is prepared
-    /// and no spare is kept. Background thread only.
+    /// The disk space that new segments may take; null unless space is low. While it is set, only one segment is
+    /// preallocated, and no trimmed segments are kept for reuse. Background thread only.
     /// </summary>
     public long? GrowthBytesMax { get; set; }
 
-    /// <summary>Whether to delete prepared segments until the writer needs one. Background thread only.</summary>
+    /// <summary>
+    /// Whether to free disk space by deleting preallocated segments, and to create one only when the writer is waiting
+    /// for it. Background thread only.
+    /// </summary>
     public bool ShedsPrepared { get; set; }
 
-    /// <summary>The newest segment when a checkpoint last wanted to link one. Background thread only.</summary>
+    /// <summary>
+    /// The id of the WAL segment that was newest when a checkpoint last asked to hard-link a segment file. The next few
+    /// segments are created in a form that allows hard links. Background thread only.
+    /// </summary>
     public ulong? LinkWantedAt { get; set; }
 
     /// <summary>The id of the next segment to prepare. Background thread only.</summary>
@@ -89,7 +95,7 @@ internal sealed class SegmentMaker : IDisposable
         {
             if (!_unfitLeaves && _prepared.TryPeek(out var next) && next.Length >= LengthFor(frameBytes, next.Block))
             {
-                // No checkpoint can have linked a segment that has no frames yet.
+                // The segment is still empty, so no checkpoint has a hard link to it.
                 (_waitingBytes, next.MayBeLinked) = (0, false);
                 return _prepared.Dequeue();
             }
@@ -99,7 +105,9 @@ internal sealed class SegmentMaker : IDisposable
         }
     }
 
-    /// <summary>Does one step. True while there is more to do now.</summary>
+    /// <summary>
+    /// Does one bounded step of creating or removing a segment. Returns true if the caller should call again at once.
+    /// </summary>
     public bool Step()
     {
         try
@@ -170,7 +178,8 @@ internal sealed class SegmentMaker : IDisposable
     }
 
     /// <summary>
-    /// Returns the length of the segment to create, or 0. A prepared segment that is too small must be removed first.
+    /// Returns the length of the segment to create now, or 0 for none. If the next prepared segment is too small or no
+    /// longer wanted, it is returned in <paramref name="unfit"/> for the caller to delete first.
     /// </summary>
     private int NeededBytes(out WalSegment? unfit)
     {
@@ -181,7 +190,7 @@ internal sealed class SegmentMaker : IDisposable
             if (_prepared.TryPeek(out var next)
                 && (next.Length < LengthFor(_waitingBytes, next.Block) || (ShedsPrepared && _prepared.Count > ahead)))
             {
-                // No later segment may be taken until this one's deletion is durable.
+                // Keep the writer from taking a later segment until the deletion of this one is durable.
                 _unfitLeaves = true;
                 unfit = _prepared.Dequeue();
                 return 0;
@@ -214,8 +223,8 @@ internal sealed class SegmentMaker : IDisposable
     {
         DeleteTemp();
 
-        // Small frames sync more slowly in a file that was not zeroed. So only the next two segments after those that
-        // were already prepared are made linkable.
+        // A segment that checkpoints may hard-link is not zeroed first, which makes small writes slower to sync. So
+        // after a checkpoint asks for a link, create only two such segments beyond those already preallocated.
         if (_nextId <= LinkWantedAt + (uint)_options.SegmentsAhead + 2 && GrowthBytesMax is null && TryAllocate(bytes))
         {
             var id = _nextId;
@@ -241,7 +250,8 @@ internal sealed class SegmentMaker : IDisposable
         return true;
     }
 
-    // Sync after each step, so that a large flush never delays the log's own writes.
+    // Zeroes the next part of the new segment, or finishes the segment. Each part is synced separately, so that one
+    // large fsync never delays the log's own writes.
     private void GoOn(IFile file)
     {
         if (_zeroed < _makingBytes)
@@ -251,7 +261,7 @@ internal sealed class SegmentMaker : IDisposable
             {
                 var piece = Math.Min(Zeros.Length, end - _zeroed);
 
-                // This overload bypasses the page cache, like the frames that will replace the zeros.
+                // This overload of Write bypasses the page cache, as the later WAL writes to this file do.
                 file.Write(_zeroed, [Zeros.AsMemory(0, piece)]);
                 _zeroed += piece;
             }
@@ -276,7 +286,8 @@ internal sealed class SegmentMaker : IDisposable
         _leaving = null;
         if (trimmed.Id < _segments.FirstClean)
         {
-            // This segment may hold purged values. Zero it in place, which needs no free disk space.
+            // The old contents may include values that a purge must erase. Overwrite them with zeros in place, which
+            // needs no free disk space.
             (_making, _makingBytes, _zeroed) = (_files.Open(TempPath, writable: true), trimmed.Length, 0);
             return;
         }
@@ -295,7 +306,7 @@ internal sealed class SegmentMaker : IDisposable
         }
         catch (StorageException)
         {
-            // Fall back to an ordinary segment, because recycling one works even on a full disk.
+            // Stop creating segments for hard links. The caller can then recycle an old one, even on a full disk.
             LinkWantedAt = null;
             DeleteTemp();
             return false;

@@ -4,7 +4,10 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Security;
 
-/// <summary>What <c>auth</c>, <c>user</c> and <c>role</c> do beyond the etcdctl transcript.</summary>
+/// <summary>
+/// Behavior of <c>auth</c>, <c>user</c> and <c>role</c> that the comparison with recorded etcdctl output does not
+/// cover.
+/// </summary>
 public sealed class AuthCommandTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     [Fact]

@@ -3,7 +3,10 @@ using Quorate.Server;
 
 namespace Quorate.Client.Tests.Nodes;
 
-/// <summary>Nodes that are started one by one, and whose election timeout outlasts a stalled machine.</summary>
+/// <summary>
+/// Test nodes that are started one by one. Their election timeout is long, so that a stall of the test machine does not
+/// cause an election.
+/// </summary>
 internal sealed class CalmNodes : IAsyncDisposable
 {
     private readonly TestCluster _cluster = new();
@@ -52,7 +55,7 @@ internal sealed class CalmNodes : IAsyncDisposable
         return node;
     }
 
-    /// <summary>A client that asks each endpoint once.</summary>
+    /// <summary>Creates a client that tries each endpoint once, without waiting for a leader to be elected.</summary>
     public QuorateClient NewClient(params string[] endpoints)
     {
         var patience = TimeSpan.FromMinutes(2);

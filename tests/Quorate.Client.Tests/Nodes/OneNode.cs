@@ -2,7 +2,7 @@ using Quorate.Server;
 
 namespace Quorate.Client.Tests.Nodes;
 
-/// <summary>One node, with a client over a socket and one within the process.</summary>
+/// <summary>A single-node fixture with two clients: one connects over a socket, the other calls in-process.</summary>
 public sealed class OneNode : IAsyncLifetime
 {
     private TestCluster _cluster = null!;

@@ -22,7 +22,7 @@ internal static class TwinQuery
     /// <summary>The whole answer to a range, as text.</summary>
     public static IEnumerable<string> Lines(RangeQuery query, List<TwinVersion> range, long revision)
     {
-        // "count_only when set returns only the count of the keys in the range."
+        // From etcd's API documentation: "count_only when set returns only the count of the keys in the range."
         var (kvs, more) = query.CountOnly ? ([], false) : Answer(query, range);
         return [$"range count={range.Count} more={more} at {revision}", .. kvs];
     }

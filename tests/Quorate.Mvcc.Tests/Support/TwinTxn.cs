@@ -6,8 +6,8 @@ internal sealed class TwinTxn(TwinStore store)
     private readonly Dictionary<TxnCommand, bool> _succeeded = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>
-    /// The first error on the path taken, before anything is written: "a txn request is atomic". Puts are validated
-    /// before reads, as observed in etcd.
+    /// Returns the first error in the branches that the transaction would run. It writes nothing, because a failed
+    /// transaction must have no effect. Puts are validated before reads, as observed in etcd.
     /// </summary>
     public ApplyError Judge(TxnCommand txn)
     {
@@ -52,8 +52,8 @@ internal sealed class TwinTxn(TwinStore store)
         };
     }
 
-    // "compare is a list of predicates representing a conjunction of terms. If the comparisons succeed, then the
-    // success requests will be processed in order." Nested ones see the store before the outermost transaction.
+    // Chooses the success branch if all compares hold, and the failure branch otherwise. The compares of nested
+    // transactions see the store as it was before the outermost transaction began.
     private void Choose(TxnCommand txn)
     {
         _succeeded[txn] = txn.Compares.All(compare =>
@@ -90,7 +90,8 @@ internal sealed class TwinTxn(TwinStore store)
         return lines;
     }
 
-    // "If revision is less or equal to zero, the range is over the newest key-value store."
+    // From etcd's API documentation: "If revision is less or equal to zero, the range is over the newest key-value
+    // store."
     private IEnumerable<string> Read(RangeQuery query)
     {
         var range = store.Range(query.Key, query.RangeEnd, query.Revision > 0 ? query.Revision : store.Visible);

@@ -48,7 +48,7 @@ public sealed class BurstTests
     }
 
     [Fact]
-    public void Caller_can_take_over_the_deferred_work_loop_while_other_deferred_work_still_runs()
+    public void Batching_scope_skips_a_work_loop_that_the_caller_took_over_and_runs_its_other_deferred_work()
     {
         var done = new List<string>();
         var pump = new SharedPump("test", _ => throw new InvalidOperationException("It ran."), fault => throw fault);
@@ -69,7 +69,7 @@ public sealed class BurstTests
     [Theory]
     [InlineData(5)]
     [InlineData(1000)]
-    public async Task Request_completes_in_a_batching_scope_only_if_it_started_in_one(int count)
+    public async Task Continuation_of_a_request_runs_in_a_batching_scope_only_if_the_request_started_in_one(int count)
     {
         var pool = new WaiterPool<ReadOutcome>();
         var (completions, told) = (new List<ReadCompletion>(), new List<Task<bool>>());

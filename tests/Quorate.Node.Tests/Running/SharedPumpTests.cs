@@ -118,7 +118,7 @@ public sealed class SharedPumpTests
     }
 
     [Fact]
-    public void Exception_during_an_inline_run_is_reported_and_not_thrown()
+    public void Exception_during_an_inline_run_goes_to_the_failure_callback_and_not_to_the_caller()
     {
         var told = new List<Exception>();
         var fault = new InvalidOperationException("broken");

@@ -26,7 +26,7 @@ public sealed class ConfigurationTests
     [Theory]
     [InlineData("{}", true)]
     [InlineData("""{ "QuotaBytes": 2147483648 }""", false)]
-    public void Node_derives_its_quota_unless_one_is_given(string json, bool isDefault) =>
+    public void Node_uses_the_default_quota_unless_one_is_configured(string json, bool isDefault) =>
         Assert.Equal(isDefault, Bind(json).ToMemberOptions(Root).HasDefaultQuota);
 
     [Theory]

@@ -70,7 +70,9 @@ internal sealed class ApiUnderTest : INodeControl, IAsyncDisposable
         _stops.Release();
     }
 
-    /// <summary>Waits for the next stop, which begins only after its request was answered.</summary>
+    /// <summary>
+    /// Waits until the API asks the node to stop. The API does so only after responding to the stop request.
+    /// </summary>
     public async Task AwaitStopAsync() => Assert.True(await _stops.WaitAsync(TimeSpan.FromMinutes(1)));
 
     public static async Task<ApiUnderTest> StartAsync(

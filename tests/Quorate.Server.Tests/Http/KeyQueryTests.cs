@@ -25,7 +25,7 @@ public sealed class KeyQueryTests
     [InlineData("level=%20Consistent%20", "Consistent")]
     [InlineData("level=default", "Default")]
     [InlineData("&&level=stale&", "Stale")]
-    public void Level_is_trimmed_and_case_does_not_matter(string text, string level)
+    public void Consistency_level_ignores_case_and_surrounding_spaces(string text, string level)
     {
         Assert.Null(KeyQuery.Parse(text, Max, out var query));
         Assert.Equal(level, query.Level.ToString());

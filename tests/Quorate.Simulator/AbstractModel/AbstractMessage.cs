@@ -1,7 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A message of the abstract model in 32 bits. Heartbeats are empty appends; refusals change nothing.
+/// A message of the abstract Raft model, packed into 32 bits. A heartbeat is an empty append. Rejections are not
+/// modeled, because they change no state.
 /// </summary>
 /// <remarks><c>| kind 2 | from 2 | to 2 | term 2 | index 2 | log 8 | commit 2 |</c></remarks>
 internal readonly record struct AbstractMessage(uint Bits)

@@ -5,10 +5,10 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Corrupts one member at a time, invisibly to clients, so that the other checkers stay strict. The member must recover
-/// within a minute, and may discard its log only if an alarm names it and a quorum of the others holds that log. In any
-/// run, no other member may be reported as corrupt, except one that reports its own damaged segment. That one is
-/// repaired under the same rules.
+/// Corrupts one member at a time, in ways that clients cannot observe, so that the other checkers need no exemptions.
+/// The member must recover within a minute. It may discard its log only if a corruption alarm names it and a quorum of
+/// the others holds that log. In every run, reporting any other member as corrupt is a failure, unless that member has
+/// found a damaged segment of its own. Its repair must follow the same rules.
 /// </summary>
 internal sealed class Corrupter(SimCluster cluster, SimRandom random)
 {
@@ -61,7 +61,8 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
         Demand(node == _victim, $"node {node.Number} is whole, and says that {finding}");
         if (!_isFound)
         {
-            // Pauses a random node, so that the corrupt member may be needed for a quorum.
+            // When the corruption is first detected, pause a random node. This tests the case where the cluster has no
+            // quorum without the corrupt member.
             _isFound = true;
             var other = cluster.Nodes[random.Below(cluster.Nodes.Count)];
             cluster.Events.After(0, () => other.Pause(random.Between(1L, 3 * cluster.Plan.ElectionTimeoutUs)));
@@ -79,7 +80,8 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
             $"node {node.Number} gives up a log that ends at {last}; {holders} others name it and hold as much");
         if (node != _victim)
         {
-            // Alarms are still tracked: a crash may undo this repair, and the retry then relies on the same alarm.
+            // Leave _isDamageFound set, so that Pumped records the active alarms again after they are cleared here. A
+            // crash may undo this repair, and the retry then relies on the same alarm.
             cluster.Table.Count(FaultKind.DamageRepaired);
             _named.Clear();
         }
@@ -96,7 +98,8 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
         }
     }
 
-    // Corrupts the last record of a revision, so that the record order stays valid for a snapshot.
+    // Corrupts a record by raising its sub-revision. It picks the revision's last record, so that the records stay in
+    // the order that a snapshot requires.
     private static unsafe void StainRecord(ReadView view, long revision)
     {
         var scan = RecordScan.From(view.Root.Records, revision);
@@ -164,7 +167,8 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
 
         Demand(cluster.Events.Now < untilUs, $"node {victim.Number} is not {(_isFound ? "repaired" : "found out")}");
 
-        // Downtime extends the deadline, because faults may kill the member for seconds during every repair attempt.
+        // Time that the member spends down does not count toward the repair deadline, because injected crashes may keep
+        // it down for seconds during every attempt.
         cluster.Events.After(LookUs, () => Follow(victim, untilUs + (victim.IsUp ? 0 : LookUs)));
     }
 

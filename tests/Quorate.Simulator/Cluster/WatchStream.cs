@@ -20,7 +20,7 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
 
     public SimNode Node => node;
 
-    /// <summary>When the client reads next, or has read last.</summary>
+    /// <summary>The time of the client's next scheduled read, or of its last read if none is scheduled.</summary>
     public long ReadsAtUs { get; private set; }
 
     /// <summary>Closes the stream.</summary>

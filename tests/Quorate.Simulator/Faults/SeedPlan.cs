@@ -48,7 +48,8 @@ internal sealed class SeedPlan
         HistorySeconds = Has(FaultKind.OwnCompaction) ? random.Fork("history").Between(1, 20) : 0;
         Spares = workload.Spares ?? (Has(FaultKind.MemberAdded) && Has(FaultKind.MemberRemoved) ? Spares : 0);
 
-        // Only peers can repair a damaged value.
+        // Repairing a damaged value needs a peer's copy, so inject bit rot only with three or more voters and fixed
+        // membership, unless the workload forces it.
         if (Voters < 3 || Spares > 0 || !random.Fork("rot").Chance(workload.RotChance))
         {
             kinds.ExceptWith(StoreRot.Kinds.Except(workload.Always));
@@ -93,7 +94,10 @@ internal sealed class SeedPlan
 
     public int ValueCacheBytes { get; }
 
-    /// <summary>Whether checkpoints leave even small values in WAL files, as they normally do large ones.</summary>
+    /// <summary>
+    /// Whether checkpoints refer to all values in hard-linked WAL files instead of copying them. Normally they do so
+    /// only for large values.
+    /// </summary>
     public bool LinksAllValues { get; }
 
     /// <summary>Whether a member drops its keys before it loads a snapshot, as one with a large state does.</summary>

@@ -16,7 +16,9 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     private const long MeanPauseUs = 200_000;
     private const long RepairUs = 180_000_000;
 
-    /// <summary>Injects damage while clients and other faults run, and leaves one copy of each version.</summary>
+    /// <summary>
+    /// Injects damage while clients and other faults run, but leaves each version intact on at least one member.
+    /// </summary>
     /// <remarks>
     /// Does nothing in seeds with compaction, which could remove the last intact copy before the other members have
     /// applied an entry that reads it.
@@ -38,7 +40,10 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Damages an idle cluster without sparing any copy, and checks the invariant.</summary>
+    /// <summary>
+    /// Damages an idle cluster, possibly hitting every copy of a value. Checks that exactly the values without an
+    /// intact copy are reported as lost, and that the others are repaired.
+    /// </summary>
     public void RequireExactLoss()
     {
         if (!cluster.Plan.Has(FaultKind.SeveralDamaged))
@@ -48,8 +53,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
 
         cluster.RunUntil(() => cluster.Nodes.TrueForAll(TryCheckpoint), RepairUs, "checkpoint on every member");
 
-        // A cached value would be an extra intact copy. So check the loss before the restart only if the members have
-        // no value cache.
+        // A value cache could hold an intact copy of a value that is damaged on every disk. So if the members have
+        // caches, check which values are lost only after the restart has emptied them.
         var keepsRunning = cluster.Plan.ValueCacheBytes == 0;
         var lost = StrikeAll(mayLoseIndex: keepsRunning);
         if (keepsRunning)
@@ -95,7 +100,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     private static SimSegment FilesOf(SimNode node, Segment segment) =>
         new(node.Disk, new StoreProbe(node.Member!), segment);
 
-    // Damage to a linked file that the WAL still uses would cost the member its log, which other workloads cover.
+    // Spare files that the store shares with the WAL through a hard link. Damaging one would make the member lose its
+    // log, which other workloads test.
     private static bool MayDamage(SimNode node, SimInode file) => !node.Disk.IsInWal(file);
 
     private static string? FindViolation(SimNode node, HashSet<ValueId> lost)
@@ -196,8 +202,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         return [.. lost];
     }
 
-    // Damages a random segment. Startup can correct only one flipped bit in an index, so each index is damaged at most
-    // once, and is destroyed only on a member that keeps running.
+    // Damages a random segment. Startup can correct only one flipped bit in a segment's index. Worse damage to an index
+    // is allowed only if mayLoseIndex is set, which means that the member has time to repair it before restarting.
     private void Strike(SimNode node, bool mayLoseIndex, Func<ValueId, bool> mayHit)
     {
         if (!node.IsUp || new StoreProbe(node.Member!).Segments is not [_, ..] segments)

@@ -12,7 +12,8 @@ internal readonly record struct DumpPair(byte[] Key, byte[] Value, long Line);
 internal sealed record DumpOptions(DumpFormat? Format, RecordEncoding? Encoding)
 {
     /// <summary>
-    /// Whether records are base64 by default and may have unknown fields. Scripts rely on that in <c>kvload</c>.
+    /// Whether to assume base64 by default and accept unknown fields in records, as scripts that call <c>kvload</c>
+    /// expect.
     /// </summary>
     public bool IsLenient { get; init; }
 
@@ -24,7 +25,7 @@ internal sealed record DumpOptions(DumpFormat? Format, RecordEncoding? Encoding)
 /// <summary>Reads the pairs of a seekable file in any format, once to validate them and again to write them.</summary>
 internal sealed class DumpReader
 {
-    // YAML and .env files are parsed in memory.
+    // The size limit for YAML and .env files, which are read into memory whole.
     private const long SettingsBytesMax = 64 << 20;
 
     private readonly Stream _file;
@@ -65,7 +66,7 @@ internal sealed class DumpReader
         }
     }
 
-    /// <summary>The size of a put in a commit.</summary>
+    /// <summary>The bytes that a put of this pair counts toward the size limit of a transaction.</summary>
     /// <exception cref="CommandException">The cluster would reject the put.</exception>
     public long SizeOf(DumpPair pair)
     {
@@ -76,8 +77,8 @@ internal sealed class DumpReader
     }
 
     /// <summary>
-    /// Prints the warnings of the validation pass. If keys missing from the file are to be deleted, it rejects a file
-    /// that is incomplete or whose format was only guessed.
+    /// Prints the warnings from validating the file. If the import will also delete the keys that the file lacks, this
+    /// method throws when the file is incomplete or its format was only guessed.
     /// </summary>
     /// <param name="deletingFlag">The flag that deletes the keys that the file lacks, if it was given.</param>
     public void Accept(string? deletingFlag)

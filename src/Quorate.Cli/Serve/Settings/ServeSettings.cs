@@ -57,7 +57,9 @@ internal sealed record ServeSettings
     /// <summary>Warnings about ignored etcd settings that would have changed where data is written.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
-    /// <summary>The sources of the other ignored etcd settings.</summary>
+    /// <summary>
+    /// The names of the etcd settings that were given but are ignored, except those in <c>Warnings</c>.
+    /// </summary>
     public IReadOnlyList<string> Unused { get; init; } = [];
 
     public ServerOptions ToServerOptions() => Node.ToServerOptions(root: null);

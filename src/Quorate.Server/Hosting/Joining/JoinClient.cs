@@ -54,7 +54,8 @@ internal sealed class JoinClient(
         }
     }
 
-    // If no leader appears in time, sends join requests. Their receiver then dials this member at its current address.
+    // If no leader appears in time, sends join requests although this node is already a member. A peer that receives
+    // one dials this member at its current address.
     private async Task FindLeaderAsync(JoinCall call, CancellationToken stopping)
     {
         if (!await HoldsWithinAsync(IsLed, options.LeaderTimeout, stopping))

@@ -77,7 +77,8 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _accept, accept) is not null)
         {
-            // The member has restarted with a new identity, and the sockets are already accepting.
+            // Listen is called again when the member restarts with a new identity. The accept loops are already
+            // running, so only the callback changes.
             return;
         }
 
