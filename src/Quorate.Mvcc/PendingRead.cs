@@ -18,11 +18,11 @@ internal sealed class PendingRead(RangeQuery query, ReadPosition at, Func<RangeR
         query with { Key = query.Key.ToArray(), RangeEnd = query.RangeEnd.ToArray() }, at,
         static range => new RangeOperationResult(range));
 
-    /// <summary>The previous key-value of a put.</summary>
+    /// <summary>Creates the pending read of the key-value that a put overwrites.</summary>
     public static PendingRead OfPut(ReadOnlySpan<byte> key, ReadPosition before) => new(
         new RangeQuery(key.ToArray()), before, static range => new PutOperationResult(range.Kvs));
 
-    /// <summary>The previous key-values of a delete.</summary>
+    /// <summary>Creates the pending read of the key-values that a delete removes.</summary>
     public static PendingRead OfDelete(DeleteRangeCommand delete, ReadPosition before) => new(
         new RangeQuery(delete.Key.ToArray(), delete.RangeEnd.ToArray()) { NoCount = true }, before,
         static range => new DeleteRangeOperationResult(range.Taken, range.Kvs));
@@ -36,7 +36,7 @@ internal sealed class PendingRead(RangeQuery query, ReadPosition at, Func<RangeR
         }
     }
 
-    /// <summary>Lets a probe find out whether the read would wait for the disk.</summary>
+    /// <summary>Uses the probe to check whether this read would have to wait for the disk.</summary>
     public void Probe(in KvReader reader, ColdProbe probe) => probe.Probe(reader.At(at), query, at.Visible, at.Compact);
 
     /// <summary>Copies the key-values into the operation's result.</summary>

@@ -35,21 +35,21 @@ public abstract record StorageFact
         public override string ToString() => $"one of two copies of batch {Batch} is damaged at {Path}:{Offset}";
     }
 
-    /// <summary>A segment was made and zeroed.</summary>
+    /// <summary>A WAL segment file was created and filled with zeros.</summary>
     public sealed record SegmentCreated(ulong Segment, long Bytes) : StorageFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"segment {Segment} created, {Bytes} bytes";
     }
 
-    /// <summary>A trimmed segment was reused as a new one.</summary>
+    /// <summary>A WAL segment whose entries are no longer needed was reused as a new segment.</summary>
     public sealed record SegmentRecycled(ulong From, ulong Segment) : StorageFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"segment {From} recycled as {Segment}";
     }
 
-    /// <summary>A trimmed segment was removed.</summary>
+    /// <summary>A WAL segment whose entries are no longer needed was deleted.</summary>
     public sealed record SegmentRemoved(ulong Segment) : StorageFact
     {
         /// <inheritdoc/>
@@ -119,14 +119,16 @@ public abstract record StorageFact
         public override string ToString() => $"failed to save a snapshot: {Cause.Path}: {Cause.What}";
     }
 
-    /// <summary>A segment file is damaged, in a value or else in its index.</summary>
+    /// <summary>A segment file is damaged: in a value if <c>IsValue</c> is true, otherwise in its index.</summary>
     internal sealed record SegmentDamaged(string Path, string Because, bool IsValue) : StorageFact
     {
         /// <inheritdoc/>
         public override string ToString() => $"segment {Path} is damaged: {Because}";
     }
 
-    /// <summary>One copy in a file was damaged, and was rewritten from the other.</summary>
+    /// <summary>
+    /// A file that stores its contents twice had one damaged copy, which was rewritten from the other.
+    /// </summary>
     public sealed record DamageMended(string Path, string Because) : StorageFact
     {
         /// <inheritdoc/>
@@ -149,7 +151,9 @@ public abstract record StorageFact
         public override string ToString() => $"skipped snapshot {Path}: {Because}";
     }
 
-    /// <summary>A damaged snapshot was left out of a migration; the log and the other snapshots cover it.</summary>
+    /// <summary>
+    /// A format migration skipped a damaged snapshot, whose data is also in the log and the other snapshots.
+    /// </summary>
     internal sealed record NotMigrated(string Reason) : StorageFact
     {
         /// <inheritdoc/>
@@ -170,7 +174,9 @@ public abstract record StorageFact
         public override string ToString() => $"snapshot {Last} removed";
     }
 
-    /// <summary>A leftover file of another directory generation was removed.</summary>
+    /// <summary>
+    /// A file left over from the node's earlier identity, or from an unfinished identity change, was removed.
+    /// </summary>
     public sealed record LeftoverRemoved(string Path) : StorageFact
     {
         /// <inheritdoc/>

@@ -24,7 +24,7 @@ internal sealed class TestNetwork
     /// <summary>Closes all connections of a node until it is attached again.</summary>
     public void Unplug(string url) => Change(() => _unplugged.Add(url));
 
-    /// <summary>Moves the nodes to a new side, where they reach only each other.</summary>
+    /// <summary>Partitions the given nodes from the rest, so that they can reach only each other.</summary>
     public void Partition(IEnumerable<string> urls) => Change(() =>
     {
         _partitions++;

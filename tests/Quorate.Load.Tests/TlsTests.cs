@@ -25,7 +25,7 @@ public sealed class TlsTests
                 ClientCertAuth = true,
             };
 
-            // A JWT is too long for the single length byte of a short HPACK string.
+            // Use JWTs to test long header values: their length takes more than one byte in HPACK.
             node.Auth = new()
             {
                 BcryptCost = 4,
@@ -59,7 +59,7 @@ public sealed class TlsTests
         await Assert.ThrowsAsync<AuthenticationException>(() => distrustful.CheckTlsAsync(CancellationToken.None));
     }
 
-    // Returns a token of root.
+    // Creates the root user, enables authentication, and returns an auth token for that user.
     private static async Task<string> EnableAuthAsync(string url)
     {
         const string root = """{"name":"root","password":"secret"}""";

@@ -9,7 +9,7 @@ public sealed class KeyRangeTests
     [InlineData("a", "b")]
     [InlineData("a\u00ff", "b")]
     [InlineData("\u00ff\u00ff", "\0")]
-    public void Prefix_end_carries_over_trailing_ff_bytes(string prefix, string expected) =>
+    public void Prefix_end_drops_trailing_ff_bytes_before_incrementing(string prefix, string expected) =>
         Assert.Equal(expected, Encoding.Latin1.GetString(KeyRange.PrefixEnd(Encoding.Latin1.GetBytes(prefix))));
 
     [Theory]

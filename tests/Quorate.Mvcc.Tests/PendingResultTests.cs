@@ -50,7 +50,7 @@ public sealed class PendingResultTests
     }
 
     [Fact]
-    public void Apply_copies_no_values_and_the_response_can_be_measured_first()
+    public void Apply_copies_no_values_and_the_response_size_is_known_before_the_response_is_built()
     {
         const int valueBytes = 1 << 20;
         using var store = new StoreDriver(new StateMachineOptions());

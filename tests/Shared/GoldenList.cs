@@ -8,7 +8,9 @@ namespace Shared;
 /// </summary>
 internal static class GoldenList
 {
-    /// <summary>Fails if a recorded entry is missing from <paramref name="actual"/>, or one is not recorded.</summary>
+    /// <summary>
+    /// Fails if <paramref name="actual"/> lacks an entry of the recorded list, or has an entry that the list lacks.
+    /// </summary>
     public static void Verify(string name, IEnumerable<string> actual, [CallerFilePath] string test = "") => VerifyFile(
         Path.Combine(Path.GetDirectoryName(test)!, "surface", $"{name}.txt"),
         actual,

@@ -105,7 +105,8 @@ internal sealed class LockRelease(CheckContext context) : ICheck
 
         using (new LockService.LockClient(paused).LockAsync(request))
         {
-            // A paused node cannot confirm that the request has arrived, so use a fixed delay in that case.
+            // Wait for the Lock call to create its key. A follower that is already paused cannot create it, so wait for
+            // a fixed time instead.
             await (isSentBeforePause
                 ? Cluster.WaitAsync("queued lock call", TimeSpan.FromMinutes(1), HasKeyAsync)
                 : Task.Delay(500));
@@ -126,7 +127,7 @@ internal sealed class LockRelease(CheckContext context) : ICheck
 
         async Task<bool> HasKeyAsync() => (await kv.RangeAsync(own)).Count == 1;
 
-        // Granting at the follower also opens the connection to it.
+        // Grant the lease through the follower that will be paused, so that the connection to it is already open.
         async Task<LockRequest> NewRequestAsync() => new()
         {
             Name = ByteString.CopyFromUtf8(name),

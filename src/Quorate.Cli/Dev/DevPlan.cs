@@ -102,7 +102,10 @@ internal sealed class DevPlan
             ShellLine.Of(called, ["status", .. Connection(Nodes[2 % Nodes.Count])]),
         ];
 
-    /// <summary>Shorter examples for the live screen, which truncates lines. TLS flags become variables.</summary>
+    /// <summary>
+    /// Shorter example commands for the live screen, which truncates long lines. With TLS, they set the connection
+    /// options in <c>ETCDCTL_</c> environment variables instead of flags.
+    /// </summary>
     public IReadOnlyList<string> ShortLinesToTry(string called) => Certificates is null
         ? LinesToTry(called)
         :

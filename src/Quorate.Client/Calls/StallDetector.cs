@@ -123,7 +123,8 @@ internal sealed class StallDetector(
         }
     }
 
-    // Probes another endpoint by listing the members, which needs no key permissions.
+    // Checks whether another endpoint can complete a linearizable read. It reads the member list, because that needs no
+    // key permissions.
     private async Task<bool> IsServingAsync(Endpoint other)
     {
         try

@@ -17,7 +17,7 @@ internal sealed class ConflictWatch(
     private int _count;
     private bool _hasFired;
 
-    /// <summary>Watches keys that were read at a revision.</summary>
+    /// <summary>Starts watching a key range for changes after the revision at which the transaction read it.</summary>
     public void Add(Interval keys, long revision)
     {
         lock (_gate)

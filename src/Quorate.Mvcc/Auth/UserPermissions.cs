@@ -44,7 +44,9 @@ internal sealed class UserPermissions
     /// <summary>Whether every key of a range may be written or deleted; see <see cref="CanRead"/>.</summary>
     public bool CanWrite(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) => Covers(KeyAccess.Write, key, rangeEnd);
 
-    /// <summary>Whether every key of a lease may be read, or written. A missing lease has no keys.</summary>
+    /// <summary>
+    /// Whether the principal has the given access to every key attached to a lease. True if the lease does not exist.
+    /// </summary>
     public bool CoversLease(KeyAccess access, LeaseKeys.Version leased, long lease)
     {
         // Each step skips all keys in one permitted range, so a lease with many keys is cheap to check.

@@ -25,7 +25,10 @@ internal readonly unsafe struct KeptVersion(KeptKeys keys, Record* record, long 
             ? new KeptVersion(keys, older, floor)
             : null;
 
-    /// <summary>The key's version before this whole revision; null if it had none or that is not kept.</summary>
+    /// <summary>
+    /// The key's version at the revision before this change; null if the key did not exist then, or that version is no
+    /// longer kept.
+    /// </summary>
     public KeptVersion? Before => At(Revision - 1);
 
     /// <summary>Searches back from this change for the key's version at a revision; null if it had none.</summary>

@@ -11,7 +11,7 @@ internal readonly ref struct SegmentRow
 {
     private const int OwnBytes = 2 * sizeof(uint);
 
-    /// <summary>The version. Its value is empty.</summary>
+    /// <summary>The key and metadata of the stored version, without its value.</summary>
     public KvRow Version { get; init; }
 
     /// <summary>The length of the value.</summary>
@@ -23,7 +23,10 @@ internal readonly ref struct SegmentRow
     /// <summary>The length of this entry.</summary>
     public int Length => OwnBytes + Version.HeadLength;
 
-    /// <summary>The bytes that a version without a stamp occupies in a segment file: index entry and value.</summary>
+    /// <summary>
+    /// The bytes that a version's index entry and value occupy in a segment file, if it has no stamp (write time and
+    /// author).
+    /// </summary>
     public static int BytesOf(int keyLength, int valueLength) =>
         OwnBytes + StateFormat.KvFixedBytes + keyLength + valueLength;
 
@@ -40,7 +43,7 @@ internal readonly ref struct SegmentRow
     /// </summary>
     public static long ToSnapshotBytes(long bytes, int rows) => bytes - ((long)rows * (OwnBytes - sizeof(uint)));
 
-    /// <summary>The entry for a record.</summary>
+    /// <summary>Creates the index entry for an in-memory record.</summary>
     public static unsafe SegmentRow Of(Record* record, AuthorNames authors) => new()
     {
         Version = KvRow.Of(record, []) with { Stamp = authors.Unpack(record) },
@@ -48,7 +51,10 @@ internal readonly ref struct SegmentRow
         Checksum = record->Checksum,
     };
 
-    /// <summary>The entry without its stamp, which is enough to identify and verify the value.</summary>
+    /// <summary>
+    /// Creates a record's index entry without its stamp (write time and author), which is not needed to identify and
+    /// verify the value.
+    /// </summary>
     public static unsafe SegmentRow Of(Record* record) =>
         new() { Version = KvRow.Of(record, []), ValueLength = record->ValueLength, Checksum = record->Checksum };
 

@@ -34,7 +34,10 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
 
     public KeyIndex Index { get; }
 
-    /// <summary>Where the values are; null if they are in the records, because there is no record store.</summary>
+    /// <summary>
+    /// The segment files that hold the values; null if the store has no files and keeps each value in its in-memory
+    /// record.
+    /// </summary>
     public SegmentTable? Segments { get; }
 
     /// <summary>The keys attached to each lease.</summary>
@@ -125,7 +128,10 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         return record;
     }
 
-    /// <summary>Prepares an empty table for the versions of a snapshot, which will fill every chunk at once.</summary>
+    /// <summary>
+    /// Prepares an empty table for loading a snapshot. Loading fills each new memory chunk immediately, so the chunk's
+    /// pages are mapped in advance.
+    /// </summary>
     public void BeginRestore() => _chunks.Prefault = _prefault;
 
     /// <summary>
@@ -182,16 +188,16 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     }
 
     /// <summary>
-    /// Counts the bytes that raising the floors (the compact revisions of key ranges) will free. Returns whether any
-    /// floor has risen.
+    /// Updates the byte counts for the history that is discarded when the floors rise. A floor is the compact revision
+    /// of a key range. Returns whether any floor has risen.
     /// </summary>
     public bool GiveUp(HistoryFloors from, HistoryFloors to, bool isCompaction)
     {
         var reader = new KvReader(Index, Index.Root, Segments?.Current);
         var dropped = new DroppedBytes(reader, from, to);
 
-        // A compaction affects most keys. So instead of walking those, start from all outdated bytes and subtract the
-        // history that policies retain.
+        // A compaction affects most keys, so avoid visiting each of them. Take the size of all versions that are
+        // outdated at the compact revision, and subtract the history that policies still retain.
         _givenUpBytes = (isCompaction
             ? OutdatedAt(to.Compact) - new DroppedBytes(reader, to, to with { Ranges = [] }).TryWalk(dropped.Revisions)
             : _givenUpBytes + dropped.TryWalk(dropped.Revisions))
@@ -204,7 +210,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     public void CountRetained(HistoryFloors floors) =>
         _retainedBytes = floors.IsUniform ? 0 : Math.Max(0, OutdatedAt(floors.Compact) - _givenUpBytes);
 
-    /// <summary>Frees the retired memory and files that no reader needs any more.</summary>
+    /// <summary>Frees the memory and segment files that the table no longer uses and no open view can reach.</summary>
     public void Sweep(PinTable pins)
     {
         _memory.Sweep(pins);

@@ -6,6 +6,9 @@ namespace Quorate.Mvcc;
 /// <param name="Compact">The store's compact revision at the entry.</param>
 internal readonly record struct ReadPosition(Revision Base, uint Changes, Revision Compact)
 {
-    /// <summary>The revision that a read reports: the entry's own, once it has changed something.</summary>
+    /// <summary>
+    /// The revision that a read reports: <c>Base</c> until the log entry has made a change, and the next revision after
+    /// that.
+    /// </summary>
     public Revision Visible => Changes > 0 ? Base.Next : Base;
 }

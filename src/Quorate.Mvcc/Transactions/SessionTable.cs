@@ -89,7 +89,10 @@ public sealed class SessionTable : ReplicatedTable
         return new SessionTable(_byIndex.RemoveRange(0, over.Length), _byId.Except(over));
     }
 
-    /// <summary>Returns the result for a request that must not be applied, or null if the request is new.</summary>
+    /// <summary>
+    /// Checks for a duplicate request. Returns null if the request is new, the stored result if it was already applied,
+    /// or an error if its id was used for another command or may have been evicted.
+    /// </summary>
     /// <param name="request">The request.</param>
     /// <param name="firstTriedAfter">See <see cref="CommitCommand.FirstTriedAfter"/>.</param>
     internal ApplyResult? Replay(Row request, Revision firstTriedAfter = default)

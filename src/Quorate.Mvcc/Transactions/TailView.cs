@@ -22,7 +22,8 @@ public sealed unsafe class TailView : IDisposable
     internal ulong Hash => _copy.Hash;
 
     /// <summary>
-    /// Applies the log entries that follow a view to a temporary copy. No entry may request a result.
+    /// Applies the log entries that follow a view to a temporary copy. The entries must not ask for their apply
+    /// results, because no caller waits for them.
     /// </summary>
     /// <returns>Null if the entries touch too much data to copy, or contain a command unknown to this build.</returns>
     public static TailView? TryOpen(ReadView view, CommittedEntry[] tail)
@@ -40,7 +41,7 @@ public sealed unsafe class TailView : IDisposable
         }
         catch (UnknownCommandException)
         {
-            // Give up on the view. The apply loop stops the node if this unknown command is ever committed.
+            // Return null below. The apply loop stops the node if this unknown command is ever committed.
         }
         catch
         {
@@ -62,8 +63,8 @@ public sealed unsafe class TailView : IDisposable
         var outside = new RangePage(query.Limit, _touched).Fill(_view, newest);
         var both = inside.Kvs.Concat(outside.Kvs).OrderBy(static kv => kv.Key, KeyRange.Order);
 
-        // The merged page has the same limits as the two source pages. So it fills up before it can skip past a key
-        // that did not fit in one of them.
+        // Either source page may have been cut off at its limit. The merged page has the same limits, so it is full by
+        // the time it reaches that cutoff, and no key is skipped.
         var page = new RangePage(query.Limit);
         foreach (var kv in query.Order == SortOrder.Descend ? both.Reverse() : both)
         {
@@ -102,8 +103,8 @@ public sealed unsafe class TailView : IDisposable
             {
                 commands.Add(command);
 
-                // Copy the keys of these leases too: a revoke deletes them, and a user's access to a lease depends on
-                // them.
+                // Also copy the keys attached to the leases that the command names. A revoke deletes those keys, and a
+                // user's access to a lease is checked against them.
                 if (command is LeaseRevokeCommand || CommandCodec.HeadOf(entry.Payload.Span).Principal is not null)
                 {
                     leases.AddRange(LeasesOf(command).Where(static lease => lease != 0));

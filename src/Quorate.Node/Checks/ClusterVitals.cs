@@ -47,8 +47,8 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     /// </summary>
     public string? FindDeadlock(Vitals own)
     {
-        // Whether a hash could still reach a quorum. A voter that has no hash at this position yet may turn out to
-        // agree.
+        // Whether a quorum could still agree on this hash. A voter that has not yet reported a hash for the same log
+        // index or revision is assumed to agree.
         bool CanWin(Mark mark, ulong hash) =>
             IsQuorum(id => Of(id) is { IsCorrupt: false } voter && (mark.HashOf(voter) ?? hash) == hash);
 
@@ -70,11 +70,12 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     /// <summary>Whether a member's hashes match those of the others, and it reports no missing values.</summary>
     public bool IsIntact(NodeId member) => IsSound(member) && Of(member) is { IsMissingValues: false };
 
-    /// <summary>Whether the cluster can continue without a member.</summary>
+    /// <summary>Whether the other members include a quorum with matching hashes and no missing values.</summary>
     public bool IsSoundWithout(NodeId member) => IsQuorum(id => id != member && IsIntact(id));
 
     /// <summary>
-    /// Whether a quorum of other members has applied our log up to <paramref name="last"/> and allows us to discard it.
+    /// Whether this corrupt member may discard its data to repair itself: a quorum of other members must allow the
+    /// repair and have applied the log up to <paramref name="last"/>.
     /// </summary>
     public bool AllowsRepair(EntryId last) =>
         IsQuorum(id => Of(id) is { AllowsRepair: true } voter && voter.Applied >= last);
@@ -110,7 +111,8 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     }
 
     /// <summary>
-    /// A hash of the applied entries, or a hash of the records that is valid for one compact revision.
+    /// A hash that members compare. If <c>Compact</c> is null, it is the state hash at a log index. Otherwise it is the
+    /// key-value hash up to a revision, comparable only between members with that compact revision.
     /// </summary>
     private sealed record Mark(ulong Position, ulong Hash, Revision? Compact)
     {

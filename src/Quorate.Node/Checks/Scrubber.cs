@@ -12,7 +12,8 @@ namespace Quorate.Node;
 /// <remarks>Each scan is an iterator that does a bounded step, then yields the number of ticks to pause.</remarks>
 internal sealed class Scrubber : IDisposable
 {
-    // How often the scan saves its position. A scan that takes fewer steps is short enough to repeat after a restart.
+    // The record scan saves its position once per this many steps, so that it can resume after a restart. A pass with
+    // fewer steps is cheap enough to start over.
     private const int StepsPerSave = 10;
 
     // The file scan verifies this many bytes per tick, which is 6 MiB a second at the default settings.
@@ -198,7 +199,8 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    // Handles only I/O errors, because a segment file records and reports its own damage.
+    // Runs one read step, and returns false on a storage error. Corruption needs no handling here, because the segment
+    // file records and reports its own damage.
     private bool TryRead(Func<bool> step)
     {
         try

@@ -4,7 +4,7 @@ namespace Quorate.Node;
 internal enum CatchUp
 {
     /// <summary>
-    /// Nothing remains. The state may still lag, but this value does not change until the member restarts.
+    /// The member has caught up. It keeps this status until it restarts, even if it falls behind again.
     /// </summary>
     Done,
 

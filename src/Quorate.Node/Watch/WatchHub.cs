@@ -16,11 +16,12 @@ public sealed class WatchHub
     // How often the delivery loop checks whether watchers that are behind still need compacted history.
     private const int TrimTicks = 10;
 
-    // A safety limit on retained views. It is reached only if the delivery loop has stopped running.
+    // The most read views that are kept open so that lagging watchers can read compacted history. This safety limit is
+    // reached only if the delivery loop has stopped running.
     private const int RetainedViewsMax = 1024;
 
-    // How many progress requests may wait for one batch. Further requests get no response, just as when a watcher is
-    // behind.
+    // How many progress requests may be deferred until one pending batch of events has been delivered. Further requests
+    // are dropped without a response.
     private const int DeferredQuestionsMax = 16;
 
     private readonly Lock _gate = new();
@@ -148,8 +149,8 @@ public sealed class WatchHub
     }
 
     /// <summary>
-    /// Requests a progress notification. The owner gets one if none of the watchers is behind once the hub has reached
-    /// the present revision; otherwise it gets none.
+    /// Requests a progress notification, which is sent once delivery has reached the store's current revision. If one
+    /// of the watchers is still behind at that point, the request may be dropped.
     /// </summary>
     /// <param name="owner">The owner to notify.</param>
     /// <param name="watchers">All of its watchers, or the one that the request is for.</param>
@@ -171,7 +172,10 @@ public sealed class WatchHub
         Signal?.Invoke();
     }
 
-    /// <summary>Does up to <paramref name="max"/> steps, and returns how many of them did any work.</summary>
+    /// <summary>
+    /// Runs the delivery loop until it is idle, for at most <paramref name="max"/> steps. Returns the number of steps
+    /// that did work.
+    /// </summary>
     public int Pump(int max)
     {
         var done = 0;
@@ -210,8 +214,8 @@ public sealed class WatchHub
                 return false;
             }
 
-            // Open the view under the lock, so that the delivery loop registers the watcher before it reads any later
-            // revision.
+            // Read the current revision and queue the registration under one lock. Otherwise the delivery loop could
+            // process a later revision before it knows about this watcher.
             using var view = _openView();
             var addedAt = view.Revision;
             var owner = _owners.TryGetValue(watcher.Owner, out var known) ? known : _owners[watcher.Owner] = new();
@@ -305,7 +309,8 @@ public sealed class WatchHub
 
             if (view.CompactRevision.Value > _compactionSeen)
             {
-                // This view shows a compaction that apply has not reported to the hub yet, so retain its history now.
+                // The apply loop has compacted the store but has not called Compacted yet. Retain the compacted history
+                // for lagging watchers now.
                 RetainHistory();
             }
 
@@ -348,8 +353,9 @@ public sealed class WatchHub
         }
     }
 
-    // Sends a progress notification. A client applies a stream-wide notification to all its watchers, even those added
-    // after its request. So the lock prevents a watcher from being added between the check and the notification.
+    // Sends a progress notification. A client applies a stream-wide notification to all its watchers, including any
+    // just added, which may not have reached that revision. Holding the lock prevents a watcher from being added
+    // between checking the owner's watchers and notifying it.
     private void Answer(Question question, Revision reached)
     {
         lock (_gate)

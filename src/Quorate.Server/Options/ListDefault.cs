@@ -15,7 +15,8 @@ internal sealed class ListDefault(string value)
     public IReadOnlyList<string> For(object options) => [_copies.GetValue(options, _ => new string(value))];
 
     /// <summary>
-    /// Removes the options object's default item from an assigned list. Returns null if that was the only item.
+    /// Removes the default item that the configuration binder leaves at the start of a list. Returns null if the list
+    /// holds nothing else.
     /// </summary>
     public IReadOnlyList<string>? RemoveFrom(IReadOnlyList<string> list, object options) =>
         list is not [var first, ..] || !_copies.TryGetValue(options, out var own) || !ReferenceEquals(first, own) ? list

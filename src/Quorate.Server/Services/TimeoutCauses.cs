@@ -11,8 +11,8 @@ internal sealed class TimeoutCauses(IHostedMember member, MemberOptions settings
         ? refusal with { Cause = Find(member.Raft, settings.Ticks(waited)) }
         : refusal;
 
-    // Blames a failed leader if the request began less than two election timeouts before the current term. An election
-    // can take that long, so the request was waiting for the previous leader.
+    // Reports LeaderFailed if the request began before the current term, by less than two election timeouts. Replacing
+    // a failed leader can take that long, so the previous leader had probably already failed by then.
     private TimeoutCause Find(RaftStatus raft, int waited)
     {
         var sinceElection = raft.TicksInTerm;

@@ -40,7 +40,7 @@ internal sealed class EntryTable
         return here || index == Before.Index;
     }
 
-    /// <summary>The last entry in this segment or an earlier one.</summary>
+    /// <summary>Returns the index of the last entry that is stored in the given segment or an earlier one.</summary>
     public LogIndex LastUpTo(ulong segment)
     {
         var (low, high) = (0, Count);
@@ -74,7 +74,8 @@ internal sealed class EntryTable
 
         if (frameBase.Index < Before.Index)
         {
-            // The frame truncates the log at an entry whose segment has since been trimmed, so restart the table there.
+            // The frame overwrites the log from before the table's first entry, because older segments have since been
+            // removed. It replaces every entry in the table, so clear the table and continue from frameBase.
             Restart(frameBase);
             return null;
         }
@@ -116,8 +117,9 @@ internal sealed class EntryTable
         }
     }
 
-    // Whether an install marker needs no action: the entries that its snapshot replaced have been trimmed, and only the
-    // entries kept after the snapshot remain. A marker that is the last record in its frame kept no entries.
+    // Whether the record of a snapshot install can be skipped. It can if the install kept the entries after the
+    // snapshot, and the table already starts beyond the snapshot. If frameBase is the snapshot's last entry, no later
+    // entries were kept, so the install must still be applied.
     private bool IsPassed(InstallMarker marker, EntryId frameBase) =>
         marker.KeepSuffix && marker.Metadata.Last.Index < Before.Index && frameBase != marker.Metadata.Last;
 

@@ -35,7 +35,7 @@ public sealed class ConfigValueTests : IDisposable
     }
 
     [Fact]
-    public void Tiny_integer_duration_is_not_rounded_to_zero_and_gets_a_note()
+    public void Integer_duration_of_50_nanoseconds_is_rounded_up_and_a_note_explains_the_unit()
     {
         var (settings, faults) = Read("warning-apply-duration: 50");
 
@@ -45,7 +45,7 @@ public sealed class ConfigValueTests : IDisposable
     }
 
     [Fact]
-    public void Zero_needs_no_unit_and_has_the_meaning_that_etcd_gives_it()
+    public void Zero_is_accepted_without_a_unit_and_means_the_same_as_in_etcd()
     {
         var (settings, faults) = Read(
             "grpc-keepalive-interval: 0\nsnapshot-count: 0\nmax-concurrent-streams: 0\nmax-learners: 0",
@@ -80,7 +80,7 @@ public sealed class ConfigValueTests : IDisposable
         });
 
     [Fact]
-    public void Argument_after_a_boolean_flag_is_its_value_if_it_is_a_boolean_word_but_not_if_it_is_a_digit()
+    public void Boolean_flag_consumes_a_following_boolean_word_but_not_a_following_digit()
     {
         var (settings, faults) = StartLineRun.Of("-id a --insecure-admin no -inmem 0");
 
@@ -196,7 +196,7 @@ public sealed class ConfigValueTests : IDisposable
     }
 
     [Fact]
-    public void Existing_directory_with_a_tilde_in_its_name_stays_in_use()
+    public void Tilde_is_not_expanded_if_a_data_directory_exists_at_the_literal_path()
     {
         var literal = Directory.CreateDirectory($"~/{Path.GetFileName(_directory)}");
 

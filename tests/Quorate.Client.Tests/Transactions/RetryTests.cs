@@ -63,7 +63,7 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
     }
 
     [Fact]
-    public async Task Transaction_is_attempted_six_times_even_if_its_conflicts_are_detected_early()
+    public async Task Conflicts_detected_before_the_commit_count_toward_the_limit_of_six_attempts()
     {
         await FailsAsync(QuorateErrorReason.Conflict, () => _client.Transactions.RunAsync(
             async tx =>

@@ -32,7 +32,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Requests_under_load_share_one_deferred_wakeup_that_does_not_delay_ticks()
+    public void Under_load_requests_share_one_deferred_wakeup_but_a_tick_wakes_the_loop_immediately()
     {
         var (later, signals) = (new Later(), 0);
         var inbox = new Inbox(new InboxBounds(10, 100, 100), later) { Signal = _ => signals++, IsCrowded = true };

@@ -4,7 +4,10 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>A hub whose link events, frames and log messages are recorded as lines of text.</summary>
+/// <summary>
+/// A test member with a <c>PeerHub</c>, which manages its peer connections. It records connection events, received
+/// frames and log messages.
+/// </summary>
 internal sealed class HubMember : IPeerSink, IGroupSink, ILogger
 {
     public HubMember(
@@ -26,7 +29,7 @@ internal sealed class HubMember : IPeerSink, IGroupSink, ILogger
 
     public PeerHub Hub { get; }
 
-    /// <summary>The sender for its group.</summary>
+    /// <summary>Sends this member's messages to the peers in its Raft group.</summary>
     public GroupLink Link { get; }
 
     public PeerMetrics Metrics { get; } = new(meterFactory: null);

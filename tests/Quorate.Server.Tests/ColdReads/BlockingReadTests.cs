@@ -13,7 +13,7 @@ namespace Quorate.Server.Tests.ColdReads;
 public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture<ColdCluster.OfOne>
 {
     [Fact]
-    public void Inline_read_that_needs_the_disk_throws()
+    public void Read_that_needs_the_disk_throws_on_a_thread_that_must_not_block()
     {
         using var view = cluster.Node.Server.Member.OpenView();
         using var burst = Burst.Begin();

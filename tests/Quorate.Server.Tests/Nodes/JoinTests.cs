@@ -83,7 +83,7 @@ public sealed class JoinTests : IAsyncLifetime
         _directory.Dispose();
     }
 
-    // Use HTTP, because the node has no member object during an identity change.
+    // Polls the status over HTTP, because the server's Member object is unavailable while the node switches clusters.
     private static Task BecomesMemberAsync(RunningNode node) =>
         Eventually.HoldsAsync(async () =>
         {

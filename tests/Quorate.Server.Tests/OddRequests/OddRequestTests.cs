@@ -39,7 +39,8 @@ public sealed class OddRequestTests(ITestOutputHelper output)
             await cluster.AssertEqualStatesAsync();
         }
 
-        // One member keeps running, so its state has never passed through a snapshot.
+        // Restart two members from snapshots. The third keeps running, so the comparison reveals any state that a
+        // snapshot fails to restore.
         await PrepareAsync(cluster);
         await SnapshotAsync(cluster);
         await cluster.Nodes[seed % 3].StartAsync();
@@ -55,7 +56,7 @@ public sealed class OddRequestTests(ITestOutputHelper output)
             name => Assert.True(cluster.Accepted[name] > 0, $"no request to {name} was accepted"));
     }
 
-    // Only a node without data accepts a new name, address or cluster.
+    // Setup requests need their own test, because only a node without data accepts a new name, address or cluster.
     [Theory]
     [MemberData(nameof(Seeds))]
     public async Task Unconfigured_node_can_restart_after_fuzzed_setup_requests(int seed)

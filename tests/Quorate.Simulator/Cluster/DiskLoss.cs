@@ -4,8 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Wipes a voter's disk once or twice per run, if the others form a quorum without it. The administrator leaves the
-/// others alone until it is replaced, because Raft cannot recover from a lost quorum.
+/// Wipes a voter's disk once or twice per run, if the other voters form a quorum. Until the wiped member is replaced,
+/// the simulated administrator makes no other membership change, because Raft cannot recover from a lost quorum.
 /// </summary>
 internal sealed class DiskLoss(SimCluster cluster, SimRandom random)
 {
@@ -32,7 +32,9 @@ internal sealed class DiskLoss(SimCluster cluster, SimRandom random)
     /// <summary>Records the time of a membership request.</summary>
     public void Asked() => _askedUs = cluster.Events.Now;
 
-    /// <summary>Whether a kind of change may be asked for now.</summary>
+    /// <summary>
+    /// Whether this kind of membership change may be requested now. During a disk loss, only a replacement is allowed.
+    /// </summary>
     public bool MayChange(FaultKind deed) => !IsUnderWay
         || (deed == FaultKind.MemberReplaced && FindLost() is not null);
 
@@ -95,7 +97,8 @@ internal sealed class DiskLoss(SimCluster cluster, SimRandom random)
         && VoterMachines().All(node => node is { IsUp: true } && !node.Member!.Core.IsChanging
             && cluster.KnowsMembers(node.Member) && IsWhereItIsSaidToBe(node));
 
-    // While a member is moving, only one peer knows its new address, and that peer must not lose its disk.
+    // Whether the committed configuration lists the node's current URL. Until it does, only one peer knows the new
+    // address, and that peer must not lose its disk.
     private bool IsWhereItIsSaidToBe(SimNode node) =>
         Roster.Of(cluster.Checker.CommittedConfig).Find(node.Member!.Self)!.PeerUrls.Contains(node.Url);
 

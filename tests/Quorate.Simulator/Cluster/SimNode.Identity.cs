@@ -97,7 +97,7 @@ internal sealed partial class SimNode
         }
     });
 
-    /// <summary>Writes to the node's separate cluster.</summary>
+    /// <summary>Proposes a test write in the separate cluster that this node has formed.</summary>
     public void WriteOwn()
     {
         var command = CommandCodec.ToBytes(new PutCommand("own"u8.ToArray(), "data"u8.ToArray()));
@@ -186,7 +186,8 @@ internal sealed partial class SimNode
         MemberStarts(member);
     }
 
-    // A member reports its removal if and only if that is committed. Member IDs are never reused.
+    // Fails if a member wrongly reports that its disk was rolled back, or reports a removal that is not committed.
+    // Member IDs are never reused, so a committed removal is final.
     private void DemandTrulyRemoved(Member member)
     {
         if (member.NodeState == NodeState.WentBack && !IsBack)
@@ -236,12 +237,12 @@ internal sealed partial class SimNode
 /// <summary>How a process bootstraps if it has no data directory.</summary>
 internal enum Beginning
 {
-    /// <summary>As a voter in the initial member list.</summary>
+    /// <summary>The node starts as a voter in the initial member list.</summary>
     Listed,
 
-    /// <summary>In no cluster.</summary>
+    /// <summary>The node starts without belonging to a cluster.</summary>
     Unconfigured,
 
-    /// <summary>As a cluster of one.</summary>
+    /// <summary>The node bootstraps a single-node cluster.</summary>
     Alone,
 }

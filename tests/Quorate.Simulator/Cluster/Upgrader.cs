@@ -8,17 +8,22 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
 {
     private const long PollUs = 1000;
 
-    // Upgrade faster to a real feature level, so that most of the run exercises its features.
+    // Divides the delays between upgrade steps. If the next feature level is real rather than made up for testing,
+    // upgrade sooner, so that most of the run exercises its features.
     private int Speed => cluster.Checker.Features.IsNextMadeUp ? 1 : 8;
 
     private bool IsAsked => cluster.Plan.Has(FaultKind.MachineUpgraded);
 
     /// <summary>
-    /// Whether a machine may stay partitioned. The level must have risen first, because a missing member blocks that.
+    /// Whether a machine may stay partitioned. In a run with an upgrade, the cluster's feature level must have risen
+    /// first, because it cannot rise while a member is unreachable.
     /// </summary>
     public bool MayLeaveBehind => !IsAsked || cluster.Checker.Features.HasRisen;
 
-    /// <summary>Starts the upgrade, either now or so late that it finishes after the faults end.</summary>
+    /// <summary>
+    /// Schedules the first upgrade step at a random time. The upgrade may still be unfinished when fault injection
+    /// ends.
+    /// </summary>
     public void Begin()
     {
         if (IsAsked)
@@ -31,7 +36,7 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Machines that still have the old build get the new one.</summary>
+    /// <summary>Upgrades the machine if this run includes an upgrade and the machine still has the old build.</summary>
     public void Finish(SimNode node)
     {
         if (IsAsked && !node.IsNextBuild)
@@ -40,7 +45,9 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Whether the next level is active on all these machines.</summary>
+    /// <summary>
+    /// Whether all these machines run at the next feature level. Always true in a run without an upgrade.
+    /// </summary>
     public bool IsInForce(IReadOnlyList<SimNode> core) => !IsAsked
         || core.All(node => node.IsUp && node.Member!.Machine.FeatureLevel > cluster.Checker.Features.OldLevel);
 
@@ -81,7 +88,8 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
         cluster.Events.After(random.Between(100_000L, 8_000_000L / Speed), Step);
     }
 
-    // Only a machine that has not learned of the new level can start the old build and be rejected by its peers.
+    // Rolls a machine back to the old build as soon as the feature level rises. This tests rejection by its peers,
+    // which is possible only if the machine has not yet learned of the new level.
     private void RollBackWhenLevelRises()
     {
         if (cluster.IsFaulty && cluster.Checker.Features.HasRisen)

@@ -37,7 +37,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Either_copy_of_a_duplicated_frame_is_enough()
+    public void Frame_written_twice_is_recovered_if_either_copy_is_damaged()
     {
         foreach (var offset in new[] { 512, 600, 1024, 1100 })
         {
@@ -54,7 +54,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Bad_copy_of_the_last_frame_is_written_again()
+    public void Recovery_repairs_a_damaged_copy_of_the_last_frame()
     {
         foreach (var offset in new[] { 512, 1024 })
         {
@@ -70,7 +70,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Any_flipped_byte_of_an_earlier_frame_is_damage()
+    public void Any_flipped_byte_in_a_frame_before_the_last_fails_recovery()
     {
         var log = new WalHarness();
         log.Begin(term: 1).Add(1, 1, payloadLength: 5).Write();
@@ -94,7 +94,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Any_flipped_byte_of_a_segment_header_is_reported()
+    public void Any_flipped_byte_in_a_segment_header_fails_recovery()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -138,7 +138,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Lost_write_of_a_whole_sector_in_the_middle_is_damage()
+    public void Zeroed_sector_in_the_middle_of_the_log_fails_recovery()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -150,7 +150,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Segments_that_are_missing_or_cut_are_damage()
+    public void Missing_truncated_or_unreadable_wal_file_fails_recovery()
     {
         foreach (var breakIt in new Action<CrashingFileSystem>[]
         {
@@ -176,7 +176,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void First_frame_that_did_not_fit_in_the_first_segment_is_found()
+    public void Log_is_recovered_when_its_first_frame_is_too_large_for_the_first_segment()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1, payloadLength: 10_000);
@@ -214,7 +214,7 @@ public sealed class WalRecoveryTests
         write.File.Write(write.Offset, write.Buffers);
         log.Disk.Kill();
 
-        // Killed before its sync returned: the frame lies in the page cache only.
+        // The process was killed before it synced the frame, so the frame is only in the page cache.
         Assert.Equal(2, log.Reopen().Entries.Count);
         log.Disk.Crash();
 
@@ -222,7 +222,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Recovery_may_be_interrupted_at_every_call_and_repeated()
+    public void Recovery_can_be_repeated_after_a_crash_at_any_file_system_call()
     {
         for (var calls = 0; ; calls++)
         {
@@ -247,7 +247,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void First_start_may_be_interrupted_at_every_call_and_repeated()
+    public void Log_creation_can_be_repeated_after_a_crash_at_any_file_system_call()
     {
         for (var calls = 0; ; calls++)
         {
@@ -284,7 +284,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Recycling_and_removal_may_be_interrupted_at_every_call()
+    public void Log_survives_a_crash_at_any_point_of_segment_recycling_or_removal()
     {
         for (var calls = 0; calls < 60; calls++)
         {
@@ -446,7 +446,8 @@ public sealed class WalRecoveryTests
             new EntryRange(new LogIndex(2), new LogIndex(2)), 1000, []));
     }
 
-    // Earlier frames are synced. The callback chooses what survives of the frame in flight.
+    // Crashes with the last frame unsynced, and checks that recovery keeps all of that frame or none of it. The
+    // callbacks choose which of its bytes reach the disk.
     private static void CheckCut(
         int payload, ulong term, Func<UnsyncedWrite, byte[]> keep, Func<int, bool>? keepsSector = null)
     {

@@ -80,7 +80,8 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
         Complete(meta, tables.With(tables.Find(leases.Name), leases));
     }
 
-    // Adds the segments whose index is damaged. Their versions must all precede the next verified one, `before`.
+    // Loads the pending segments whose index is damaged. `before` is the next verified version; only the versions that
+    // precede it are accepted.
     private void AddUnverified(VersionId before, long floor)
     {
         if (_unverified.Count == 0)
@@ -96,9 +97,9 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
             $"the index of {names} is damaged: of its {total} versions between revisions {after.Revision} and "
             + $"{before.Revision}, {total - (_rows - rows)} are lost with their keys, and the rest cannot be verified");
 
-        // A lost version may have overwritten any earlier key, so normally all earlier versions become uncertain. They
-        // do not if the damage ends at or below the lowest compact revision, because up to there the checkpoint already
-        // marks every overwritten version as dead.
+        // A lost version may have overwritten any key, so mark all earlier versions as uncertain. The exception is
+        // damage that ends at or below `floor`, the lowest compact revision. Up to that revision the checkpoint already
+        // records which versions were overwritten, so only the damaged range is uncertain.
         var newest = before.Sub == 0 ? before.Revision - 1 : before.Revision;
         losses.Doubt(newest <= floor ? after : default, before);
         _unverified.Clear();

@@ -73,8 +73,8 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
             : null;
 
     /// <summary>
-    /// Returns the token uses that must be replicated, because the last use recorded in the table is already a third of
-    /// the TTL old. It also forgets tokens that have expired or been revoked.
+    /// Returns the token uses to replicate. A newer use is due once the token's last use in the replicated table is at
+    /// least a third of the TTL old. Also stops tracking expired and revoked tokens.
     /// </summary>
     /// <param name="table">Returns the current table.</param>
     public List<TokenUse> CollectRenewals(Func<AuthTable> table)

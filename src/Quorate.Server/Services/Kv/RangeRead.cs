@@ -12,7 +12,9 @@ internal interface IResponseSink : IRangeSink
     void Clear();
 }
 
-/// <summary>Counts a range and reads it into a sink, in one view.</summary>
+/// <summary>
+/// A range read that counts the matching keys and writes them to a sink, both from the same view of the store.
+/// </summary>
 internal readonly struct RangeRead(RangeQuery query, IResponseSink sink) : IRead<RangeResult>
 {
     private static readonly RangeResult Declined = new() { More = true };
@@ -20,7 +22,7 @@ internal readonly struct RangeRead(RangeQuery query, IResponseSink sink) : IRead
     /// <inheritdoc/>
     public Privilege Needed => Privilege.Read(query);
 
-    /// <summary>Reads a range, and converts its error.</summary>
+    /// <summary>Reads a range into a sink, and converts any store error to a service-layer failure.</summary>
     public static Outcome<RangeResult> Read(ReadView view, in RangeQuery query, IRangeSink sink)
     {
         var read = view.Range(query, sink);
