@@ -20,7 +20,8 @@ internal sealed class ClusterData : IDisposable
             File.WriteAllText(Path.Combine(_root, ".gitignore"), "*\n");
         }
 
-        // Membership is stored with the data, so a different number of nodes would not form the same cluster.
+        // The data directories record the cluster's members, so reject data that was created for a different number of
+        // nodes.
         if (Directory.EnumerateDirectories(_root, "n?-of-?")
             .FirstOrDefault(path => !path.EndsWith(_suffix, StringComparison.Ordinal)) is { } other)
         {

@@ -13,11 +13,15 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
     private KvReader Reader => (_view ?? throw new InvalidOperationException("No view is attached.")).Reader;
 
     /// <summary>
-    /// Takes ownership of the view to read from. The view must show the batch in which the entry was applied.
+    /// Takes ownership of the store view that the result will be read from. The view must show the apply batch that
+    /// contained this result's log entry.
     /// </summary>
     public void Attach(ReadView view) => _view = view;
 
-    /// <summary>The memory that the copies need. Stops counting once that exceeds a maximum.</summary>
+    /// <summary>
+    /// Returns the bytes needed to copy the result's key-values out of the store. Stops counting once the total exceeds
+    /// <paramref name="maxBytes"/>.
+    /// </summary>
     public long Measure(long maxBytes)
     {
         var counter = new ByteCounter(maxBytes);
@@ -42,8 +46,8 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
     public ApplyResult Complete(in ApplyResult result) => Complete(result, Reader);
 
     /// <summary>
-    /// Runs the pending reads and returns the complete result. The reader must still have the history from when the
-    /// entry was applied.
+    /// Runs the pending reads and returns the complete result. <paramref name="reader"/> must still be able to read the
+    /// store as it was when this result's log entry was applied.
     /// </summary>
     public ApplyResult Complete(in ApplyResult result, in KvReader reader) => Read(plan, reader) switch
     {

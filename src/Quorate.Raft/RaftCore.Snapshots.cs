@@ -5,8 +5,8 @@ namespace Quorate.Raft;
 public sealed partial class RaftCore
 {
     /// <summary>
-    /// Reports that a snapshot was fully received and is durable. It holds committed state, so it is installed,
-    /// whatever its term, if and only if it ends after our commit index.
+    /// Reports that a snapshot was fully received and is durable. It is installed if and only if it ends after our
+    /// commit index. An old term is no reason to reject it, because a snapshot holds only committed state.
     /// </summary>
     public void SnapshotReceived(SnapshotMetadata metadata)
     {
@@ -43,15 +43,16 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Returns how far the log may be trimmed so that connected followers can still catch up from it. Otherwise a
-    /// follower that is slow to install a snapshot would need another one, indefinitely.
+    /// Returns how far the log may be trimmed without dropping entries that connected followers still need. If those
+    /// were dropped while a follower installs a snapshot, it would need another snapshot and might never catch up.
     /// </summary>
     /// <param name="upTo">The index to trim up to if no follower needs earlier entries.</param>
     /// <param name="bytesMax">A follower that is more than this many bytes behind gets a snapshot instead.</param>
     public LogIndex SpareCatchingUp(LogIndex upTo, long bytesMax) => SpareCatchingUp(upTo, bytesMax, absentBytesMax: 0);
 
     /// <summary>
-    /// Like the public overload, but also keeps entries for disconnected members, up to a separate limit.
+    /// Returns how far the log may be trimmed, like the public overload. Also keeps the entries for a disconnected
+    /// member that is less than <paramref name="absentBytesMax"/> bytes behind.
     /// </summary>
     internal LogIndex SpareCatchingUp(LogIndex upTo, long bytesMax, long absentBytesMax)
     {
@@ -94,9 +95,9 @@ public sealed partial class RaftCore
         var last = snapshot.Last;
         if (_log.Matches(last))
         {
-            // The in-memory log keeps the entries after the snapshot. The on-disk log keeps them only if the snapshot's
-            // last entry was already submitted to the disk; otherwise it may still have outdated entries at those
-            // indexes.
+            // Our log contains the snapshot's last entry, so keep the entries after it in memory. On disk they are kept
+            // only if the write of that last entry was already submitted. Until then, the disk may still hold older,
+            // replaced entries at those indexes.
             Tell(new RaftFact.SnapshotInstalled(last, KeptSuffix: true));
             _log.TrimPrefix(last.Index, last.Index);
         }
@@ -112,7 +113,8 @@ public sealed partial class RaftCore
         _handedToApply = last.Index;
         if (_role is RoleState.Follower follower)
         {
-            // The snapshot was offered in this term or earlier, so it is part of this leader's log (thesis 3.6.3).
+            // The snapshot's entries were committed in this term or earlier, so the current leader has them too (thesis
+            // 3.6.3). Our log therefore matches the leader's up to the end of the snapshot.
             follower.Matched = LogIndex.Max(follower.Matched, last.Index);
             follower.IsAnswerDue = true;
         }
@@ -122,7 +124,8 @@ public sealed partial class RaftCore
     {
         if (_role is not RoleState.Follower)
         {
-            // Our log lacks a committed entry, so a later leader must exist.
+            // The snapshot ends with a committed entry that our log lacks. The latest leader has every committed entry,
+            // so it must be another member: step down.
             BecomeFollower(_hard.Term, NodeId.None, $"our log lacks {snapshot.Last}");
         }
 

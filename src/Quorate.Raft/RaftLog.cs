@@ -116,8 +116,8 @@ internal sealed class RaftLog
     }
 
     /// <summary>
-    /// The highest entry at or below <paramref name="upTo"/> whose term is at most <paramref name="term"/>. Terms never
-    /// fall along a log, so a binary search finds it. False when it would precede the log.
+    /// Finds the last entry at or below <paramref name="upTo"/> whose term is at most <paramref name="term"/>. Returns
+    /// false if that entry is older than <c>Before</c>. Uses binary search, since terms never decrease along a log.
     /// </summary>
     public bool TryLastOfTermAtMost(Term term, LogIndex upTo, out EntryId found)
     {
@@ -202,7 +202,10 @@ internal sealed class RaftLog
         }
     }
 
-    /// <summary>Clears the log and continues after a snapshot whose last entry it does not contain.</summary>
+    /// <summary>
+    /// Discards all entries and restarts the log just after a snapshot. Used when the log does not contain the
+    /// snapshot's last entry.
+    /// </summary>
     public void RestartBehind(SnapshotMetadata snapshot)
     {
         Before = snapshot.Last;

@@ -1,15 +1,15 @@
 namespace Quorate.Storage;
 
-/// <summary>Settings of the arena.</summary>
+/// <summary>Settings of the <c>LogArena</c>, which holds recent log records in chunks of memory.</summary>
 public sealed class LogArenaOptions
 {
-    /// <summary>Bytes of a chunk; a larger record gets a larger one. Default 1 MiB.</summary>
+    /// <summary>The chunk size in bytes. A record that exceeds it gets a larger chunk. Default 1 MiB.</summary>
     public int ChunkBytes { get; init; } = 1024 * 1024;
 
     /// <summary>How many bytes of recent records are cached for slow peers. Default 32 MiB.</summary>
     public long CacheBytes { get; init; } = 32 * 1024 * 1024;
 
-    /// <summary>Free chunks kept for the next use. Default 16.</summary>
+    /// <summary>The maximum number of empty chunks kept for reuse. Default 16.</summary>
     public int FreeChunksMax { get; init; } = 16;
 
     /// <summary>Returns an error message for each invalid setting.</summary>

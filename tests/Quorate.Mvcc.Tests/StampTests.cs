@@ -69,7 +69,8 @@ public sealed class StampTests : IDisposable
     [InlineData(new long[] { 0, 5 }, -Day, new long[] { 0, 5, 5 })]
     [InlineData(new[] { 0, Day }, 1 - Start, new[] { 0, Day, Day })]
     [InlineData(new[] { 0, Day, 2 * Day }, Hour, new[] { 0, Day, 2 * Day, 2 * Day })]
-    public void Timestamps_are_lowered_only_to_undo_a_forward_clock_jump(long[] written, long now, long[] expected)
+    public void Clock_correction_lowers_timestamps_only_if_the_clock_had_jumped_forward(
+        long[] written, long now, long[] expected)
     {
         Array.ForEach(written, PutAt);
 
@@ -144,7 +145,7 @@ public sealed class StampTests : IDisposable
     }
 
     [Fact]
-    public void A_put_with_a_timestamp_can_be_applied_inline()
+    public void A_put_with_a_timestamp_still_qualifies_for_the_apply_fast_path()
     {
         var stamp = Stamp.OfExpiry(Start, 255);
         var bytes = CommandCodec.ToBytes(Write, default, stamp);

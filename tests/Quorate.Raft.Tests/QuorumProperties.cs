@@ -66,7 +66,7 @@ public class QuorumProperties
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void A_quorum_of_a_joint_configuration_shares_a_voter_with_either_side() =>
+    public void A_joint_quorum_overlaps_every_quorum_of_the_old_and_of_the_new_configuration() =>
         Prop.ForAll<ushort, ushort, uint>((old, next, answers) =>
         {
             var incoming = Chosen(next | 1u);
@@ -80,7 +80,7 @@ public class QuorumProperties
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Only_voters_count_and_each_once()
+    public void Vote_tally_ignores_duplicate_votes_and_votes_from_non_voters()
     {
         var config = new ClusterConfig([new NodeId(1), new NodeId(2), new NodeId(3)], learners: [new NodeId(4)]);
         var tally = new VoteTally();

@@ -14,7 +14,7 @@ public sealed class AbstractModelTests
 
     [Fact]
     [Trait("Tier", "Simulator")]
-    public void Full_model_is_safe_in_a_ten_second_search()
+    public void Ten_second_search_of_the_full_model_finds_no_safety_violation()
     {
         var explored = AbstractExplorer.Explore(AbstractBounds.Full, TimeSpan.FromSeconds(10));
 
@@ -23,7 +23,7 @@ public sealed class AbstractModelTests
 
     [Fact]
     [Trait("Tier", "Simulator")]
-    public void Joint_change_is_safe_in_a_ten_second_search()
+    public void Ten_second_search_of_joint_consensus_changes_finds_no_safety_violation()
     {
         var explored = AbstractExplorer.Explore(AbstractBounds.Changing, TimeSpan.FromSeconds(10));
 
@@ -32,7 +32,7 @@ public sealed class AbstractModelTests
 
     [Fact]
     [Trait("Tier", "Simulator")]
-    public void Single_step_change_between_disjoint_majorities_is_detected()
+    public void Search_finds_a_safety_violation_if_a_membership_change_skips_joint_consensus()
     {
         var bounds = AbstractBounds.Changing with { EntriesMax = 2, Change = AbstractChange.AtOnce };
 

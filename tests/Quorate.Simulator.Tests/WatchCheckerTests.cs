@@ -62,7 +62,8 @@ public sealed class WatchCheckerTests : IWatchOwner, IDisposable
     }
 
     [Fact]
-    public void A_false_compaction_error_is_rejected() => Objects("history begins", () => _checker.Compacted(3));
+    public void A_compaction_error_for_history_that_was_not_compacted_is_rejected() =>
+        Objects("history begins", () => _checker.Compacted(3));
 
     void IWatchOwner.Added(Watcher watcher, Revision at)
     {

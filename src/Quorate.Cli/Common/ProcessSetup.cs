@@ -5,7 +5,8 @@ namespace Quorate.Cli.Common;
 /// <summary>Corrects what the runtime does with inherited signals and with arguments that are not UTF-8.</summary>
 internal static class ProcessSetup
 {
-    // Commands that run until they are stopped. The flags in the list start the shell without the word "shell".
+    // Arguments that select a command that runs until it is stopped. The three flags are listed because each one starts
+    // the interactive shell, even if the "shell" command is omitted.
     private static readonly string[] LongRunning =
     [
         "serve", "dev", "shell", "watch", "lock", "elect", "keep-alive", "make-mirror", "check", "--raft-dir",
@@ -13,8 +14,9 @@ internal static class ProcessSetup
     ];
 
     /// <summary>
-    /// A script starts <c>quorate serve &amp;</c> with SIGINT ignored, and .NET then installs no handler for it. Call
-    /// this before the console is first used, which is when the runtime checks whether the signal is ignored.
+    /// Makes long-running commands respond to SIGINT. A script's background job, such as <c>quorate serve &amp;</c>,
+    /// starts with SIGINT ignored, and .NET installs no handler for an ignored signal. Call this before the console is
+    /// first used, which is when the runtime checks.
     /// </summary>
     public static void EnableSigint(string[] args)
     {

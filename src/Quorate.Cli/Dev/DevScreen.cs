@@ -32,7 +32,8 @@ internal static class DevScreen
         ];
         var head = Head(view, width);
 
-        // In a short window, drop the messages first, then the header from its bottom. The input line always stays.
+        // If the window has too few lines, drop the messages first, then the last lines of the header. The input line
+        // always stays.
         var room = Math.Max(0, height - foot.Length);
         var above = head.Take(room).ToList();
         var left = room - above.Count;

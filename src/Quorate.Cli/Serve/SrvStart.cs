@@ -8,14 +8,20 @@ using Quorate.Storage;
 
 namespace Quorate.Cli.Serve;
 
-/// <summary>Reads the initial cluster from DNS at bootstrap. After a restart, the members are already known.</summary>
+/// <summary>
+/// Reads the initial cluster from DNS SRV records. This happens only at bootstrap, because a restarted node already
+/// knows the members.
+/// </summary>
 /// <remarks>
-/// Ids are derived from the list, including its names, so all members must agree on those. Each member is therefore
-/// named after its record, regardless of <c>--name</c>.
+/// Ids are derived from the initial member list, including the names, so every node must use the same names. Each
+/// member is therefore named after its SRV record, regardless of <c>--name</c>.
 /// </remarks>
 internal static class SrvStart
 {
-    /// <summary>Sets the node's name and initial cluster from DNS, and returns the settings with any note.</summary>
+    /// <summary>
+    /// Sets the node's name and initial cluster from DNS. If that overrides <c>--name</c>, the returned settings
+    /// include a note for the user.
+    /// </summary>
     /// <exception cref="CommandException">There is no list, or this node is not in it.</exception>
     public static ServeSettings Resolve(ServeSettings settings, SrvDomain domain)
     {

@@ -216,7 +216,8 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
             QuorateErrorReason.Unsupported, "admin calls need a network endpoint; this client is in-process",
             new ErrorDetails("precondition_failed"));
 
-        // Without canonicalization, because a member's name may contain "/" or be "..".
+        // Turn off URL canonicalization, which could alter a member name in the path: a name may contain "/" or be
+        // "..".
         var url = new Uri(
             $"{http.BaseAddress}{request.Path}",
             new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });

@@ -9,7 +9,7 @@ public sealed record MemberDetails
 {
     // The generated JSON reader sets missing properties to null, so the defaults are in the getters.
 
-    /// <summary>The name; empty for an announced member that has not started.</summary>
+    /// <summary>The name; empty for a member that was added to the cluster but has not started.</summary>
     public string Name { get => field ?? ""; init; }
 
     /// <summary>The ID, as 16 hexadecimal digits.</summary>

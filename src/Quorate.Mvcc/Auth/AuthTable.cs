@@ -58,7 +58,9 @@ internal sealed partial class AuthTable : ReplicatedTable
     /// <summary>The roles, sorted by name.</summary>
     public NamedList<AuthRole> Roles { get; private init; }
 
-    /// <summary>The simple tokens.</summary>
+    /// <summary>
+    /// The login tokens of etcd's "simple" type, which unlike JWTs are stored in the replicated state.
+    /// </summary>
     public SimpleTokens Tokens { get; private init; }
 
     /// <summary>Whether authentication is disabled and there is no user or role.</summary>

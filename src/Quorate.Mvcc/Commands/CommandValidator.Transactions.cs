@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Mvcc;
 
-/// <content>Validates transaction commits, compaction pins and key reservations.</content>
+/// <content>Validates the commands of client transactions, such as commits and key reservations.</content>
 public static partial class CommandValidator
 {
     private static CommandFault? JudgeCommit(CommitCommand commit, CommandBounds bounds)

@@ -16,11 +16,11 @@ public static partial class CommandValidator
     private static readonly CommandFault DuplicateKey = new(
         CommandFaultCode.DuplicateKey, "etcdserver: duplicate key given in txn request");
 
-    // This is etcd's message for an empty operation.
+    // The misleading text is deliberate: etcd returns "key not found" for an empty transaction operation.
     private static readonly CommandFault NoOperation = new(
         CommandFaultCode.NoOperation, "etcdserver: key not found");
 
-    /// <summary>Returns what is wrong with a command under the usual bounds, or null.</summary>
+    /// <summary>Validates a command against the default limits. Returns the error, or null if it is valid.</summary>
     public static CommandFault? Validate(Command command) => Validate(command, CommandBounds.Usual);
 
     /// <summary>Returns what is wrong with a command, or null.</summary>

@@ -14,8 +14,8 @@ internal sealed class ChangeListing
     private readonly HistoryQuery _query;
     private readonly VersionSelection _page;
 
-    // Holds only the first matching changes of the current revision, in key order, because a revision may have too many
-    // to fit in memory.
+    // The matching changes of the revision being scanned. A revision may have too many to fit in memory, so only those
+    // with the lowest keys are kept: enough to fill the page, plus one.
     private readonly PriorityQueue<KeptVersion, KeptVersion> _first = new(LastKeyFirst);
     private long _matches;
     private HistoryToken _position;
@@ -61,7 +61,8 @@ internal sealed class ChangeListing
         return new HistoryToken(since, Math.Min(until ?? current, current), State: 0);
     }
 
-    // Returns whether the listing is complete.
+    // Adds matching changes to the page. Returns false if the page fills up or the scan limit is reached before the
+    // listing is complete.
     private bool Fill(IEnumerable<(long Revision, KeptVersion? Change)> source)
     {
         var (author, since, visits) = (Encoding.UTF8.GetBytes(_query.Author), _position.From, 0);

@@ -1,7 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The fixed part of a <see cref="Stamp"/>. Only records in memory have interned names.
+/// The fixed-size part of a <see cref="Stamp"/>, which is a revision's time and author. The author's name is either
+/// stored inline or, only for records in memory, interned and referred to by id.
 /// <code>| Unix ms: 44 bits | interned: 1 | kind: 3 | the name's length, or its id if it is interned: 16 |</code>
 /// </summary>
 internal readonly record struct PackedStamp(ulong Bits)
@@ -21,7 +22,7 @@ internal readonly record struct PackedStamp(ulong Bits)
     /// <summary>The length of the name, or its id in <see cref="AuthorNames"/>.</summary>
     public int Name => (ushort)Bits;
 
-    /// <summary>The bytes that the name takes at the end of a record, with padding.</summary>
+    /// <summary>The padded size of the author's name at the end of a record; 0 if the name is interned.</summary>
     public int InlineBytes => IsInterned ? 0 : (Name + Record.Alignment - 1) & -Record.Alignment;
 
     public static PackedStamp Inline(in Stamp stamp) => Of(stamp, (uint)stamp.Name.Length);

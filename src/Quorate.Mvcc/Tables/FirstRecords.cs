@@ -38,7 +38,10 @@ internal sealed unsafe class FirstRecords(
         return _records;
     }
 
-    /// <summary>Below 0 when <paramref name="left"/> comes first. Equal ones stay in key order on every node.</summary>
+    /// <summary>
+    /// Returns a negative number if <paramref name="left"/> sorts first. Ties are broken by key, so that every node
+    /// returns the same order.
+    /// </summary>
     public int Compare(Record* left, Record* right)
     {
         var order = target switch

@@ -7,10 +7,10 @@ internal enum DiskPressure
     None,
 
     /// <summary>
-    /// Free space is near the reserve: drop older checkpoints, and WAL that no connected follower needs.
+    /// Free space is running low. Delete older checkpoints, and WAL files that no connected follower needs.
     /// </summary>
     Low,
 
-    /// <summary>A write does not fit: also drop the WAL that followers need.</summary>
+    /// <summary>The disk is too full for a write. Delete even the WAL files that followers still need.</summary>
     Full,
 }

@@ -5,15 +5,17 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Merges lease renewals into shared log entries. While two entries are in flight, new renewals wait until one
-/// completes. They wait at most until the next tick, so that a lost entry cannot block them. Owned by the node loop.
+/// Batches lease renewals, so that many share one log entry. While two batches are in flight, new renewals wait for one
+/// to complete. The wait ends at the next tick at the latest, so that a lost batch cannot block them. Owned by the node
+/// loop.
 /// </summary>
 internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
 {
     // Limits the renewals per entry, because one thread completes all their waiters, and it may be an I/O thread.
     private const int RenewalsMax = 512;
 
-    // Matches the number of appends that the leader keeps in flight.
+    // The number of batches in flight at which new renewals start to wait. It equals the number of appends that the
+    // leader keeps in flight.
     private const int InFlightMax = 2;
 
     private readonly List<ProposalRequest> _waiting = [];
@@ -69,7 +71,8 @@ internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
         return false;
     }
 
-    // A renewal with a request id, or a malformed one, keeps its own entry.
+    // Whether a proposal is a lease renewal that can be batched. A renewal that has a request id or is malformed is
+    // proposed as a separate log entry.
     private static bool IsRenewal(ProposalRequest proposal) =>
         proposal.Command.Length == CommandFormat.HeadBytes + sizeof(long)
         && proposal.Command.Span is [CommandFormat.Version, CommandFormat.LeaseRenew, 0, ..] && IdOf(proposal) != 0;

@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Tracks failed dials to one peer, so that each kind of failure is logged once until the link is up. An unreachable
-/// peer is logged only after a delay, because it may still be starting. Guarded by the hub's lock.
+/// Tracks failed attempts to connect to one peer, so that each kind of failure is logged only once per outage. An
+/// unreachable peer is logged only after a delay, because it may still be starting. Guarded by the <c>PeerHub</c> lock.
 /// </summary>
 internal sealed class DialFailures(int patienceTicks)
 {
@@ -10,10 +10,10 @@ internal sealed class DialFailures(int patienceTicks)
     private int _ticks;
     private bool _isSilenceTold;
 
-    /// <summary>A tick has passed without a link.</summary>
+    /// <summary>Counts one more tick without a connection to the peer.</summary>
     public void Tick() => _ticks = Math.Min(_ticks + 1, patienceTicks);
 
-    /// <summary>Called when the link comes up, so that later failures are logged again.</summary>
+    /// <summary>Called when the peer is connected, so that later failures are logged again.</summary>
     public void Clear()
     {
         _refusals.Clear();
@@ -33,7 +33,9 @@ internal sealed class DialFailures(int patienceTicks)
         return true;
     }
 
-    /// <summary>Returns true once, when the peer has been unreachable long enough to log it.</summary>
+    /// <summary>
+    /// Whether to log now that the peer is unreachable. True only once per outage, after the initial delay.
+    /// </summary>
     public bool MayTellSilence()
     {
         if (_isSilenceTold || _ticks < patienceTicks)

@@ -20,7 +20,9 @@ internal sealed class Promises
     private readonly Lock _gate = new();
     private Promise[] _promises = [];
 
-    /// <summary>Records a report, unless an earlier one was higher.</summary>
+    /// <summary>
+    /// Records the term and index that the member reports as durable, unless it has reported higher ones before.
+    /// </summary>
     public void Note(in Promise said)
     {
         lock (_gate)
@@ -47,7 +49,10 @@ internal sealed class Promises
         }
     }
 
-    /// <summary>Returns the first earlier report that is higher than the current one, or null.</summary>
+    /// <summary>
+    /// Detects data loss. Returns the first term and index that a member once reported as durable and that is higher
+    /// than what it reports now; null if there is none.
+    /// </summary>
     /// <param name="known">The earlier reports.</param>
     /// <param name="told">The current reports. Groups that are missing here are not checked.</param>
     public static Promise? FindBroken(Promise[] known, Promise[] told)
@@ -64,8 +69,9 @@ internal sealed class Promises
     }
 
     /// <summary>
-    /// Writes an Accept: <c>| count u8 | for each: group u32, term u64, index u64 |</c>, which the other side compares
-    /// with this member's earlier reports.
+    /// Writes the handshake's Accept frame, with this member's durable term and index in each Raft group. The peer
+    /// compares them with earlier reports to detect data loss.
+    /// <code>| count u8 | for each: group u32, term u64, index u64 |</code>
     /// </summary>
     public static void WriteAccept(PeerBuffer target, Promise[] promises)
     {
@@ -80,7 +86,9 @@ internal sealed class Promises
         Invariant.Holds(PeerFrame.End(target, start), "an accept fits its frame");
     }
 
-    /// <summary>Reads an Accept. Trailing bytes are ignored, so that later versions can add fields.</summary>
+    /// <summary>
+    /// Reads the handshake's Accept frame. Trailing bytes are ignored, so that later versions can add fields.
+    /// </summary>
     public static bool TryReadAccept(ReadOnlySpan<byte> body, out Promise[] promises)
     {
         var reader = new PeerReader(body);
@@ -95,8 +103,8 @@ internal sealed class Promises
     }
 
     /// <summary>
-    /// The term and index that a message proves to be durable on its sender, or null. Other message types prove
-    /// nothing, because they do not wait for an fsync.
+    /// The term and index that a vote message or append response proves to be durable on its sender. Null for other
+    /// messages, which are sent without waiting for an fsync.
     /// </summary>
     public static EntryId? Of(Message message) => message switch
     {

@@ -24,7 +24,8 @@ public readonly ref struct Burst : IDisposable
     public static bool IsOpen => _ofThread is { IsOpen: true };
 
     /// <summary>
-    /// Whether work that started at a timestamp has used up its millisecond and must move to the thread pool.
+    /// Whether more than a millisecond has passed since a <c>Stopwatch</c> timestamp. Work that has run for that long
+    /// must continue on the thread pool.
     /// </summary>
     public static bool IsSliceOver(long since) => Stopwatch.GetTimestamp() - since > Stopwatch.Frequency / 1000;
 
@@ -47,7 +48,8 @@ public readonly ref struct Burst : IDisposable
     }
 
     /// <summary>
-    /// Removes and returns the node loop's deferred work item, if any. The caller must ensure that it runs.
+    /// Removes and returns the deferred work item that runs the node loop's next iteration, if there is one. The caller
+    /// must ensure that it runs.
     /// </summary>
     internal IThreadPoolWorkItem? TakeTurn()
     {

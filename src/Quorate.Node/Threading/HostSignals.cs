@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// The callbacks that wake idle loops. The argument of <c>Node</c> says whether the node loop may run on the calling
-/// thread.
+/// The callbacks that wake a member's idle loops. Passing true to <c>Node</c> allows the node loop to run inline on the
+/// calling thread.
 /// </summary>
 internal sealed record HostSignals(
     Action<bool> Node, Action Apply, Action Background, Action Host, Action Watches)

@@ -3,7 +3,10 @@ using Orleans.Configuration;
 
 namespace Quorate.Orleans;
 
-/// <summary>Lets a silo stop while Quorate has no quorum, as the last silo with an embedded node must.</summary>
+/// <summary>
+/// Limits retries at shutdown, so that a silo can stop while Quorate has no quorum. If the silos embed the Quorate
+/// nodes, the last silo to stop is in that situation.
+/// </summary>
 /// <remarks>
 /// Orleans retries each status update of a stopping silo for <c>MaxJoinAttemptTime</c>, which is minutes, regardless of
 /// the host's shutdown timeout. Giving up is safe: to other silos it looks like a crash.

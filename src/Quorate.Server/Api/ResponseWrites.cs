@@ -8,10 +8,12 @@ internal static class ResponseWrites
 {
     private const int SliceBytes = 64 << 10;
 
-    /// <summary>Completes when the transport has accepted the bytes.</summary>
+    /// <summary>Writes response bytes, and completes when the transport has accepted them.</summary>
     /// <param name="http">The request.</param>
     /// <param name="body">All of the body, or its next piece.</param>
-    /// <param name="heldBytes">The memory that stays allocated until then; 0 if the caller has reserved it.</param>
+    /// <param name="heldBytes">
+    /// The size of the buffer held during the write, to charge to the memory budget; 0 if the caller has reserved it.
+    /// </param>
     /// <param name="cancellationToken">Gives up on a client that does not read.</param>
     public static async ValueTask WriteAsync(
         HttpContext http, ReadOnlyMemory<byte> body, long heldBytes, CancellationToken cancellationToken = default)

@@ -10,7 +10,10 @@ internal static class SortedHistory
 {
     private const int BlockBytes = 1 << 20;
 
-    /// <summary>Returns one selected value per version, ordered by key and then oldest first.</summary>
+    /// <summary>
+    /// Applies <paramref name="select"/> to each key version. The results are sorted by key, and oldest first within a
+    /// key.
+    /// </summary>
     /// <param name="history">The versions, oldest first.</param>
     /// <param name="select">Selects the value to keep for a version.</param>
     public static IEnumerable<(ReadOnlyMemory<byte> Key, T Fact, bool IsLatest)> Of<T>(

@@ -53,7 +53,8 @@ public sealed record JoinOptions
         ArgumentNullException.ThrowIfNull(text);
         var isValid = NodeUrl.TryParse(UrlOf(text), out var target) && (target.IsUnix || target.Port != 0);
 
-        // For a Unix socket the Uri is a placeholder, since not every path fits one. Connections use the target text.
+        // Not every Unix socket path can be written as a Uri, so a socket gets a placeholder host. Connections are made
+        // from the original target string, not from this Uri.
         var authority = isValid && !target.IsUnix ? target.Authority : LocalHost;
         url = new Uri($"{target.Scheme}://{authority}/join");
         return isValid ? null : $"'{text}' is not HOST:PORT or :PORT";

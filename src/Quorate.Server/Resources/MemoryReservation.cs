@@ -6,7 +6,10 @@ namespace Quorate.Server;
 /// </summary>
 internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
 {
-    /// <summary>This many bytes are included in the fixed charge for every call, and need no reservation.</summary>
+    /// <summary>
+    /// The payload size that needs no reservation, because the fixed amount that each call is charged to the memory
+    /// budget covers it.
+    /// </summary>
     public const int FreeBytes = 1 << 10;
 
     /// <summary>How long a request waits for memory before it is rejected.</summary>

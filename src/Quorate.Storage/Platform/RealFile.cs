@@ -25,7 +25,8 @@ internal sealed class RealFile : IFile, IUncachedFile, IResidentFile
     /// <inheritdoc cref="DirectWriter.FallbackReason"/>
     public string? DirectIoFallback => _direct?.FallbackReason;
 
-    // Opened for sharing, since a snapshot may be removed while it is read. The lock file keeps other processes out.
+    // Allow shared access and deletion, because a snapshot may be deleted while it is being read. Exclusive access is
+    // not needed: the data directory's lock file keeps other processes out.
     public static IFile Open(string path, FileMode mode, FileAccess access) =>
         new RealFile(path, File.OpenHandle(path, mode, access, FileShare.ReadWrite | FileShare.Delete), access);
 

@@ -14,7 +14,10 @@ internal sealed class SnapshotSalvage(SalvageSource source, IFile file)
     private ulong _number;
     private ReadOnlyMemory<byte> _rest;
 
-    /// <summary>Fills the target with the next bytes unless the content ends, and returns their number.</summary>
+    /// <summary>
+    /// Reads the next bytes of the snapshot's content and returns their count. The target is filled completely, except
+    /// at the end of the content.
+    /// </summary>
     /// <exception cref="DamageException">A block cannot be corrected.</exception>
     public int ReadNext(Span<byte> target)
     {

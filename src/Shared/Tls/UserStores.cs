@@ -11,10 +11,14 @@ internal static class UserStores
 {
     private static readonly Lazy<bool> IsRedirected = new(Redirect);
 
-    /// <summary>Makes the stores empty if there is no home directory. Call it before building a chain.</summary>
+    /// <summary>
+    /// If the user has no home directory, makes .NET treat the user's certificate stores as empty instead of throwing.
+    /// Call this before building a certificate chain.
+    /// </summary>
     public static void Prepare() => _ = IsRedirected.Value;
 
-    // .NET locates the stores once per process, so HOME is set only until that lookup is done.
+    // Points HOME at a nonexistent directory while a certificate store is opened. .NET looks up the location of the
+    // stores only once per process, so HOME can be restored afterwards.
     private static bool Redirect()
     {
         var home = Environment.GetEnvironmentVariable("HOME");

@@ -114,7 +114,7 @@ public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
     }
 
     [Fact]
-    public async Task Save_that_fails_leaves_the_old_file_and_no_other()
+    public async Task Failed_save_keeps_the_existing_file_and_leaves_no_temporary_file()
     {
         await File.WriteAllTextAsync(FilePath, Xml);
 

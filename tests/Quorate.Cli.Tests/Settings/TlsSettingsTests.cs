@@ -77,7 +77,7 @@ public sealed class TlsSettingsTests : IDisposable
     }
 
     [Fact]
-    public void An_unknown_version_is_rejected() =>
+    public void An_unsupported_tls_version_is_rejected() =>
         Assert.Equal("--tls-min-version '1.1' is not TLS1.2 or TLS1.3", StartLineRun.Of("--tls-min-version=1.1").Fault);
 
     [Theory]

@@ -7,7 +7,8 @@ namespace Quorate.Client.Tests.Hosting;
 /// <summary>An application binds <see cref="QuorateClientOptions"/> itself, or uses a connection string.</summary>
 public sealed class OptionsBindingTests
 {
-    // The binding source generator intercepts only direct calls, so a method group selects the reflection binder.
+    // Each way of binding is tested with both binders. The source generator replaces only direct calls, so calling the
+    // same method through a delegate runs the reflection binder.
     private static readonly Dictionary<string, Func<IConfiguration, QuorateClientOptions>> Binders = new()
     {
         ["generated Get"] = static section => section.Get<QuorateClientOptions>()!,

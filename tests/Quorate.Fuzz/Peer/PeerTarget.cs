@@ -44,7 +44,8 @@ internal sealed class PeerTarget : IFuzzTarget
         yield return [(byte)Form.Bodies, .. bodies];
         yield return [(byte)Form.Bodies | Dialed, .. bodies];
 
-        // AFL++ spends thousands of runs on one input before it picks the next, so one seed holds all examples.
+        // Put all examples in one seed. AFL++ spends thousands of runs on a seed before it picks the next, so it would
+        // be slow to reach them all as separate seeds.
         yield return [(byte)Form.BodiesAfterHandshake, .. Chunks.Join(ExampleBodies())];
         yield return [(byte)Form.Commands, .. Chunks.Join(Fixtures("command-*"))];
     }
@@ -60,10 +61,10 @@ internal sealed class PeerTarget : IFuzzTarget
 
         var frames = new Queue<byte[]>((form == Form.Raw ? chunks : chunks.Select(Seal)).Take(FramesMax));
 
-        // The client listener also looks for a Hello in the first bytes of a connection.
+        // Also fuzz the parser with which the client port recognizes a peer that connected to it by mistake.
         _ = StrayHello.NameOf(frames.Peek());
 
-        // The frames after a rejected one are sent on a new connection.
+        // A rejected frame closes the connection, so open a new one for the remaining frames.
         var isAccepted = true;
         while (frames.Count > 0)
         {
@@ -85,7 +86,8 @@ internal sealed class PeerTarget : IFuzzTarget
     {
         foreach (var body in Fixtures("peer-*").Select(BodyOf).Append(AppendWithRoster()))
         {
-            // Set the sender of the vitals frame to member 2, as it already is in all other examples.
+            // Every example must come from the simulated peer, member 2. Only the health report (Vitals) fixture has
+            // another sender, so overwrite it.
             if (PeerFrame.KindOf(body) == PeerFrameKind.Vitals)
             {
                 BinaryPrimitives.WriteUInt64LittleEndian(
@@ -121,8 +123,8 @@ internal sealed class PeerTarget : IFuzzTarget
         return frame.Written.ToArray();
     }
 
-    // Builds a configuration entry with member metadata (a Roster), which no fixture has. The entry's checksum is
-    // deliberately wrong, to prove that Seal repairs it.
+    // Builds an append frame with a configuration entry that includes member metadata, which no fixture covers. The
+    // entry's checksum is deliberately wrong, to prove that the Seal method recomputes it.
     private static byte[] AppendWithRoster()
     {
         var (self, other) = (MemoryPeer.Self, MemoryPeer.Other);

@@ -9,7 +9,7 @@ public sealed class CompactionUnderLoadTests
     private const int ValueBytes = 64 * 1024;
 
     [Fact]
-    public void Memory_stays_bounded_while_the_queue_of_apply_never_empties()
+    public void Memory_stays_bounded_even_if_the_apply_queue_is_never_empty()
     {
         using var cluster = TestCluster.OfList(1);
         var node = cluster.UntilLed();

@@ -43,7 +43,7 @@ public sealed class AutoCompactorTests
     }
 
     [Fact]
-    public void A_new_leader_knows_the_revision_from_one_period_ago()
+    public void A_new_leader_compacts_using_the_revisions_it_sampled_as_a_follower()
     {
         var compactor = new AutoCompactor(new HistoryKept(TimeSpan.FromSeconds(100)), Ticks);
         for (var tick = 0; tick <= 200; tick += 10)

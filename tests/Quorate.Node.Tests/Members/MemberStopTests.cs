@@ -16,13 +16,13 @@ public sealed class MemberStopTests
     [Theory]
     [MemberData(nameof(Changes))]
     [Trait("Tier", "Simulator")]
-    public void Membership_change_is_atomic_at_whichever_step_the_leader_stops(string kind)
+    public void Membership_change_is_atomic_no_matter_when_the_leader_stops(string kind)
     {
         var steps = Run.Undisturbed(kind);
         var phases = new SortedSet<string>(StringComparer.Ordinal);
 
-        // Send the request once to the leader, where the result is lost when it stops, and once to a follower, which
-        // must still report a result.
+        // Test two cases. If the change is requested at the leader, the result is lost when the leader stops. If it is
+        // requested at a follower, the follower must still report a result.
         foreach (var asksLeader in new[] { true, false })
         {
             foreach (var step in Picked(steps))
@@ -64,7 +64,8 @@ public sealed class MemberStopTests
         {
             _kind = kind;
 
-            // With three voters, the two left after a removal would have no quorum without the leader.
+            // A removal needs four voters. Starting with three would leave two, and stopping the leader would then lose
+            // the quorum.
             _voters = kind == "remove" ? 4 : 3;
             _cluster = TestCluster.OfList(_voters);
             _leader = _cluster.UntilLed();
@@ -87,7 +88,8 @@ public sealed class MemberStopTests
         }
 
         /// <summary>
-        /// The steps at which the leader's last, commit or applied index advanced, and the adjacent steps.
+        /// Runs the change without faults to find the steps worth stopping the leader at: each step that changes the
+        /// leader's Raft state or completes the request, and the two steps after it.
         /// </summary>
         public static List<int> Undisturbed(string kind)
         {
@@ -116,7 +118,8 @@ public sealed class MemberStopTests
         }
 
         /// <summary>
-        /// Requests the change, stops the leader at a step, and returns the change's progress in its log.
+        /// Requests the membership change and stops the leader at the given step. Returns the phase that the change had
+        /// reached on the leader, such as "appended" or "joint".
         /// </summary>
         public string StopAt(int step)
         {
@@ -164,7 +167,7 @@ public sealed class MemberStopTests
                 Assert.All([.. _written, "after"], key => Assert.True(node.Holds(key), $"{what}: {key} at {node}"));
             }
 
-            // A change that was not applied can be retried.
+            // If the membership change did not take effect, retrying it at the new leader must succeed.
             if (!isDone && leader.Member.Self != _leader.Member.Self)
             {
                 _cluster.MustChange(leader, _change);

@@ -27,7 +27,7 @@ public sealed class SnapshotOrderTests
     }
 
     [Fact]
-    public void Writes_succeed_even_if_their_snapshot_finishes_before_they_are_reported_as_applied()
+    public void Write_succeeds_even_if_a_snapshot_covers_it_before_its_result_is_delivered()
     {
         using var cluster = TestCluster.OfList(1, snapshotCount: 5);
         var node = cluster.UntilLed();
@@ -47,7 +47,7 @@ public sealed class SnapshotOrderTests
             applies = false;
             node.Member.PumpBackground(16);
 
-            // Adopting a finished checkpoint takes one more unit of work.
+            // Give the apply loop an extra step, which it needs to switch to a finished checkpoint.
             node.Member.PumpApply(2);
         }
 

@@ -14,7 +14,7 @@ public sealed class PeerHubSuccessionTests
         var before = Process(boot: 10, one);
         _network.Tick(300, one, before);
 
-        // After a power failure, its connections are not closed.
+        // Simulate a power failure: the old process stops running without closing its connections.
         var after = Process(boot: 11, one);
         _network.Tick(5, one, after);
         Assert.DoesNotContain("n1 up", after.News);
@@ -46,7 +46,7 @@ public sealed class PeerHubSuccessionTests
     }
 
     [Fact]
-    public void Older_process_takes_the_link_from_a_newer_duplicate_that_connected_first()
+    public void Older_process_displaces_a_newer_one_with_the_same_member_id_that_connected_first()
     {
         var one = new HubMember(_network, 1);
         var older = Process(boot: 10, one, dials: false);
@@ -66,7 +66,7 @@ public sealed class PeerHubSuccessionTests
     [Theory]
     [InlineData(5)]
     [InlineData(95)]
-    public void Exit_soon_after_a_long_outage_is_detected_immediately(int ticksAlive)
+    public void Peer_exit_is_detected_immediately_even_if_the_peer_just_returned_from_a_long_outage(int ticksAlive)
     {
         var one = new HubMember(_network, 1);
         one.Link.SetPeers([new MemberInfo(new NodeId(2), "n2", [HubMember.UrlOf(2)])]);

@@ -16,7 +16,7 @@ public sealed class StartAloneTests
             cluster.Write(leader, $"key{i}");
         }
 
-        // An idle log persists the commit index within a second.
+        // Wait until the commit index is on disk. Without further writes, that takes up to a second.
         cluster.Tick(200);
         var node = cluster.Follower;
         foreach (var running in cluster.Running.ToList())

@@ -55,7 +55,8 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData("", 1, "2 app/a=1")]
     [InlineData("app/", 6, "7 tmp=3")]
-    public void Restore_can_target_the_oldest_fully_retained_history(string prefix, long oldest, string next)
+    public void Restore_can_roll_back_to_the_start_of_the_history_that_is_retained_for_all_keys(
+        string prefix, long oldest, string next)
     {
         using var run = Write(prefix, compacts: true);
         using var saved = run.State.Machine.OpenView();

@@ -44,7 +44,7 @@ public sealed class ListOptionTests
     }
 
     [Fact]
-    public void Code_can_extend_or_clear_a_default()
+    public void Default_list_can_be_extended_or_cleared_in_code()
     {
         var defaults = new ServerOptions();
 

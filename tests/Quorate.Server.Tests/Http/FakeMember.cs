@@ -52,7 +52,7 @@ internal sealed class FakeMember : IHostedMember, IDisposable
         return ValueTask.FromResult(ReadIndex());
     }
 
-    /// <summary>Simulates an identity change, during which state and views are briefly unavailable.</summary>
+    /// <summary>Simulates the member restarting under a new identity, during which its state cannot be read.</summary>
     public bool IsRestarting { get; set; }
 
     /// <summary>Called before each view is opened.</summary>

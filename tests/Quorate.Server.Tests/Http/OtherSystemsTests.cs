@@ -77,7 +77,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Init_resets_the_node_and_kill_stops_it()
+    public async Task Init_route_resets_the_node_and_kill_route_stops_it()
     {
         await using var api = await ApiUnderTest.StartAsync();
 

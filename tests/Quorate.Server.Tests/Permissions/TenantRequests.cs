@@ -20,7 +20,7 @@ internal sealed class TenantRequests(Random random)
 
     private int _locks;
 
-    /// <summary>A revision that the store has reached.</summary>
+    /// <summary>The highest revision that generated requests may ask for. The store must have reached it.</summary>
     public long RevisionMax { get; set; } = 1;
 
     public T Pick<T>(params T[] items) => items[random.Next(items.Length)];
@@ -90,7 +90,8 @@ internal sealed class TenantRequests(Random random)
 
     private long Revision() => Pick(RevisionMax, 1 + random.NextInt64(RevisionMax));
 
-    // As in etcd, all users share one set of lease ids, so the other user's lease exists in both clusters.
+    // Sometimes picks another user's lease. As in etcd, lease ids are shared by all users, so that lease has to exist
+    // in both of the clusters whose responses the test compares.
     private long Lease() => Pick(1, 1, 2, SecuredNode.SecretLease);
 
     private ByteString LockName() => Bytes(Pick($"shop/lock{_locks++}", "them"));

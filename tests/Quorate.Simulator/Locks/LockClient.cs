@@ -31,7 +31,7 @@ internal sealed class LockClient(SimCluster cluster, LockClients all, int number
         });
     }
 
-    // A request or its cancellation may arrive long after the retry.
+    // Some delays are long, so that an abandoned request or its cancellation can arrive well after the client's retry.
     private long DrawDelayUs() => 1 + random.Exponential(random.Chance(0.2) ? 500_000 : 1000);
 
     private void Responded(long attempt, LockTicket? ticket)

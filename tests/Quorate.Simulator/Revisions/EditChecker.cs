@@ -20,8 +20,9 @@ internal static class EditChecker
         Require(!result.Skipped.Any(kv => state.Leases.Contains(kv.Lease)), $"{what} skips a key with a live lease");
         foreach (var (key, content) in ComputeTargets(state, before, edit, what))
         {
-            // Leases can end between revisions. So the model knows which leases existed only if the edit wrote a
-            // revision; otherwise, use the skipped keys that the result reports.
+            // An edit skips keys whose lease has ended. If the edit wrote a revision, the model knows which leases
+            // existed at that moment. Otherwise it does not, because leases can end between revisions, so trust the
+            // result's list of skipped keys.
             var hasEnded = content is { Lease: not 0 } && (isWritten
                 ? !state[result.Revision].Leases.Contains(content.Lease)
                 : result.Skipped.Any(kv => Text(kv.Key) == key));
@@ -42,7 +43,8 @@ internal static class EditChecker
     }
 
     /// <summary>
-    /// Checks that the model's state justifies an edit's error, unless keys have changed since the request was sent.
+    /// Checks that the model's state explains why an edit failed. If keys have changed since the request was sent, only
+    /// compaction errors are checked.
     /// </summary>
     public static void CheckRejection(RevisionState state, KeyEdit edit, Failure error, long sentAt)
     {

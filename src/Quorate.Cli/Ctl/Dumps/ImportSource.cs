@@ -4,7 +4,9 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>What an import remembers of a value, so that its memory does not grow with the size of values.</summary>
+/// <summary>
+/// A fingerprint that an import keeps instead of the whole value, so that memory use does not grow with value sizes.
+/// </summary>
 /// <param name="Hash">Half of the value's SHA-256.</param>
 /// <param name="Length">The size of the value.</param>
 /// <param name="Start">Its first bytes in a dry run; otherwise empty.</param>

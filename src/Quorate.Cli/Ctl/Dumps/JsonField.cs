@@ -5,7 +5,9 @@ using System.Text.Json;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>A property with the first token of its value. Its name is in lower case, without underscores.</summary>
+/// <summary>
+/// A JSON property's name and the first token of its value. The name is normalized to lower case, without underscores.
+/// </summary>
 internal sealed record JsonField(string Name, JsonTokenType Type, byte[] Value, long Line)
 {
     /// <summary>The name as the file has it.</summary>

@@ -12,7 +12,9 @@ internal sealed class WatchLines(ClientCall call, LineReader input)
     private readonly Watcher _watcher = new(call);
     private readonly WatchArguments _words = new(call.Context.Environment);
 
-    /// <summary>Reads to the end of the input, and watches until it is cancelled.</summary>
+    /// <summary>
+    /// Runs the command on each input line. After the input ends, the watches continue until cancelled.
+    /// </summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var line = new Command(WatchCommand.Name);

@@ -26,7 +26,8 @@ internal sealed record EndpointHealth(string Endpoint, TimeSpan Took, string Err
         }
         catch (QuorateException fault) when (fault.Reason == QuorateErrorReason.PermissionDenied)
         {
-            // A denial is not a health problem: some versions of etcd show alarms only to root.
+            // Some versions of etcd let only the root user list alarms, so "permission denied" does not mean that the
+            // endpoint is unhealthy.
             error = "";
         }
         catch (QuorateException fault)

@@ -7,7 +7,9 @@ namespace Quorate.Cli.Offline.Salvage;
 /// <summary>Lets <c>quorate recover</c> continue despite damage, if no current value is lost.</summary>
 internal static class DamagedSurvivor
 {
-    /// <summary>Verifies and loads the directory to recover, and adds any damage to the plan's warnings.</summary>
+    /// <summary>
+    /// Verifies and loads the data directory that is being recovered. Adds a warning to the plan for any damage found.
+    /// </summary>
     /// <exception cref="RecoveryRefusedException">A current value is lost or uncertain.</exception>
     public static SalvagedState Load(RecoveryPlan plan)
     {

@@ -8,13 +8,17 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
 {
     private LinkMap? _map;
 
-    /// <summary>Returns the segment's bytes, with zeros where they are unreadable. Call it first.</summary>
+    /// <summary>
+    /// Returns the segment's bytes, with zeros where they are unreadable. Call this before the other methods.
+    /// </summary>
     /// <param name="info">The segment's entry in a checkpoint; null if that is lost.</param>
     public byte[] Read(SegmentInfo? info)
     {
         var own = files.ReadAll(path);
 
-        // A file that is too short but ends with an intact index had linked values, even if both other files are gone.
+        // A segment may keep its large values in a linked WAL file, with a map file that locates them. Even if both
+        // files are gone, such a segment is recognizable: its own file is shorter than the checkpoint says, yet ends
+        // with an intact index.
         var gap = info is not null && own.Length >= info.IndexBytes
             && StateFormat.Checksum(0, own.AsSpan(^info.IndexBytes)) == info.IndexChecksum
             ? info.FileBytes - own.Length
@@ -34,7 +38,8 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
 
         if (_map is null)
         {
-            // Move the index to its offset in the segment, so that the keys of the lost values can be listed.
+            // Without the map, the values in the WAL file are lost. Pad with zeros to put the segment's index at its
+            // expected offset, so that the keys of those values can still be listed.
             return gap <= 0 ? own : [.. own[..^info!.IndexBytes], .. new byte[gap], .. own[^info.IndexBytes..]];
         }
 

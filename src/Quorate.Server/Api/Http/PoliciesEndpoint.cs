@@ -53,7 +53,8 @@ internal sealed class PoliciesEndpoint(PolicyCalls policies, ClusterCalls cluste
             static (json, result) => json.WriteBoolean("existed"u8, result.Deleted > 0));
     }
 
-    // An unescaped plus sign in a query arrives as a space, which the base64 decoder would skip.
+    // Parses the prefix or user that a policy applies to. Spaces in base64 are changed back to "+", because an
+    // unescaped "+" in a query arrives as a space, which the base64 decoder would skip.
     private static PolicyCommand? SubjectOf(Func<string, string?> read) =>
         (read(Prefix), read(PrefixBase64)?.Replace(' ', '+'), read(User)) switch
         {

@@ -153,7 +153,8 @@ internal sealed class Responder(ClusterCalls cluster)
         var isUnauthenticated = error.Status == StatusCodes.Status401Unauthorized;
         if (isUnauthenticated)
         {
-            // A basic challenge would open the browser's own password dialog over the dashboard's login form.
+            // Do not offer Basic authentication to the dashboard: the browser would open its own password dialog over
+            // the dashboard's login form.
             response.Headers.WWWAuthenticate = BrowserRequests.HasDashboardHeader(http.Request.Headers)
                 ? new("Bearer")
                 : new(["Basic realm=\"quorate\", charset=\"UTF-8\"", "Bearer"]);

@@ -22,7 +22,7 @@ internal sealed class WatchCalls : IDisposable
     /// <param name="auth">Authorizes watchers.</param>
     /// <param name="limits">Counts the watchers of each user.</param>
     /// <param name="values">Reports unreadable values.</param>
-    /// <param name="time">The clock for noticing lost permissions.</param>
+    /// <param name="time">Drives the periodic check that watchers still have permission.</param>
     /// <param name="stopping">Cancelled when the node stops.</param>
     public WatchCalls(
         IHostedMember member, Authorizer auth, UserLimits limits, ValueReads values, TimeProvider time,
@@ -71,12 +71,12 @@ internal sealed class WatchCalls : IDisposable
     public Outcome<WatchReader> Read(WatchQuery query, Caller caller, MemoryReservation? memory = null) =>
         Open(caller).TryGet(out var session, out var error) ? new WatchReader(session, query, Stopping, memory) : error;
 
-    /// <summary>Like <see cref="Open"/>, but gives the member time to catch up.</summary>
+    /// <summary>Like <see cref="Open"/>, but first waits if the member is not yet ready to serve requests.</summary>
     public async ValueTask<Outcome<WatchSession>> OpenAsync(CallOptions options) =>
         await _member.WaitUntilServingAsync(options, Stopping) ?? Open(options.Caller);
 
     /// <summary>
-    /// Opens a session for any number of watchers. They are closed when the node's current member stops.
+    /// Opens a session for any number of watchers. The watchers are closed when the local member stops or is replaced.
     /// </summary>
     public Outcome<WatchSession> Open(Caller caller)
     {

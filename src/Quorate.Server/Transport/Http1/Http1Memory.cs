@@ -18,8 +18,8 @@ internal sealed class Http1Memory(Admission admission, RejectionWriter output, A
     public MemoryReservation Response { get; } = new(admission.Account);
 
     /// <summary>
-    /// Serves a request. A connection that was not admitted is closed after one request, which is rejected unless it is
-    /// for health or metrics.
+    /// Serves a request. If admission control rejected the connection, only a health or metrics request is served, any
+    /// other gets an error, and the connection is then closed.
     /// </summary>
     public Task ServeAsync(HttpContext http, ListenerHandlers handlers)
     {
@@ -42,7 +42,10 @@ internal sealed class Http1Memory(Admission admission, RejectionWriter output, A
         Response.Weight = 1;
     }
 
-    /// <summary>Called every second. Closes a connection that has stalled while others wait for its memory.</summary>
+    /// <summary>
+    /// Called every second. Closes the connection if it holds memory without sending anything for too long, while other
+    /// requests wait for memory.
+    /// </summary>
     public void Tick()
     {
         var account = admission.Account;

@@ -3,7 +3,7 @@ namespace Quorate.Server.Transport.Http2;
 /// <summary>A fast-path handler that serves small requests on their streams, without an <c>HttpContext</c>.</summary>
 internal interface IDirectMethod
 {
-    /// <summary>The header block that ends a call at its deadline.</summary>
+    /// <summary>The response headers to send when a call exceeds its deadline.</summary>
     byte[] ExpiredHeaders { get; }
 
     /// <summary>

@@ -3,7 +3,7 @@ using Quorate.Node;
 namespace Quorate.Server;
 
 /// <summary>
-/// Opens this node's HTTP and gRPC connections to the client URLs of other nodes, for any of the four schemes. Nothing
+/// Opens this node's HTTP and gRPC connections to the client URLs of other nodes (http, https, unix or unixs). Nothing
 /// else in the server creates an HTTP client.
 /// </summary>
 /// <param name="tls">The node's certificates and trusted CAs; null if it can only use plaintext.</param>
@@ -31,7 +31,7 @@ internal sealed class OutgoingConnections(NodeTls? tls)
         return urls.Where(IsValid).MinBy(url => (!NodeUrl.UsesTcp(url), NodeUrl.UsesTls(url) != hasTls));
     }
 
-    // The URL to connect to, and the one that requests are addressed to.
+    // Returns the address to connect to and the base URL for requests, or null if the URL is invalid.
     private static (NodeUrl Target, string Root)? Parse(string url)
     {
         if (NodeUrl.TryParse(url, out var parsed) && parsed.IsUnix)

@@ -36,7 +36,8 @@ internal sealed class TlsContext
         _suites = TlsProtocols.Policy(options);
         _certificate = Load(role.CertFlag, options.CertFile, role.KeyFlag, options.KeyFile, _suites);
 
-        // The client certificate is not checked against the cipher suites, which restrict only the server's key type.
+        // Cipher suites restrict only the key type of a server certificate, so load the client certificate without
+        // checking it against them.
         _clientCertificate =
             Load(role.ClientCertFlag, options.ClientCertFile, role.ClientKeyFlag, options.ClientKeyFile, suites: null);
         Verifier = new CertificateVerifier(role, options, logger, time);
@@ -143,7 +144,10 @@ internal sealed class TlsContext
                 : null,
             cancellationToken);
 
-    /// <summary>Performs the server's side of a handshake. It requests a certificate if there is a check.</summary>
+    /// <summary>
+    /// Performs the server's side of a handshake. Requests a client certificate if <paramref name="check"/> is not
+    /// null.
+    /// </summary>
     /// <exception cref="IOException">
     /// A <see cref="TlsException"/>, which has been logged, or the client left without sending anything.
     /// </exception>
@@ -221,7 +225,8 @@ internal sealed class TlsContext
         Func<SslStreamCertificateContext?> certificate, Func<PresentedCertificate, TlsFailure?> check,
         CancellationToken cancellationToken)
     {
-        // Outgoing handshakes are all scheduled under one address, which no incoming connection has.
+        // The handshake threads serve remote addresses in turn. All outgoing handshakes share the placeholder address
+        // IPAddress.None, which no incoming connection has.
         using var handshake = new Handshake(stream, IPAddress.None, Role, Limits.Timeout, _time, cancellationToken);
         try
         {
