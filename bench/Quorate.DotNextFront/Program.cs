@@ -20,7 +20,7 @@ const int electionMs = 1000;
 var builder = WebApplication.CreateSlimBuilder(args);
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
 
-// While this logger is on at any level, every request pays for an activity and a scope.
+// Turn this logger off. If it is enabled at any level, every request creates an Activity and a logging scope.
 builder.Logging.AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
 var members = Flag("initial-cluster").Split(',').Select(member => new Uri(member.Split('=')[1])).ToList();
 await using var store = new Store(new DirectoryInfo(Path.Combine(Flag("data-dir"), "snapshots")));

@@ -11,7 +11,10 @@ internal readonly struct ApplyInputs
     /// <summary>Whether the command reads no stored value.</summary>
     public bool IsEmpty => _reads is null;
 
-    /// <summary>Whether <see cref="Read"/> may take long. This call never waits for the disk.</summary>
+    /// <summary>
+    /// Whether <see cref="Read"/> may be slow, because it reads a key range or a value that is not in memory. This
+    /// check itself never waits for the disk.
+    /// </summary>
     public bool AreCold(ReadView view) =>
         _reads!.Exists(read => !KeyRange.IsSingle(read.RangeEnd.Span) || view.IsCold(new RangeQuery(read.Key)));
 
@@ -71,7 +74,8 @@ internal readonly struct ApplyInputs
         }
     }
 
-    // Represents a read of a key's value as a "greater than" compare, which always has to load the value.
+    // Inputs are stored as compares. A plain read of a key becomes a "value greater than" compare, because evaluating
+    // one always loads the value.
     private static TxnCompare ReadOf(ReadOnlyMemory<byte> key) =>
         new(key, RangeEnd: default, CompareTarget.Value, CompareRelation.Greater);
 }

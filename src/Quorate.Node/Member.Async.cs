@@ -13,7 +13,8 @@ public sealed partial class Member
         ProposeAsync(encodedCommand, timeout, ownsPendingResult: false);
 
     /// <summary>
-    /// Proposes a command for a caller that may take ownership of <see cref="Mvcc.ApplyResult.Pending"/>.
+    /// Proposes a command. If <c>ownsPendingResult</c> is true, the caller must complete and dispose
+    /// <see cref="Mvcc.ApplyResult.Pending"/>, the reads that are still needed to fill in the result.
     /// </summary>
     internal ValueTask<ProposeOutcome> ProposeAsync(
         ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout, bool ownsPendingResult)

@@ -29,7 +29,7 @@ internal sealed class RaftGroup : IDisposable
     public RaftGroup(
         GroupId id, MemberProcess process, RecoveredGroup start, StateInUse state, MembershipState standing)
     {
-        // The core, and the context that all components share.
+        // Create the Raft core, and the context that all components share.
         var (options, hub) = (process.Options, process.Hub);
         var raftOptions = options.ToRaftOptions(process.Identity.Self);
         var core = new RaftCore(raftOptions, start.ToRaftStart(), process.Seams.Random);
@@ -45,7 +45,7 @@ internal sealed class RaftGroup : IDisposable
         MembershipState = standing;
         Bootstrap = BootstrapBarrier.Of(_context, core.Config.Config, start, process.Notes);
 
-        // The group's part of the process-wide resources.
+        // Attach the group to the peer connections, WAL and background loop that the whole process shares.
         var link = hub.LinkOf(id);
         link.Observer = options.Observer;
         var sender = new PeerSender(link);
@@ -91,8 +91,10 @@ internal sealed class RaftGroup : IDisposable
         Apply = new ApplyLoop(_context, waiters, state, checkpoints, snapshots, ranges, Watches) { Leases = Leases };
         Repairer.Progressed = Apply.Retry;
 
-        // Create the node loop's components in dependency order, then the loop. A bootstrapping member with peers also
-        // counts as restarted (cameBack), because its address may have changed before it first contacted them.
+        // Create the node loop's components in dependency order, then the loop.
+        // cameBack means that the node was already a member at startup, so its recorded address may be out of date.
+        // That includes a bootstrapping member with peers, whose address may have changed before it first contacted
+        // them.
         var cameBack = core.Last.Index > LogIndex.Zero
             && (!start.IsFirstStart || core.Config.Config.Voters.Length > 1);
         var queue = new ChangeQueue(_context, view, waiters.Proposals, hub, link, standing, process.Seams.Random);
@@ -149,12 +151,12 @@ internal sealed class RaftGroup : IDisposable
     /// <summary>This node's last published membership state.</summary>
     public MembershipState MembershipState { get; }
 
-    /// <summary>Holds back voting while a new cluster bootstraps.</summary>
+    /// <summary>Keeps this member out of a new cluster's elections until it has contacted the initial voters.</summary>
     public BootstrapBarrier Bootstrap { get; }
 
     public Membership Membership { get; }
 
-    /// <summary>Compares this member with the others.</summary>
+    /// <summary>Detects corruption by comparing this member's state with that of the other members.</summary>
     public HealthMonitor HealthMonitor { get; }
 
     /// <inheritdoc cref="DiskSpace.IsShort"/>

@@ -5,7 +5,7 @@ using Quorate.Client;
 namespace Quorate.Orleans;
 
 /// <summary>Stores each state of a grain in one key, and changes it only if the caller's ETag is current.</summary>
-/// <remarks>The methods change the grain's state object, so they resume on the grain's scheduler.</remarks>
+/// <remarks>The methods change the grain's state object, so awaits must resume on the grain's scheduler.</remarks>
 internal sealed class QuorateGrainStorage(
     string name, ProviderStore store, IGrainStorageSerializer serializer, IActivatorProvider activators)
     : IGrainStorage, ILifecycleParticipant<ISiloLifecycle>

@@ -3,11 +3,13 @@ namespace Quorate.Raft;
 /// <summary>Counts down to an election. Each timeout is random, so that members rarely time out together.</summary>
 internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
 {
-    // Margins for staggered timeouts, because members' ticks are not aligned and a heartbeat reaches them at different
-    // ticks.
+    // Margins for Stagger, because members' ticks are not aligned and a heartbeat reaches them at different ticks. A
+    // follower skips the first SkewTicks of its part of the timeout range. If the parts would be shorter than
+    // PartTicksMin, timeouts are not staggered.
     private const int SkewTicks = 3, PartTicksMin = 8;
 
-    // The width of the random timeout range. By default timeouts span one to two times the shortest (thesis 3.4).
+    // The width of the random timeout range. By default a timeout is between ElectionTicks and twice that (Raft thesis,
+    // section 3.4).
     private readonly int _spread = options.ElectionTicksMax == 0
         ? options.ElectionTicks
         : Math.Max(1, options.ElectionTicksMax - options.ElectionTicks);
@@ -21,8 +23,9 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     public void Restart() => _ticksLeft = options.ElectionTicks + Draw(_spread);
 
     /// <summary>
-    /// Starts a full timeout. The range of timeouts is divided among the followers, and this one picks from early in
-    /// its part. It avoids the very start, when the others still consider the leader alive and would ignore a pre-vote.
+    /// Starts a full election timeout, staggered by rank: each follower gets its own part of the timeout range, and
+    /// picks a value early in that part. It skips the first few ticks, during which the other followers may still
+    /// consider the leader alive and would ignore a pre-vote.
     /// </summary>
     /// <param name="place">This member's rank among the voting followers.</param>
     /// <param name="places">The number of voting followers.</param>
@@ -35,9 +38,9 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     }
 
     /// <summary>
-    /// Starts a short timeout of one to three heartbeats, for when there is believed to be no leader. All members start
-    /// counting at the same moment, so each picks from the first half of its own part of that range, to avoid split
-    /// votes.
+    /// Starts a short timeout of one to three heartbeat intervals, for when this member believes there is no leader.
+    /// All candidates start counting at the same moment. To avoid split votes, the range is divided among them by rank,
+    /// and each picks a value in the first half of its part.
     /// </summary>
     /// <param name="place">This member's rank among the possible candidates.</param>
     /// <param name="places">The number of possible candidates.</param>

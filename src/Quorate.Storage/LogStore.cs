@@ -46,7 +46,9 @@ public sealed class LogStore
         }
     }
 
-    /// <summary>The last index in or before a damaged segment; 0 if none is damaged.</summary>
+    /// <summary>
+    /// The index of the last entry in or before the newest damaged WAL segment; 0 if none is damaged.
+    /// </summary>
     public LogIndex DamagedUpTo
     {
         get
@@ -59,8 +61,8 @@ public sealed class LogStore
     }
 
     /// <summary>
-    /// Whether this group's untrimmed entries prevent the removal of a damaged segment. The newest segment does not
-    /// count, because it is never removed.
+    /// Whether this group's untrimmed entries prevent the removal of a damaged WAL segment. False if the damage is in
+    /// the newest segment, which is never removed anyway.
     /// </summary>
     public bool HoldsUpDamaged
     {
@@ -86,8 +88,8 @@ public sealed class LogStore
     }
 
     /// <summary>
-    /// Adds the records of a range in order, as many as fit in <paramref name="bytesMax"/> but at least one. False,
-    /// and nothing added, when the first one is gone or not durable yet.
+    /// Appends the entries of a range to <c>records</c> in order: as many as fit in <paramref name="bytesMax"/>, but at
+    /// least one. Returns false and appends nothing if the first entry has been removed or is not durable yet.
     /// </summary>
     /// <exception cref="DamageException">A record is damaged or cannot be read.</exception>
     public bool TryRead(EntryRange range, int bytesMax, List<ReadOnlyMemory<byte>> records)
@@ -118,7 +120,10 @@ public sealed class LogStore
         }
     }
 
-    /// <summary>The last entry before the newest segment. Trimming later ones frees no space.</summary>
+    /// <summary>
+    /// The index of the last entry before the newest WAL segment. That segment is never removed, so trimming the log
+    /// beyond this index frees no space.
+    /// </summary>
     internal LogIndex LastBeforeNewestSegment
     {
         get
@@ -130,7 +135,7 @@ public sealed class LogStore
         }
     }
 
-    /// <summary>The last index in the segments that are being erased; 0 if there are none.</summary>
+    /// <summary>The index of the last entry in the WAL segments that are being erased; 0 if there are none.</summary>
     internal LogIndex ErasingUpTo
     {
         get
@@ -142,7 +147,9 @@ public sealed class LogStore
         }
     }
 
-    /// <summary>Records this group's part of a durable frame. The caller holds the lock.</summary>
+    /// <summary>
+    /// Records the locations of this group's entries in a WAL frame that has become durable. The caller holds the lock.
+    /// </summary>
     internal void Apply(PartPlan plan)
     {
         var fault = _table.Begin(plan.Marker, plan.Part.Base, plan.Places.Count > 0);

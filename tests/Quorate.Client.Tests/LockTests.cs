@@ -62,7 +62,7 @@ public abstract class LockTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Locks_on_one_lease_are_lost_with_it()
+    public async Task Revoking_a_shared_lease_reports_all_of_its_locks_as_lost()
     {
         await using var lease = await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(5));
         var shared = new HoldOptions { Lease = lease };

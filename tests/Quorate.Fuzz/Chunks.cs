@@ -12,7 +12,7 @@ internal static class Chunks
     public static byte[] Join(params IEnumerable<byte[]> chunks) =>
         [.. chunks.SelectMany(static chunk => Separator.Concat(chunk)).Skip(Separator.Length)];
 
-    /// <summary>Unpacks any input.</summary>
+    /// <summary>Splits the input into chunks at each separator. Every input is valid.</summary>
     public static List<byte[]> Split(ReadOnlySpan<byte> input)
     {
         var chunks = new List<byte[]>();

@@ -105,7 +105,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
-    public void Cluster_disarms_only_self_clearing_alarms_and_snapshots_keep_that_flag()
+    public void Automatic_disarm_removes_only_self_clearing_alarms_even_after_a_snapshot_is_loaded()
     {
         var repaired = Ours with { Kind = AlarmKind.Corrupt };
         Raise(Ours);

@@ -11,12 +11,12 @@ public sealed class WorkloadTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void First_seed_is_clean(string workload) => Run(workload, from: 1, count: 1);
+    public void Workload_passes_with_the_first_seed(string workload) => Run(workload, from: 1, count: 1);
 
     [Theory]
     [MemberData(nameof(Names))]
     [Trait("Tier", "Simulator")]
-    public void More_seeds_are_clean(string workload) => Run(workload, from: 101, count: 4);
+    public void Workload_passes_with_four_more_seeds(string workload) => Run(workload, from: 101, count: 4);
 
     private static void Run(string workload, int from, int count)
     {

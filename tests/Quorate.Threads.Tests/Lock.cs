@@ -2,7 +2,10 @@ using Quorate.Threads.Tests;
 
 namespace System.Threading;
 
-/// <summary>Replaces the framework's type, so the compiler uses it for every <c>lock</c> in the product.</summary>
+/// <summary>
+/// Shadows .NET's <c>System.Threading.Lock</c>, so that the test's scheduler controls every <c>lock</c> statement in
+/// the product code.
+/// </summary>
 internal sealed class Lock
 {
     private int _owner;

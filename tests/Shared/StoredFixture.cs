@@ -38,7 +38,9 @@ internal sealed record StoredFixture(
         }
     }
 
-    /// <summary>Unpacks a fixture into a directory. The zeros at the end of a segment take no space.</summary>
+    /// <summary>
+    /// Unpacks a fixture into a directory. Trailing zeros are not written, so the files can be sparse.
+    /// </summary>
     public static void Extract(string name, string directory)
     {
         foreach (var (path, bytes) in Files(name))

@@ -7,7 +7,9 @@ namespace Quorate.Cli.Common;
 /// <param name="Target">The argument or the option that it is for; null when none is left.</param>
 internal readonly record struct CompletionPosition(Command Command, Symbol? Target)
 {
-    /// <summary>The position after the given words, which follow the command's name.</summary>
+    /// <summary>
+    /// Returns the position of the next word, given the words already typed after the command's name.
+    /// </summary>
     public static CompletionPosition Behind(Command command, IEnumerable<string> words)
     {
         var (position, wantsValue) = (0, (Option?)null);

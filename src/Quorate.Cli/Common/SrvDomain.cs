@@ -31,7 +31,7 @@ internal sealed record SrvDomain(string Domain, string? Cluster)
     /// <exception cref="CommandException">No record was found.</exception>
     public IReadOnlyList<string> Find(string service)
     {
-        // A host and port with both kinds of record uses TLS.
+        // If a host and port appears in both the "-ssl" and the plain SRV records, its TLS URL is kept.
         string[] urls =
         [
             .. Ask($"{service}-ssl").Select(static url => url with { IsTls = true }).Concat(Ask(service))

@@ -75,7 +75,8 @@ internal static class ServeArguments
         return 1;
     }
 
-    // A mistyped "-v" must not become the directory "-v" of a new node. A lone dash and help are left as they are.
+    // Unknown words such as "-v" count as flags too, so that a typo is not used as the name of a new data directory.
+    // The exceptions are "-", "--" and the help flags "-h" and "-?".
     private static bool IsFlag(string word) =>
         word.Length > 1 && word[0] == '-' && word is not (EndOfOptions or "-h" or "-?");
 

@@ -28,7 +28,7 @@ internal sealed class ReplColors(ReplCommands commands)
         return styles;
     }
 
-    // A word that may still become a command is not wrong yet.
+    // An unfinished word is not coloured as an error while it is the prefix of some command name.
     private LineStyle OfCommand(string word, bool isFinished) =>
         commands.TryFind(word) is not null ? LineStyle.Keyword
         : !isFinished && commands.Names.Any(name => name.StartsWith(word, StringComparison.OrdinalIgnoreCase))

@@ -24,7 +24,7 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
     /// <summary>The transaction, in whatever state; null between transactions.</summary>
     public ITransaction? Current { get; private set; }
 
-    /// <summary>The transaction for reads and writes; null if each command commits by itself.</summary>
+    /// <summary>Returns the open transaction, or null if there is none and each command commits separately.</summary>
     /// <exception cref="CommandException">
     /// The outcome of its commit is unknown, so it accepts no more commands.
     /// </exception>

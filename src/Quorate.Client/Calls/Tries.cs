@@ -43,12 +43,13 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     public async ValueTask<Endpoint> AfterAsync(
         ICallFault fault, Endpoint failed, bool hasWriteId, CancellationToken cancellationToken)
     {
-        // Do not probe whether the endpoint expects TLS if the call can simply be retried at an untried endpoint.
+        // Diagnosing the failure may probe whether the endpoint expects TLS. Skip that probe if the call is idempotent
+        // and another endpoint is still untried.
         var mayProbe = !isHarmlessTwice || _count + 1 >= endpoints.Count;
         fault = await failed.ExplainAsync(fault, mayProbe, Left, cancellationToken).ConfigureAwait(false);
         _tlsFaultsInRow = fault is TlsFault ? _tlsFaultsInRow + 1 : 0;
 
-        // Fail over even if this call is about to end, so that the next one does not go to an unresponsive endpoint.
+        // Fail over even if this call will not be retried, so that the next call avoids an unresponsive endpoint.
         var next = fault.MayPass || !fault.IsNotDone ? endpoints.After(failed) : failed;
         if (fault is CallFault { IsRecorded: true } && !IsPlannedAgain)
         {

@@ -3,7 +3,10 @@ using Quorate.Client.Calls;
 
 namespace Quorate.Client;
 
-/// <summary>The one-shot key watches of a client: ordinary watches, bounded in number and in time.</summary>
+/// <summary>
+/// A client's watches that each wait for one change of a key. They are ordinary watches, with limits on how many are
+/// open and how long each lasts.
+/// </summary>
 /// <param name="watches">A client whose watches end when the member installs a snapshot.</param>
 /// <param name="calls">Records the revision that completes each watch.</param>
 /// <param name="options">The limits.</param>

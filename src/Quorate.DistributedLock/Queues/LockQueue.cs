@@ -5,7 +5,9 @@ using Quorate.Client;
 
 namespace Quorate.DistributedLock;
 
-/// <summary>Applies DistributedLock's names and timeouts to the client's lock queues.</summary>
+/// <summary>
+/// The queue of one lock. Maps the DistributedLock library's lock names and timeouts to the Quorate client.
+/// </summary>
 internal sealed class LockQueue
 {
     private readonly Candidates _candidates;
@@ -53,7 +55,7 @@ internal sealed class LockQueue
             catch (QuorateException error) when (hasQueued && (Outage.IsTransient(error)
                 || error.Reason is QuorateErrorReason.NotHeld or QuorateErrorReason.LeaseNotFound))
             {
-                // The caller has lost its place, and joins the end of the queue with a new lease.
+                // The caller has lost its place in the lock queue. After a delay it queues again with a new lease.
                 await Outage.IgnoreErrorsAsync(Task.Delay(Outage.RetryDelay, timeout.Token)).ConfigureAwait(false);
             }
         }

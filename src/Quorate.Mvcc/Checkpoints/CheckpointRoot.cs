@@ -79,7 +79,9 @@ internal sealed record CheckpointRoot(IReadOnlyList<SegmentInfo> Segments, MetaR
         return new CheckpointRoot(segments, state.Meta, state.Tables);
     }
 
-    /// <summary>Encodes the root in pieces. Each piece is valid until the next one is requested.</summary>
+    /// <summary>
+    /// Encodes the segment list and then the tables, in pieces. Each piece is valid until the next one is requested.
+    /// </summary>
     public IEnumerable<ReadOnlyMemory<byte>> Encode()
     {
         var bytes = new byte[EntryBytes];
@@ -105,7 +107,7 @@ internal sealed record CheckpointRoot(IReadOnlyList<SegmentInfo> Segments, MetaR
         }
     }
 
-    /// <summary>The length of the whole state as a snapshot, with its keys.</summary>
+    /// <summary>Returns the size in bytes that a full snapshot of this state would have, including its keys.</summary>
     public long MeasureSnapshot() => EncodeTables().Sum(static piece => (long)piece.Length)
         + Segments.Sum(static segment => SegmentRow.ToSnapshotBytes(segment.LiveBytes, segment.LiveRows));
 

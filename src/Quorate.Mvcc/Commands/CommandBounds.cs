@@ -1,12 +1,13 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// One member's size limits for commands, checked before proposing. Members may have different limits, because every
-/// command in the log is applied.
+/// One member's size limits for commands. They are checked only before proposing, never when a command is applied, so
+/// members can have different limits without diverging.
 /// </summary>
 /// <param name="BytesMax">The maximum size of a command in bytes, including its header.</param>
 /// <param name="TxnOperationsMax">
-/// The maximum number of compares, or of operations per branch. A nested transaction gets what its parent leaves.
+/// The maximum number of compares, or of operations per branch. A nested transaction's limit is reduced by the
+/// number that its parent uses.
 /// </param>
 public sealed record CommandBounds(int BytesMax, int TxnOperationsMax)
 {

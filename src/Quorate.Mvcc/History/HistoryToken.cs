@@ -3,12 +3,13 @@ using System.Buffers.Binary;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The contents of a page cursor or an edit's preview token. Its checksum detects a token from another request. A
-/// client can still forge a token, so its revisions and keys must be validated like any other input.
+/// The contents of a history page cursor, or of the token returned by previewing a revert, copy or move. A checksum
+/// detects a token that was issued for another request. A client can still forge a token, so its revisions and keys
+/// must be validated like any other input.
 /// </summary>
-/// <param name="From">The revision that the request's first point has resolved to.</param>
-/// <param name="To">The revision of a diff's second point, of the next change, or of a preview.</param>
-/// <param name="State">How many changes of that revision have been listed, or the digest of a preview.</param>
+/// <param name="From">The revision at which a listing or diff starts, or an edit's target revision.</param>
+/// <param name="To">The revision at which a diff ends, a listing continues, or a preview was made.</param>
+/// <param name="State">For a listing, how many changes at <c>To</c> were returned. For a preview, its digest.</param>
 /// <param name="Key">The key at which to continue.</param>
 internal readonly record struct HistoryToken(long From, long To, long State, ReadOnlyMemory<byte> Key = default)
 {
@@ -26,7 +27,10 @@ internal readonly record struct HistoryToken(long From, long To, long State, Rea
                     BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]), token[HeadBytes..]);
     }
 
-    /// <summary>Encodes a request's name, options and two keys, so that different requests never match.</summary>
+    /// <summary>
+    /// Returns the bytes that identify a request in a token's checksum: its name, options and two keys. Different
+    /// requests always produce different bytes.
+    /// </summary>
     public static byte[] Identify(FormattableString name, ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second) =>
     [
         .. System.Text.Encoding.UTF8.GetBytes($"{FormattableString.Invariant(name)} {first.Length}\n"),

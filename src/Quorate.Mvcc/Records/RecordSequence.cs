@@ -80,8 +80,8 @@ internal unsafe struct RecordScan(RecordSequence records)
         _end = (byte*)_chunk.Address + (_next == records.Count ? records.TailEnd : end);
     }
 
-    // Enters the next chunk part, and uses its sampled offsets (marks) to skip records older than the revision. The
-    // marks are searched from the end, because watchers usually want recent revisions.
+    // Moves to the next chunk part, and skips ahead to its last mark (a sampled record offset) that is older than the
+    // revision. The marks are searched from the end, because watchers usually want recent revisions.
     private void PassOlderThan(long revision)
     {
         if (_next == records.Count)

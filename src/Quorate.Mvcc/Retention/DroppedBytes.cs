@@ -39,7 +39,7 @@ internal sealed unsafe class DroppedBytes
         }
     }
 
-    /// <summary>How many revisions <see cref="Scan"/> would read; 0 if no key range is compacted any further.</summary>
+    /// <summary>How many revisions <see cref="Scan"/> would read; 0 if no key range's compact revision rises.</summary>
     public long Revisions => _revisions.Sum(static span => span.Last - span.First);
 
     /// <summary>
@@ -50,7 +50,8 @@ internal sealed unsafe class DroppedBytes
         var bytes = 0L;
         foreach (var (start, end, from, to) in _raised)
         {
-            // Seek to the end separately. Passed as a range end, a single zero byte would mean "no upper bound".
+            // Find the end key with a seek of its own instead of passing it as a range end. That key may be a single
+            // zero byte, which as a range end means "no upper bound".
             var stop = end is null ? default : _reader.Seek(end, KeyRange.FromKey.Span).From;
             for (var key = _reader.Seek(start, KeyRange.FromKey.Span).From; !key.IsAt(stop); key.MoveNext())
             {

@@ -8,7 +8,7 @@ internal sealed class SegmentIndex : IDisposable
     private readonly NativeBuffer<byte> _bytes = new();
     private int _at;
 
-    /// <summary>The place of the entry that <see cref="Next"/> returns.</summary>
+    /// <summary>The zero-based number of the entry that <see cref="Next"/> will return.</summary>
     public int Ordinal { get; private set; }
 
     /// <summary>The file offset of the next entry's value.</summary>
@@ -32,7 +32,10 @@ internal sealed class SegmentIndex : IDisposable
         Require(file, info, checksum);
     }
 
-    /// <summary>Reads an index, and moves to its first entry. Throws if more than one bit is damaged.</summary>
+    /// <summary>
+    /// Reads a segment's index, and moves to its first entry. Corrects a single flipped bit, and throws on any other
+    /// damage.
+    /// </summary>
     public void Load(ISegmentFile file, SegmentInfo info)
     {
         _bytes.Clear();

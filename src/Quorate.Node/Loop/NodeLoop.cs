@@ -141,8 +141,8 @@ internal sealed partial class NodeLoop
             return;
         }
 
-        // Tick the peer links once, even if several ticks have elapsed. Otherwise, after a process pause, a link could
-        // time out although its frames are waiting in the inbox.
+        // Tick the peer connections only once, even if several ticks have elapsed. Otherwise, after a process pause, a
+        // connection could time out although the peer's messages are waiting in the inbox.
         _link.Tick();
         _entries.Tick(_context.Clock.Now);
         MeasureLines();
@@ -264,8 +264,8 @@ internal sealed partial class NodeLoop
         }
     }
 
-    // Lets a single-node cluster that restarts on a full disk serve reads. It commits its log without an election,
-    // because an election needs two disk writes.
+    // After a restart on a full disk, a sole voter cannot hold an election, which needs two disk writes. It commits its
+    // log without one, so that it can still serve reads.
     private bool TryCommitWithoutSpace() => _log.NoSpace && _membership.TakesPart && _core.TryCommitAsSoleVoter();
 
     private void ProposeConfigs()

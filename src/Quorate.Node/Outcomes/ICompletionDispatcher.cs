@@ -73,17 +73,19 @@ public readonly record struct AnswerCompletion(Action Answer) : ICompletion
 }
 
 /// <summary>
-/// Decides where waiters run: inline in the simulator, in a few thread pool work items in production.
+/// Decides which thread runs the callbacks (waiters) of completed requests. The simulator runs them inline, and
+/// production batches them into a few thread pool work items.
 /// </summary>
 public interface ICompletionDispatcher
 {
     /// <summary>
-    /// Completes the waiters, and returns an empty list for the next batch. It may keep the given list.
+    /// Delivers each outcome to its waiter. The dispatcher may keep the given list, so the caller must use the returned
+    /// empty list for the next batch.
     /// </summary>
     List<T> Tell<T>(List<T> completions)
         where T : struct, ICompletion;
 
-    /// <summary>Runs an action where waiters run, after the work that is already queued there.</summary>
+    /// <summary>Dispatches an action in the same way as completions, after those that are already queued.</summary>
     void Defer(Action work) => work();
 }
 

@@ -13,7 +13,8 @@ internal sealed class RejectionHistory
     private const int GarbageLinesMax = 10;
     private const int GarbageTicks = 1000;
 
-    // One minute at the default tick interval, because misconfigured health probes repeat constantly.
+    // The minimum time between log messages about HTTP clients on the peer port: one minute at the default tick
+    // interval. It is long because misconfigured health probes repeat constantly.
     private const int HttpTicks = 6000;
     private readonly List<(NodeId Member, UInt128 Directory, RefusedBecause Because)> _known = [];
     private int _garbageLines;

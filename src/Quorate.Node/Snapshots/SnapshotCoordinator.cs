@@ -87,10 +87,12 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// <inheritdoc cref="SnapshotTaker.MayRewrite"/>
     public bool MayRewrite => _mayRewrite;
 
-    /// <summary>Whether a checkpoint is being written, and the one before it has not failed.</summary>
+    /// <summary>Whether a checkpoint is being written. False while retrying after a failed checkpoint.</summary>
     public bool IsFlushing => _isTaking && !_hasFailed;
 
-    /// <summary>Whether no checkpoint can be expected soon.</summary>
+    /// <summary>
+    /// Whether the last checkpoint failed or snapshot work is halted, so that no checkpoint can be expected soon.
+    /// </summary>
     public bool IsFailing => _hasFailed || _isHalted;
 
     /// <summary>Whether <see cref="TakeFinished"/> would return a checkpoint.</summary>
@@ -99,10 +101,10 @@ internal sealed class SnapshotCoordinator : IDisposable
     /// <inheritdoc cref="CheckpointStore.MayHaveGarbage"/>
     public bool MayHaveGarbage => _store.MayHaveGarbage;
 
-    /// <summary>The size of the newest snapshot file, without its segments.</summary>
+    /// <summary>The size of the newest snapshot file, excluding the segment files that it refers to.</summary>
     public long NewestBytes => _store.Snapshots.NewestBytes;
 
-    /// <summary>Writes this state out, in steps.</summary>
+    /// <summary>Queues a checkpoint, which the background loop writes to disk in steps.</summary>
     public void Take(StateCheckpoint state, SnapshotMetadata metadata)
     {
         lock (_gate)
@@ -114,7 +116,10 @@ internal sealed class SnapshotCoordinator : IDisposable
         _wake();
     }
 
-    /// <summary>The checkpoint that has become durable, if any. Adopt or dispose it before taking the next.</summary>
+    /// <summary>
+    /// Returns the checkpoint that has become durable, or null. The caller must adopt it into the state machine or
+    /// dispose it before starting another checkpoint.
+    /// </summary>
     public StateCheckpoint? TakeFinished()
     {
         if (!HasFinished)
@@ -130,7 +135,7 @@ internal sealed class SnapshotCoordinator : IDisposable
         }
     }
 
-    /// <summary>Requests a snapshot, to replace log entries that were lost.</summary>
+    /// <summary>Requests a snapshot regardless of the schedule, to replace data that is damaged on disk.</summary>
     public void Want() => Do(_taker.Want);
 
     /// <summary>Streams the newest snapshot to a peer that wants it.</summary>
@@ -202,13 +207,13 @@ internal sealed class SnapshotCoordinator : IDisposable
         return worked;
     }
 
-    /// <summary>Starts to load a durable snapshot; stepped by the apply loop.</summary>
+    /// <summary>Opens a durable snapshot, and returns an installer that the apply loop runs step by step.</summary>
     public SnapshotInstaller BeginInstall(SnapshotMetadata snapshot)
     {
         var stored = _store.Open(snapshot.Last);
         Invariant.Holds(stored is not null, "a snapshot whose marker is durable is on the disk");
 
-        // Older snapshots are useless, because the log no longer reaches back to them.
+        // Delete older snapshots. Recovery cannot use them, because the log entries that follow them are gone.
         _store.Retain(count: 1, snapshot.Last.Index);
         return new SnapshotInstaller(stored, _store.StateOptions, _options.SnapshotStepBytes);
     }
@@ -310,7 +315,9 @@ internal sealed class SnapshotCoordinator : IDisposable
 /// <summary>Sends snapshot chunks and acknowledgements. Thread-safe.</summary>
 internal interface ISnapshotLink
 {
-    /// <summary>Sends a chunk. Returns false, with nothing sent, if the link is down or full.</summary>
+    /// <summary>
+    /// Sends a chunk. Returns false, with nothing sent, if the peer connection is down or its send buffer is full.
+    /// </summary>
     bool TrySend(NodeId to, in SnapshotChunk chunk);
 
     /// <summary>Sends an acknowledgement; it may be lost.</summary>

@@ -6,7 +6,8 @@ namespace Quorate.Server;
 /// <summary>Formats keys for <see cref="AuditEvent.Target"/>.</summary>
 internal static class AuditKeys
 {
-    // These limits exceed what the audit log records, so that the log still marks a long target as truncated.
+    // These limits are higher than the audit log's own length limit. Text that is cut here is therefore cut again by
+    // the audit log, which marks it as truncated.
     private const int KeyBytesMax = 2048, ItemsMax = 128;
 
     /// <summary>Formats a key or a key range.</summary>

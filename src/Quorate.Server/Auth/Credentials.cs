@@ -33,7 +33,9 @@ internal readonly record struct Credentials(IPAddress? Address)
     /// <summary>The verified certificate of the connection.</summary>
     public VerifiedCertificate? Presented { get; init; }
 
-    /// <summary>Whether <see cref="Presented"/> is only audited, and grants nothing.</summary>
+    /// <summary>
+    /// Whether the certificate in <see cref="Presented"/> is used only for the audit log, not for authentication.
+    /// </summary>
     public bool IgnoresCertificate { get; init; }
 
     /// <summary>The value of <see cref="ForwardedHeader"/>, which anyone can send.</summary>
@@ -43,8 +45,8 @@ internal readonly record struct Credentials(IPAddress? Address)
     public IPAddress? ForwardedFor => IPAddress.TryParse(After(AddressPrefix, Forwarded), out var given) ? given : null;
 
     /// <summary>
-    /// The verified certificate of the original caller. A forwarded request never uses the forwarding node's identity.
-    /// It uses the user in the forwarding header, and only if a member sent it.
+    /// The verified certificate identity of the original caller. For a forwarded request, this is the user named in the
+    /// forwarding header, which is trusted only if a member sent it. It is never the forwarding node's own identity.
     /// </summary>
     public VerifiedCertificate? Certificate => IgnoresCertificate ? null
         : Forwarded is null ? Presented
@@ -78,8 +80,8 @@ internal readonly record struct Credentials(IPAddress? Address)
     }
 
     /// <summary>
-    /// The credentials of a request from a web page. Browsers add passwords and certificates on their own, also to
-    /// requests of other sites, so only a token counts.
+    /// Returns the credentials to use for a request from a web page, where only a token authenticates the caller.
+    /// Browsers attach passwords and certificates automatically, even to requests that another site triggers.
     /// </summary>
     /// <param name="isDashboard">Whether the page is known to be this node's dashboard.</param>
     public Credentials FromWebPage(bool isDashboard = false) =>

@@ -19,7 +19,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         _runner = HostRunner.Start(host, settings, TimeProvider.System);
     }
 
-    /// <summary>The owner of the running member.</summary>
+    /// <summary>Owns the running member, and replaces it when the node's identity changes.</summary>
     public NodeHost Host { get; }
 
     /// <summary>Faults when a loop or the host fails. It never completes otherwise.</summary>

@@ -1,17 +1,17 @@
 namespace Quorate.Server.Services;
 
-/// <summary>The caller and the options of a call, for every API.</summary>
+/// <summary>The deadline, caller and options of one call, in the form that all APIs share.</summary>
 internal sealed record CallOptions(Deadline Deadline, Caller Caller)
 {
     /// <summary>
-    /// How long after its start the call may wait for a leader, and retry attempts that definitely had no effect. Zero
-    /// disables both.
+    /// The period, from the start of the call, in which it may wait for a leader and may retry attempts that definitely
+    /// had no effect. Zero disables both waiting and retrying.
     /// </summary>
     public TimeSpan Wait { get; init; }
 
     /// <summary>
-    /// Whether to retry while the member is overloaded, too. Set for requests that must survive heavy write load, such
-    /// as lease renewals.
+    /// Whether the call is also retried when it is rejected because the member is overloaded. Set for requests that
+    /// must survive heavy write load, such as lease renewals.
     /// </summary>
     public bool WaitsForRoom { get; init; }
 
@@ -27,7 +27,9 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// <summary>Overrides <c>--max-txn-ops</c> for an API that has a limit of its own.</summary>
     public int? MaxTxnOps { get; init; }
 
-    /// <summary>Overrides the size limits, for a command that the server has planned.</summary>
+    /// <summary>
+    /// Overrides the size limits for a command that the server builds itself: a revert, copy or move.
+    /// </summary>
     public Mvcc.CommandBounds? Bounds { get; init; }
 
     /// <summary>The connection's unsent responses. Large reads wait while there are too many.</summary>
@@ -42,13 +44,19 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// <summary>Whether the call came from the network, and not from this process.</summary>
     public bool IsFromNetwork => Memory is not null;
 
-    /// <summary>Whether the read runs as <see cref="WorkKind.Read"/> or <see cref="WorkKind.Scan"/> work.</summary>
+    /// <summary>
+    /// Whether the read is costly enough to be scheduled apart from short requests: as <see cref="WorkKind.Read"/>
+    /// work, or as <see cref="WorkKind.Scan"/> work if it may wait for the disk.
+    /// </summary>
     public bool IsExpensive { get; init; }
 
-    /// <summary>Whether the read has waited for its turn because its response may be large.</summary>
+    /// <summary>Whether the response may be large. Set once the read has waited in the queue for such reads.</summary>
     public bool IsLarge { get; init; }
 
-    /// <summary>Whether an earlier read of the same call has confirmed that this member is fresh enough.</summary>
+    /// <summary>
+    /// Whether an earlier read of the same call has already confirmed that this member's state is recent enough for the
+    /// requested <c>Level</c>.
+    /// </summary>
     public bool IsConfirmed { get; init; }
 
     /// <summary>Cancelled when the client cancels the call or disconnects.</summary>

@@ -38,7 +38,8 @@ public sealed class SnapshotDirectory
         ArgumentNullException.ThrowIfNull(files);
         files.CreateDirectory(directory);
 
-        // The process may have been killed before it synced a rename, and the log is trimmed based on these names.
+        // The previous process may have been killed after renaming a snapshot but before syncing the directory. Sync it
+        // now, because the log will be trimmed on the assumption that the listed snapshots are durable.
         files.SyncDirectory(directory);
         var snapshots = new SnapshotDirectory(files, directory, identity);
         foreach (var name in files.List(directory))

@@ -7,12 +7,15 @@ internal sealed class PartPlan(GroupLog log)
 {
     public GroupLog Log => log;
 
-    /// <summary>The part's header.</summary>
+    /// <summary>The header of this group's part of the WAL frame.</summary>
     public FramePart Part { get; set; }
 
     public InstallMarker? Marker { get; set; }
 
-    /// <summary>The newest write id in the part; none if it only repeats the group's state.</summary>
+    /// <summary>
+    /// The id of the group's newest write in this frame. <c>WriteId.None</c> if the frame has no new write for the
+    /// group and only repeats its state.
+    /// </summary>
     public WriteId UpTo { get; set; }
 
     /// <summary>The group's last entry after this frame.</summary>
@@ -25,7 +28,8 @@ internal sealed class PartPlan(GroupLog log)
     public List<EntryPlace> Places { get; } = [];
 
     /// <summary>
-    /// Computes the locations of the entries in a segment. They follow any <see cref="InstallMarker"/>.
+    /// Fills <c>Places</c> with the file locations of the batch's entries. They are stored after any
+    /// <see cref="InstallMarker"/>, and end at the offset <c>end</c> of the segment.
     /// </summary>
     public void Place(WalBatch? batch, ulong segment, int end)
     {

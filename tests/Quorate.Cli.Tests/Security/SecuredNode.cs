@@ -4,7 +4,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Security;
 
-/// <summary>A node with authentication enabled. Commands run as root.</summary>
+/// <summary>A node with authentication enabled. Commands log in as its <c>root</c> user.</summary>
 public sealed class SecuredNode : IAsyncLifetime
 {
     private readonly RealNode _node = new();

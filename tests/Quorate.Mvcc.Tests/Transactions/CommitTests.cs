@@ -3,7 +3,7 @@ using static Quorate.Mvcc.Tests.TransactionStore;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>What a commit checks, and what it writes.</summary>
+/// <summary>How a transaction commit detects conflicts and applies its writes.</summary>
 public sealed class CommitTests : IDisposable
 {
     private readonly StoreDriver _store = NewStore();
@@ -36,7 +36,7 @@ public sealed class CommitTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(5000)]
-    public void Only_changes_inside_a_read_range_conflict_regardless_of_its_size(int keys)
+    public void Commit_conflicts_only_with_changes_inside_its_read_range_for_small_and_large_ranges(int keys)
     {
         var read = _store.Apply(
             new CommitCommand { Puts = [.. Enumerable.Range(0, keys).Select(key => Put($"k{key}"))] }).Revision;

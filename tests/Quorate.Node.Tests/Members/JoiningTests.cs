@@ -138,7 +138,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Empty_lone_node_joins_and_abandons_its_own_cluster()
+    public void Empty_single_node_cluster_adopts_the_id_and_data_of_the_cluster_that_adds_it()
     {
         using var cluster = new TestCluster();
         var (ours, lone) = (Lone(cluster, 1), Lone(cluster, 2));

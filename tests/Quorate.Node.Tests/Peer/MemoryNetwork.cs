@@ -12,7 +12,7 @@ internal sealed class MemoryNetwork
     /// <summary>While set, data is dropped and dials hang.</summary>
     public bool IsCut { get; set; }
 
-    /// <summary>Dials since the start.</summary>
+    /// <summary>The number of connection attempts so far.</summary>
     public int Dials { get; private set; }
 
     /// <summary>Every connection made, the dialer's end first.</summary>
@@ -36,7 +36,9 @@ internal sealed class MemoryNetwork
         }
     }
 
-    /// <summary>Ticks the hubs of these members, and processes the resulting events after each tick.</summary>
+    /// <summary>
+    /// Ticks each member's <c>PeerHub</c>, and processes the resulting network events after each tick.
+    /// </summary>
     public void Tick(int count, params HubMember[] members)
     {
         for (var tick = 0; tick < count; tick++)

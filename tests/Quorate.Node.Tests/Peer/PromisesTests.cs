@@ -9,7 +9,7 @@ public sealed class PromisesTests
     private static readonly NodeId Two = new(2);
 
     [Fact]
-    public void Later_term_or_higher_index_is_not_a_rollback()
+    public void Peer_counts_as_rolled_back_only_with_a_lower_term_or_a_lower_index_in_the_same_term()
     {
         Assert.Null(Promises.FindBroken([At(0, 4, 60)], [At(0, 4, 60)]));
         Assert.Null(Promises.FindBroken([At(0, 4, 60)], [At(0, 5, 10)]));

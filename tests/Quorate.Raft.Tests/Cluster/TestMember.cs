@@ -119,7 +119,7 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
         _synced.Enqueue(done);
     }
 
-    /// <summary>Tells the core of the oldest write that was synced.</summary>
+    /// <summary>Notifies the Raft core that the oldest synced write is durable.</summary>
     public void Tell()
     {
         var done = _synced.Dequeue();
@@ -202,7 +202,8 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
         }
         else
         {
-            // The write that these messages wait for is already durable, although the core has not been notified.
+            // Send these messages now: the write that they depend on is already durable, although the core has not been
+            // notified of that yet.
             Outbox.AddRange(ready.HeldMessages);
         }
 

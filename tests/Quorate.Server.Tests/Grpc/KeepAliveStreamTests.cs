@@ -5,7 +5,7 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>The keep-alive stream, which the I/O threads serve without the gRPC package.</summary>
+/// <summary>The LeaseKeepAlive stream, which the I/O threads serve directly, bypassing Grpc.AspNetCore.</summary>
 [Collection("real nodes")]
 public sealed class KeepAliveStreamTests(GrpcNode node) : IClassFixture<GrpcNode>
 {

@@ -17,7 +17,7 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
     private readonly PoliciesClient _policies = new(node.Channel);
 
     [Fact]
-    public async Task Rate_applies_to_every_api_but_not_to_other_users()
+    public async Task Rate_limit_of_a_user_applies_to_every_api_and_does_not_affect_other_users()
     {
         var user = await LimitAsync(new() { User = "fast", MaxRequestsPerSecond = 1 });
         var (key, embedded) = (Bytes("fast/k"), new KV.KVClient(node.Node.Server.CallInvoker));

@@ -6,7 +6,9 @@ using Quorate.Storage;
 
 namespace Quorate.Server.Tests.Peer;
 
-/// <summary>A hub over TCP with a real timer. Records its events in order.</summary>
+/// <summary>
+/// A <c>PeerHub</c> (one member's peer connections) over TCP with a real timer. Records its events in order.
+/// </summary>
 internal sealed class TcpHub : IPeerSink, IGroupSink, ILogger, IRandomSource, IAsyncDisposable
 {
     private readonly TcpPeerTransport _transport = TcpParts.Bind();
@@ -105,7 +107,7 @@ internal sealed class TcpHub : IPeerSink, IGroupSink, ILogger, IRandomSource, IA
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
         Func<TState, Exception?, string> formatter) => Lines.Enqueue($"{eventId.Id} {formatter(state, exception)}");
 
-    // A timer may fire while its last call still runs; the hub is ticked by one thread at a time.
+    // Timer callbacks can overlap, so the lock ensures that only one thread at a time calls PeerHub.Tick.
     private void Tick()
     {
         lock (_ticking)

@@ -67,7 +67,7 @@ public sealed class ChainTests : IDisposable
         Assert.NotNull(Check([_root], Create(_root.Certificate.Subject, null)));
 
     [Fact]
-    public void SHA1_is_accepted_only_in_the_signature_of_an_anchor()
+    public void SHA1_signature_is_accepted_only_on_a_trusted_root_certificate()
     {
         var old = Create("CN=old", null, Ca, sha1: true);
 
@@ -132,7 +132,7 @@ public sealed class ChainTests : IDisposable
     [Theory]
     [InlineData("CN=root", "revoked", 1)]
     [InlineData("CN=other", null, 0)]
-    public void CRL_applies_unless_it_is_from_another_trusted_CA(string issuer, string? reason, int warnings)
+    public void CRL_is_enforced_unless_a_different_trusted_CA_issued_it(string issuer, string? reason, int warnings)
     {
         var list = new CertificateRevocationListBuilder();
         list.AddEntry([1]);

@@ -9,7 +9,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Users;
 
-/// <summary>Credentials at a member whose log and clock the test controls.</summary>
+/// <summary>Tests how credentials are authenticated, using a fake member and a manual clock.</summary>
 public sealed class AuthenticatorTests : IDisposable
 {
     private const string Secret = "abcdefghijklmnop";
@@ -247,7 +247,7 @@ public sealed class AuthenticatorTests : IDisposable
     }
 
     [Fact]
-    public async Task Jwt_cannot_name_a_reserved_principal()
+    public async Task Jwt_for_the_reserved_system_user_is_rejected()
     {
         UseJwts();
 

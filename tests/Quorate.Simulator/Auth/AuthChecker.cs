@@ -23,7 +23,7 @@ internal sealed class AuthChecker(FaultTable table)
     /// <summary>The model at each committed index.</summary>
     public IReadOnlyList<AuthState> History => _history;
 
-    /// <summary>Called with the key and value of a put that takes effect, and the state before it.</summary>
+    /// <summary>Called for each put that takes effect, with its key, its value and the auth state before it.</summary>
     public Action<string, string, AuthState>? PutApplied { get; set; }
 
     /// <summary>Records a command when it is first written to any disk.</summary>
@@ -103,7 +103,7 @@ internal sealed class AuthChecker(FaultTable table)
             && user.Roles.Any(role => role == "root" || (command is PutCommand put
                 && _roles[role].Any(prefix => Text(put.Key).StartsWith(prefix, StringComparison.Ordinal)))));
 
-    // Returns whether the auth revision increases.
+    // Applies a command to the model. Returns true if the command increases the auth revision.
     private bool Apply(Command command)
     {
         switch (command)

@@ -18,7 +18,9 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
 
     private OperationBook Operations => cluster.Operations;
 
-    /// <summary>Whether all requests of the liveness phase have completed.</summary>
+    /// <summary>
+    /// Whether the final requests, which check that the healed cluster makes progress, have completed.
+    /// </summary>
     public bool HasAskedItsLast => _core is not null && _lastRequestsLeft <= 0;
 
     /// <summary>Whether no request is outstanding.</summary>
@@ -32,7 +34,10 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         Think();
     }
 
-    /// <summary>Sends all further requests to healed nodes. Four must succeed, with retries if needed.</summary>
+    /// <summary>
+    /// Starts the liveness check: four more requests go to the given healed nodes, and each is retried until it
+    /// succeeds.
+    /// </summary>
     public void AskTheLast(IReadOnlyList<SimNode> core)
     {
         _core = core;
@@ -147,7 +152,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
     }
 
-    // Half of these reads simulate a separate thread: apply may run between any two of their steps.
+    // Half of the stale reads run in several steps, to simulate a reader on another thread. The apply loop may run
+    // between any two of those steps.
     private void ReadStale(Call call, Member member)
     {
         if (_core is not null || random.Chance(0.5))
@@ -160,7 +166,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
     }
 
-    // The reader retries whenever apply publishes a newer state. Each pause is shorter, so that it eventually succeeds.
+    // Runs the reader's next step after a random pause. The reader must retry if the apply loop publishes a newer state
+    // in between, so the maximum pause is halved at each step to let it finish eventually.
     private void Step(Call call, StateMachine machine, SlowReader reader, int delayUs) => call.Node.Later(
         random.Below(delayUs + 1), () =>
     {
@@ -190,8 +197,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         Finish(call, isDone ? OperationOutcome.Done : OperationOutcome.NotDone);
     }
 
-    // The scheduler may delay both the thread that detects a timeout and the one that reports it, each by an election
-    // timeout.
+    // Picks the request's timeout, and allows the response to arrive up to three election timeouts later. The scheduler
+    // may delay both the thread that detects a timeout and the one that reports it, each by one election timeout.
     private int DrawDeadline(Call call)
     {
         var ticks = DrawDeadline();
@@ -203,8 +210,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
     {
         if (_core is not null)
         {
-            // If the node receives a snapshot instead of the proposal's entry, the outcome is "unknown" at the
-            // deadline, and the client retries.
+            // A request can reach this deadline even in a healed cluster, if the node receives a snapshot instead of
+            // the proposal's entry. The outcome is then "unknown", and the client retries.
             return cluster.Plan.ElectionTicks * 4;
         }
 

@@ -5,7 +5,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Simulator;
 
-/// <summary>One watcher of a session, which reports each delivery at the moment when it is made.</summary>
+/// <summary>A watcher in a watch session that calls a callback synchronously whenever it receives events.</summary>
 internal sealed class WatchProbe : IWatchConsumer, IDisposable
 {
     private readonly WatchSession _session;

@@ -29,8 +29,8 @@ internal sealed class TxnClients
     }
 
     /// <summary>
-    /// In a healed cluster, waits until all commit outcomes are known and no compaction pin or range reservation
-    /// remains. Then checks the history.
+    /// In a healed cluster, waits until all commit outcomes are known and no transaction still holds back compaction or
+    /// reserves a key range. Then checks that the history is serializable.
     /// </summary>
     public void RequireEnd(IReadOnlyList<SimNode> core)
     {

@@ -148,7 +148,8 @@ internal sealed class JsonRecords(JsonTokens json, DumpOptions options, DumpNote
         _ = record.Key;
         if (record.Unknown is { } unknown)
         {
-            // A record without a value is always rejected, because its unknown field may be a misspelled "value".
+            // Even in lenient mode, reject a record that has an unknown field and no value: the field may be a
+            // misspelled "value".
             if (record.Value is null || !(options.IsLenient || IsFormatGiven))
             {
                 throw record.Value is null ? JsonRecord.Invalid(record.Line) : new InvalidDataException(

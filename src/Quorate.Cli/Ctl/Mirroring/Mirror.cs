@@ -37,8 +37,8 @@ internal sealed class Mirror(ClientCall source, Bytes prefix, MirrorWriter write
         await foreach (var answer in source.StreamAsync(
             client => client.Watch.WatchAsync(_keys, from, cancellationToken), cancellationToken))
         {
-            // Advance on progress notifications too. Otherwise the resume revision of an idle prefix would get
-            // compacted.
+            // A progress notification has no events, but still advances the resume revision. Otherwise, on an idle
+            // prefix, that revision would fall behind the source's compaction and the mirror could not resume.
             if (answer.Events.Count == 0)
             {
                 _next = Math.Max(_next, answer.Header.Revision + 1);
@@ -53,7 +53,7 @@ internal sealed class Mirror(ClientCall source, Bytes prefix, MirrorWriter write
         }
     }
 
-    // Reads pages, because etcd supports RangeStream only since 3.7.
+    // Copies the keys with paginated Range calls, because etcd supports RangeStream only since 3.7.
     private async Task<(long Keys, long Revision)> CopyAsync(CancellationToken cancellationToken)
     {
         using var progress = new ProgressDisplay(source.Context, "keys");

@@ -2,7 +2,10 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Ctl.Users;
 
-/// <summary>Reads a new password from the terminal or standard input. The shell reads its own input instead.</summary>
+/// <summary>
+/// Reads a new password from the terminal or standard input. The interactive shell overrides the methods to read from
+/// its own input.
+/// </summary>
 internal class PasswordInput(CliContext context)
 {
     /// <summary>Whether to ask at the terminal, given the value of <c>--interactive</c>.</summary>

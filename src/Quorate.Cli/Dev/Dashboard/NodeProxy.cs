@@ -44,7 +44,7 @@ internal sealed class NodeProxy : IDisposable
         ];
     }
 
-    // In ascending order of preference.
+    // Ordered from worst to best. The proxy prefers the node with the highest value.
     private enum Health
     {
         Unavailable,
@@ -52,7 +52,10 @@ internal sealed class NodeProxy : IDisposable
         Connected,
     }
 
-    /// <summary>Accepts the state of each node's process, in the order of the plan.</summary>
+    /// <summary>
+    /// Updates each node's health from the state of its process, and switches to a healthier node if there is one. The
+    /// processes must be in the same order as the nodes of the <c>DevPlan</c>.
+    /// </summary>
     public void Update(IReadOnlyList<TracedProcess> processes)
     {
         lock (_gate)

@@ -10,7 +10,10 @@ namespace Quorate.Cli.Serve.Supervised;
 /// </summary>
 internal sealed class SupervisorLink
 {
-    /// <summary>The hidden flag of <c>serve</c> that turns this on. Its value is the dashboard's URL.</summary>
+    /// <summary>
+    /// The hidden flag of <c>serve</c> that connects the node to its <c>quorate dev</c> parent. Its value is the
+    /// dashboard's URL.
+    /// </summary>
     public const string Flag = "--dev-dashboard";
 
     public const string Isolate = "isolate";

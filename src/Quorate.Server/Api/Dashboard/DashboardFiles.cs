@@ -9,7 +9,8 @@ internal static class DashboardFiles
 {
     private const string ResourcePrefix = "ui/";
 
-    // The Content Security Policy. It requires Trusted Types but allows no policy, so every assignment of HTML throws.
+    // The Content Security Policy. It requires Trusted Types but forbids creating a Trusted Types policy, so a script
+    // that assigns HTML (to innerHTML, for example) always throws.
     private const string Policy =
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; "

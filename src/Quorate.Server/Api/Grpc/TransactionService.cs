@@ -118,7 +118,7 @@ internal sealed class TransactionService(ServiceLayer services, GrpcCalls calls)
     public override Task<ConflictsResponse> Conflicts(ConflictsRequest request, ServerCallContext context) =>
         Task.FromResult(Of(_transactions.Conflicts.Report(), calls.HeaderNow()));
 
-    // Expected failures, such as conflicts, are returned as verdicts and not as errors.
+    // Expected failures, such as conflicts, become a Verdict in a normal response instead of a gRPC error.
     private (Verdict Verdict, ApplyResult Result) Settle(in Outcome<ApplyResult> outcome) =>
         outcome.Refused?.Result switch
         {

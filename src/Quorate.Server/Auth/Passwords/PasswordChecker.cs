@@ -8,7 +8,7 @@ namespace Quorate.Server;
 /// <param name="time">The clock.</param>
 internal sealed class PasswordChecker(int cost, TimeSpan waitMax, TimeProvider time)
 {
-    // For this long after a failed check, hashing yields the CPU to all other work.
+    // For this long after a failed password check, password hashing yields the CPU to all other work.
     private static readonly TimeSpan Suspicion = TimeSpan.FromSeconds(2);
 
     private static readonly Failure Overloaded = new(

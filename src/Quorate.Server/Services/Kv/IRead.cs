@@ -27,7 +27,7 @@ internal interface IRead<T>
 /// <summary>What the pipeline passes to a read.</summary>
 /// <param name="Pipeline">The pipeline.</param>
 /// <param name="View">The store, restricted to the keys that the caller may read.</param>
-/// <param name="Options">The options of the call, with <see cref="CallOptions.IsExpensive"/> decided.</param>
+/// <param name="Options">The call's options. The pipeline has set <see cref="CallOptions.IsExpensive"/>.</param>
 /// <param name="AgeMs">See <see cref="ReadPoint.AgeMs"/>.</param>
 internal readonly record struct ReadContext(ReadPipeline Pipeline, ReadView View, CallOptions Options, long? AgeMs)
 {

@@ -5,7 +5,7 @@ namespace Quorate.Server.Services;
 /// <summary>The errors of the Auth service. Clients compare etcd's messages, so those are used unchanged.</summary>
 internal static class UserFailures
 {
-    /// <summary>The reason of the errors for which etcd has no status code.</summary>
+    /// <summary>The failure reason that marks errors to which etcd assigns no gRPC status code.</summary>
     public const string Uncoded = "uncoded";
 
     public static Failure NoPassword { get; } =

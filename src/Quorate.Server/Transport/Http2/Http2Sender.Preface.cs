@@ -1,6 +1,9 @@
 namespace Quorate.Server.Transport.Http2;
 
-/// <content>Withholds the server preface, and all that follows it; see <see cref="Availability"/>.</content>
+/// <content>
+/// Delays the HTTP/2 server preface and all later output. A gRPC load balancer sends no calls to an endpoint until it
+/// has received the preface; see <see cref="Availability"/>.
+/// </content>
 internal sealed partial class Http2Sender
 {
     private volatile bool _isWithheld;

@@ -9,11 +9,11 @@ namespace Quorate.Server.Api.Grpc.Gateway;
 /// <summary>Splits a byte stream into JSON values, and returns each as soon as it is complete.</summary>
 /// <param name="input">The stream to read.</param>
 /// <param name="bytesMax">The size limit of one value.</param>
-/// <param name="memory">Where the latest value is charged; null if the transport does that.</param>
+/// <param name="memory">Reserves memory for the value being read; null if the transport accounts for it.</param>
 internal sealed class JsonValues(PipeReader input, int bytesMax, MemoryReservation? memory = null)
 {
-    // Matches protobuf's limit of 100 nested messages: each nested transaction adds two messages, but three JSON
-    // levels.
+    // Protobuf allows 100 nested messages, or 50 nested transactions at two messages each. In JSON each transaction
+    // takes three levels, which gives 150.
     private const int DepthMax = 150;
 
     private static readonly JsonReaderOptions Form = new() { MaxDepth = DepthMax, AllowMultipleValues = true };
@@ -64,8 +64,9 @@ internal sealed class JsonValues(PipeReader input, int bytesMax, MemoryReservati
         }
     }
 
-    // Once the whole body has arrived, this consumes all of it and continues reading from a copy. Kestrel would log an
-    // exception if the client disconnected with bytes still unread, such as a newline after the request of a long call.
+    // Advances the reader. Once the whole body has arrived, it moves the unread bytes to a copy and reads on from
+    // there, because Kestrel logs an exception if a client disconnects with bytes unread. A trailing newline, for
+    // example, would otherwise stay unread throughout a long call.
     private void Advance(in ReadResult read, SequencePosition consumed, SequencePosition examined)
     {
         if (_isCopy || !read.IsCompleted || read.Buffer.Slice(consumed) is not { IsEmpty: false } rest)
