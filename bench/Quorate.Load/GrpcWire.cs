@@ -185,7 +185,8 @@ internal sealed class GrpcWire : IWire
             case FrameType.Headers when (flags & EndStream) != 0:
                 if (TryForget(stream))
                 {
-                    // The stream counts toward the server's limit until both sides have closed it.
+                    // Reset the stream, because it counts toward the server's limit on concurrent streams until both
+                    // sides have closed it.
                     AppendHead(4, FrameType.ResetStream, 0, stream);
                     _output.Take(4).Clear();
                 }
@@ -262,7 +263,7 @@ internal sealed class GrpcWire : IWire
             return default;
         }
 
-        // etcd returns UNAVAILABLE both for rejected requests and for timeouts.
+        // UNAVAILABLE (14) is an unknown outcome, because etcd returns it both for rejected requests and for timeouts.
         var kind = code switch
         {
             "" => request.Answer,

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Quorate.Raft;
 
 /// <summary>
-/// A member id: 64 bits, never 0 and never reused. It is always printed as sixteen hexadecimal digits, so that it can
-/// be searched for in any output.
+/// A member id: 64 bits, never 0 and never reused. Except for the small ids of tests, it is always printed as sixteen
+/// hexadecimal digits, so that it can be searched for in any output.
 /// </summary>
 public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
 {

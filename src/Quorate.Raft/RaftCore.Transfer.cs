@@ -69,7 +69,8 @@ public sealed partial class RaftCore
         return null;
     }
 
-    // The term is not checked, because this is only a request. A duplicate or late one costs at most an election.
+    // The sender asks to become leader. Its term is not checked, because a duplicate or stale request causes at most
+    // one unnecessary election.
     private void OnTransferRequest(Message.TransferRequest request) => TransferLeadership(request.From);
 
     private Progress? MostAdvancedConnected(RoleState.Leader leader)

@@ -20,7 +20,9 @@ internal static unsafe class Crc32CLanes
     }
 
     /// <summary>Adds bytes to a running CRC state.</summary>
-    /// <remarks>Code compiled ahead of time would otherwise check for the instruction once per word.</remarks>
+    /// <remarks>
+    /// It checks for SSE 4.2 once per call. The portable version, if compiled ahead of time, checks once per word.
+    /// </remarks>
     public static uint Append(uint state, ReadOnlySpan<byte> bytes) =>
         Sse42.X64.IsSupported ? Append<X64>(state, bytes) : AppendPortably(state, bytes);
 
@@ -83,7 +85,8 @@ internal static unsafe class Crc32CLanes
 
     private static class Zeros
     {
-        // For each byte position and value of a state, the result of appending one lane of zeros.
+        // Advances a CRC state over one lane of zeros. There are 256 entries for each of the state's four bytes, and
+        // the XOR of the four lookups is the new state.
         private static readonly uint[] Table = ComputeTable();
 
         [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -1,7 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Keeps damaged files for inspection, by appending <c>.damaged</c> to their names. Only the last two by name are kept.
+/// Keeps damaged files for inspection, by appending <c>.damaged</c> to their names. It keeps the two whose names sort
+/// last, and deletes the other damaged files.
 /// </summary>
 internal sealed class DamagedFiles(IFileSystem files, string directory)
 {
@@ -24,7 +25,8 @@ internal sealed class DamagedFiles(IFileSystem files, string directory)
         }
         catch (StorageException)
         {
-            // The next startup finds the damage again, and nothing reads the file until then.
+            // It is safe to leave the file in place: nothing reads it until the next startup, which finds the damage
+            // again.
             return path;
         }
     }

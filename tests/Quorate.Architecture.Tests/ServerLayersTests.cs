@@ -10,7 +10,7 @@ public sealed class ServerLayersTests
 {
     private const string Server = "src/Quorate.Server";
 
-    // From the bottom to the top.
+    // The server's folders grouped by layer, lowest layer first.
     private static readonly string[][] Layers =
     [
         ["Results", "Diagnostics", "Backup"],
@@ -69,7 +69,8 @@ public sealed class ServerLayersTests
         @"\b(IHostedMember|NodeHost|ReadView|WatchHub|ViewAsync|ViewFromAsync)\b",
         Repository.FilesUnder(".cs", $"{Server}/Api"));
 
-    // Each of these files either checks a privilege before it returns data, or returns no data.
+    // Only the files listed below may access the store. Each either checks a privilege before it returns data, or
+    // returns no data.
     [Fact]
     public void Services_reach_the_store_only_where_a_privilege_is_checked()
     {
@@ -82,7 +83,7 @@ public sealed class ServerLayersTests
             "Services/Maintenance/HealthCalls.cs"));
     }
 
-    // Join requests are exempt, because the joining node is itself the caller.
+    // Join requests are not checked here: a node sends them on its own behalf, so there is no caller to forward.
     [Fact]
     public void Calls_to_other_nodes_carry_the_original_caller()
     {

@@ -4,7 +4,10 @@ using Shared;
 
 namespace Quorate.Raft.Tests;
 
-/// <summary>Each file under scenarios/ is one test. <c>QUORATE_REWRITE=1</c> rewrites them: read the diff.</summary>
+/// <summary>
+/// Each file under scenarios/ is one test. Set <c>QUORATE_REWRITE=1</c> to regenerate the expected output, and then
+/// review the diff.
+/// </summary>
 public class GoldenTests
 {
     public static TheoryData<string> Files =>
@@ -26,7 +29,7 @@ public class GoldenTests
     [Fact]
     public void Every_event_type_occurs_in_a_scenario()
     {
-        // These three have unit tests, because correct members never cause them in a scenario.
+        // These three events are exempt, because correct members never cause them in a scenario. Unit tests cover them.
         SortedSet<string> told = new(StringComparer.Ordinal)
         {
             nameof(RaftFact.MessageRejected), nameof(RaftFact.ConfigInForce), nameof(RaftFact.SnapshotIgnored),

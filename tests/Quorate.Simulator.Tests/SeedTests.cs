@@ -5,7 +5,7 @@ namespace Quorate.Simulator.Tests;
 public sealed class SeedTests
 {
     [Fact]
-    public void Forty_seeds_with_changing_members_are_clean()
+    public void Forty_seeds_with_membership_changes_pass()
     {
         using var output = new StringWriter();
 
@@ -102,7 +102,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void Two_hundred_seeds_are_clean_and_cover_the_fault_model()
+    public void Two_hundred_seeds_pass_and_cover_the_fault_model()
     {
         using var output = new StringWriter();
 

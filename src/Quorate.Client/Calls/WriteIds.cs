@@ -24,7 +24,9 @@ internal sealed class WriteIds
     private readonly Stack<Slot> _idle = new();
     private volatile Support? _support;
 
-    /// <summary>The cached report of write id support; null if a member must be asked again.</summary>
+    /// <summary>
+    /// A member's cached response on whether the cluster supports write ids; null if a member must be asked again.
+    /// </summary>
     public Support? Recent =>
         _support is { Floor: >= 0 } known && Stopwatch.GetElapsedTime(known.At) < SupportLifetime ? known : null;
 

@@ -103,7 +103,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
             }
             else if (login is null or { IsBasic: true } && endpoint.Session is not null)
             {
-                // The password is wrong, and repeating the login cannot change that.
+                // Stop renewing all leases: the password is wrong, so logging in again would fail too.
                 foreach (var lease in _leases.Values)
                 {
                     Abandon(lease);

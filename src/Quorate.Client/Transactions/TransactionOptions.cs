@@ -46,11 +46,12 @@ public sealed record TransactionOptions
     public TimeSpan TimeLimit { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Gets how long the cluster protects the transaction's revision from compaction, or zero for no pin.
+    /// Gets how long the cluster pins the transaction's revision, which protects it from compaction. Zero disables
+    /// pinning.
     /// </summary>
     /// <remarks>
-    /// A read or a check renews the pin after half of this time. A pin costs one log entry, and the cluster limits its
-    /// duration.
+    /// Once half of this time has passed, the next read or conflict check renews the pin. A pin costs one log entry,
+    /// and the cluster limits its duration.
     /// </remarks>
     public TimeSpan PinTime { get; init; }
 

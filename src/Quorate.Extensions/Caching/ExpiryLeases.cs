@@ -11,7 +11,8 @@ namespace Quorate.Extensions;
 /// </remarks>
 internal sealed class ExpiryLeases(ILeaseClient leases)
 {
-    // The keys of a lease are deleted in one revision, which must stay small enough for watchers.
+    // Limits the keys per lease. When a lease expires, all its keys are deleted in one revision, which must be small
+    // enough to send to watchers.
     private const int WritesPerLease = 4096;
 
     /// <summary>An entry that lives longer than a century gets no lease.</summary>

@@ -5,8 +5,9 @@ using System.Text.Unicode;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Changes the policy of a prefix or a user. Each has three settings, in the order of <see cref="ForPrefix"/> and
-/// <see cref="ForUser"/>. Null keeps a setting and 0 clears it. A policy without settings is removed.
+/// Changes the policy of a prefix or a user. <c>First</c>, <c>Second</c> and <c>Third</c> are the three optional
+/// parameters of <see cref="ForPrefix"/> or <see cref="ForUser"/>, in order. Null keeps a setting and 0 clears it. A
+/// policy without settings is removed.
 /// </summary>
 internal sealed record PolicyCommand(bool IsForUser, ReadOnlyMemory<byte> Name, long? First, long? Second, long? Third)
     : Command

@@ -3,9 +3,9 @@ using System.Buffers;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// A snapshot being written: begun in O(1) by the writer, then drained from one other thread while writes continue. Its
-/// bytes are identical on all replicas at an equal index; see docs/format/state.md. It scans the records of a read view
-/// once, and omits compacted versions.
+/// Serializes a snapshot of the state. The thread that applies writes creates it in O(1) time, and one other thread
+/// then calls <c>WriteNext</c> while writes continue. It scans the records of a read view once, and omits compacted
+/// versions. All replicas produce identical bytes at the same log index; see docs/format/state.md.
 /// </summary>
 public sealed class StateSnapshot : IDisposable
 {
@@ -31,7 +31,7 @@ public sealed class StateSnapshot : IDisposable
     /// <summary>The rolling hash at <see cref="Applied"/>.</summary>
     public ulong Hash => _view.Hash;
 
-    /// <summary>The replicated members in the snapshot.</summary>
+    /// <summary>The member table in the snapshot.</summary>
     public MemberTable Members => _view.Members;
 
     /// <summary>
@@ -53,7 +53,8 @@ public sealed class StateSnapshot : IDisposable
         _view.Dispose();
     }
 
-    // Stops after a number of bytes scanned, even if they were compacted and not written. Returns whether more remain.
+    // Writes records until bytesMax bytes have been scanned. Compacted records are skipped, but count toward that
+    // limit. Returns false once the scan reaches the end.
     private unsafe bool WriteRecords(StateWriter writer, IBufferWriter<byte> target, int bytesMax)
     {
         var floors = _view.Root.Floors;

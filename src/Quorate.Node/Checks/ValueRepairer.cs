@@ -21,7 +21,7 @@ internal sealed class ValueRepairer(
     private const long MemoryBytesMax = 32 * 1024 * 1024;
     private const int BytesPerValue = 256;
 
-    // A response may take one election timeout, plus one more per this many bytes.
+    // The timeout for a peer's response is one election timeout, plus another for each block of this many bytes.
     private const int BytesPerTimeout = 1024 * 1024;
     private const int LoggedPerPassMax = 100;
     private const int RetryDoublingsMax = 5;
@@ -118,8 +118,8 @@ internal sealed class ValueRepairer(
         _logged = 0;
         foreach (var file in segments.Damaged)
         {
-            // Ignore the memory limit if apply is blocked on a damaged value, because a checkpoint that frees memory
-            // might then never come.
+            // Ignore the memory limit if a committed entry cannot be applied until a value is repaired. The checkpoint
+            // that would free memory might never happen while that entry is blocked.
             if (memoryBytes < MemoryBytesMax || state.IsStuck)
             {
                 foreach (var hasWorked in Repair(file, mayScan: memoryBytes < MemoryBytesMax))
@@ -171,7 +171,8 @@ internal sealed class ValueRepairer(
         }
     }
 
-    // Verifies the next values of a file, and returns whether there are more. A failed read records its own damage.
+    // Verifies the next values of a file by reading them, and returns whether there are more. Read errors need no
+    // handling here, because the read itself records the value as damaged.
     private bool Scan(ulong file, ref (long Revision, long Row) next)
     {
         using var view = state.OpenView();
@@ -258,7 +259,8 @@ internal sealed class ValueRepairer(
     {
         var (value, result) = (search.Value, search.MayExist ? RepairState.Unavailable : RepairState.Lost);
 
-        // Do not log a value that a peer has compacted: this member is about to apply the same compaction.
+        // Do not log the failed repair if a peer has compacted the value. This member is about to apply the same
+        // compaction, and will then no longer need the value.
         if (result != value.State && !search.IsCompactedOnPeer && _logged++ < LoggedPerPassMax)
         {
             if (search.MayExist)

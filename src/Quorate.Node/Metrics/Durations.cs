@@ -3,8 +3,8 @@ using System.Numerics;
 namespace Quorate.Node;
 
 /// <summary>
-/// A histogram of times for hot paths: two atomic additions, no lock and no allocation. Each bound is twice the one
-/// before, from 125 µs to 8.192 s, so that etcd's bounds are among them.
+/// A latency histogram for hot paths. Recording a sample takes two atomic additions, with no lock or allocation. The
+/// bucket bounds double from 125 µs to 8.192 s, so that they include the bounds of etcd's histograms.
 /// </summary>
 public sealed class Durations
 {
@@ -29,7 +29,10 @@ public sealed class Durations
         Interlocked.Increment(ref bucket.Count);
     }
 
-    /// <summary>Adds the count of each bucket to totals, which have one element more than there are bounds.</summary>
+    /// <summary>
+    /// Adds each bucket's count to the matching element of <c>totals</c>, which needs one element per bound and one for
+    /// the unbounded last bucket.
+    /// </summary>
     internal void AddCountsTo(Span<long> totals)
     {
         for (var at = 0; at <= BoundCount; at++)
@@ -45,7 +48,8 @@ public sealed class Durations
         {
             if (Volatile.Read(ref _buckets[at].Count) is var count and > 0)
             {
-                // A concurrent Add may have updated the sum but not the count, so cap the mean at the bucket's bound.
+                // A concurrent Add may have updated the sum but not yet the count, which makes the mean too high. Cap
+                // the mean at the bucket's upper bound.
                 var mean = Volatile.Read(ref _buckets[at].Ticks) / (double)count;
                 var bound = at < BoundCount ? FirstBoundTicks << at : long.MaxValue;
                 yield return (count, Math.Min(mean, bound) / TimeSpan.TicksPerSecond);

@@ -1,6 +1,9 @@
 namespace Quorate.Node;
 
-/// <summary>Moves bytes between members. Admission, reconnection and the protocol are left to the hub.</summary>
+/// <summary>
+/// Carries bytes between members. <c>PeerHub</c> decides which peers to accept, reconnects, and implements the
+/// protocol.
+/// </summary>
 /// <remarks>
 /// A transport or connection never calls a handler synchronously from one of its own methods, and the calls to one
 /// handler never overlap: <see cref="IPeerConnectionHandler.Connected"/> (dialed ones only) comes first,

@@ -22,7 +22,10 @@ public sealed record MemberStatus
     /// <summary>This node's membership state.</summary>
     public required NodeState NodeState { get; init; }
 
-    /// <summary>The members of the current configuration, including announced ones, sorted by id.</summary>
+    /// <summary>
+    /// The members of the current configuration, sorted by id, including those that are registered but have not
+    /// started.
+    /// </summary>
     public required IReadOnlyList<MemberInfo> Members { get; init; }
 
     /// <summary>What members have published about themselves.</summary>
@@ -63,18 +66,18 @@ public sealed record MemberStatus
     public string? Corruption { get; init; }
 
     /// <summary>
-    /// Whether this member's state is corrupt, or an alarm says that any member's may be. It is false if only another
-    /// member is being repaired.
+    /// Whether this member's state is corrupt, or a corruption alarm has stopped writes. The repair of another member
+    /// does not by itself make this true.
     /// </summary>
     public bool IsCorrupt { get; init; }
 
     /// <summary>Whether free disk space is below the reserve.</summary>
     public bool IsShortOfRoom { get; init; }
 
-    /// <summary>The store's memory; null until it has been measured, or if the limit is unknown.</summary>
+    /// <summary>The store's memory usage; null until it has been measured, or if the memory limit is unknown.</summary>
     internal StoreMemory? Memory { get; init; }
 
-    /// <summary>The disk; null until it has been measured, or if there is none.</summary>
+    /// <summary>The disk usage; null until it has been measured, or if the member has no disk.</summary>
     internal DiskUsage? Disk { get; init; }
 
     /// <summary>The members that this one has a connection to.</summary>
@@ -116,8 +119,9 @@ public sealed record MemberStatus
     public MemberInfo? Leader => Find(Raft.Leader);
 
     /// <summary>
-    /// Whether so many voters reject this member's handshake that it cannot be part of a quorum. A directory mismatch
-    /// counts only during bootstrap: once this member has data, a mismatch means that the peer was wiped.
+    /// Whether so many voters reject this member's handshake that it cannot be part of a quorum. During bootstrap, a
+    /// single rejection for a mismatched data directory id is enough. Later, such rejections are ignored: once this
+    /// member has data, a mismatch means that the peer was wiped.
     /// </summary>
     internal bool IsRejected
     {

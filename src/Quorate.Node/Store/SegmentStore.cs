@@ -5,8 +5,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// The segment files in a snapshot directory: which are open, and which are damaged. Any thread may call. Its lock is
-/// never held during I/O, because an I/O thread may close the last view of a file.
+/// Tracks which segment files in a snapshot directory are open, and which are damaged. Thread-safe. Its lock is never
+/// held during disk I/O, because an I/O thread needs the lock when it closes the last view of a file, and must not
+/// block.
 /// </summary>
 internal sealed class SegmentStore : IRecordStore
 {
@@ -37,7 +38,9 @@ internal sealed class SegmentStore : IRecordStore
     /// <summary>The id of the next file to create.</summary>
     public ulong NextId => Interlocked.Read(ref _lastId) + 1;
 
-    /// <summary>How many files have been closed so far. Each may have become garbage.</summary>
+    /// <summary>
+    /// How many files have been closed so far. When it increases, another file may be ready for deletion.
+    /// </summary>
     public long Closed => Interlocked.Read(ref _closed);
 
     /// <summary>The damaged files that are still in use, in the order in which they were found.</summary>
@@ -46,13 +49,20 @@ internal sealed class SegmentStore : IRecordStore
     /// <summary>Increases when damage is found, or a damaged file is closed.</summary>
     public long DamageChanges => Interlocked.Read(ref _damageChanges);
 
-    /// <summary>Whether every damaged value counts as lost. Offline tools have no repairer.</summary>
+    /// <summary>
+    /// Whether damaged values are treated as lost at once. Set by offline tools, which cannot fetch copies from peers.
+    /// </summary>
     public bool HasNoPeers { get; set; }
 
-    /// <summary>Whether a segment opens even if its linked file or map is lost. Only salvage sets this.</summary>
+    /// <summary>
+    /// Whether a segment can be opened even if its hard-linked WAL file, or the map of the byte ranges stored there, is
+    /// lost. Only salvage sets this.
+    /// </summary>
     public bool IgnoresLostLinks { get; set; }
 
-    /// <summary>Describes a value that changed in memory before it was written; null if none has.</summary>
+    /// <summary>
+    /// Describes a value that was corrupted in memory before it was written to disk; null if none was.
+    /// </summary>
     public string? MemoryDamage => _memoryDamage;
 
     /// <inheritdoc/>
@@ -96,7 +106,8 @@ internal sealed class SegmentStore : IRecordStore
         }
         catch (StorageException fault) when (fault is not DiskFullException)
         {
-            // Stop linking until the next startup, unless a snapshot from the leader has just replaced the log.
+            // If the WAL file exists, hard links do not work here, so stop trying until the next startup. If it is
+            // gone, a snapshot from the leader has just replaced the log, and later links may succeed.
             _canLink = !Files.FileExists(source.Path);
             return null;
         }
@@ -218,7 +229,8 @@ internal sealed class SegmentStore : IRecordStore
         }
         catch (DamageException) when (IgnoresLostLinks)
         {
-            // The map still locates the values in the segment's own file.
+            // Substitute an empty file for the lost WAL file. Keep the map if it was readable, because it is also
+            // needed to locate the values in the segment's own file.
             return map is null ? null : new SegmentLink(new MemoryFile(values), map);
         }
     }
@@ -242,7 +254,7 @@ internal sealed class SegmentStore : IRecordStore
         var file = new SegmentFile(this, id, opened) { Link = link };
         lock (_gate)
         {
-            // Files are opened by one thread at a time; see CheckpointStore.
+            // No other thread can have added this id: only one thread at a time opens files (see CheckpointStore).
             _open.Add(id, file);
         }
 

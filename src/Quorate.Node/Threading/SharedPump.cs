@@ -1,9 +1,9 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Runs a loop's work function (its "pump"), inline if possible: a thread that signals an idle pump does the work
-/// itself, which saves two thread switches per request. It also handles work that arrives meanwhile. A dedicated thread
-/// takes over longer work, and work from threads that must not run the pump.
+/// Runs a loop's work function (its "pump") on one thread at a time. A thread that signals an idle pump runs it inline,
+/// which saves two thread switches per request. That thread does a few units of work, including any that arrive
+/// meanwhile. A dedicated thread does the rest, and the work signaled by threads that must not run the pump.
 /// </summary>
 internal sealed class SharedPump : IThreadPoolWorkItem
 {
@@ -89,8 +89,8 @@ internal sealed class SharedPump : IThreadPoolWorkItem
         }
     }
 
-    // Returns the units of work done, or 0 if no work is left. It also returns 0 if another thread is running the work
-    // function; that thread then checks for more work.
+    // Runs the work function for up to max units. Returns the units done if it reached that limit, or 0 if it finished
+    // all work. It also returns 0 if another thread is running the function; that thread then checks for more work.
     private int TryPump(int max)
     {
         if (!TryEnter())
@@ -140,7 +140,8 @@ internal sealed class SharedPump : IThreadPoolWorkItem
 
     private bool TryTellWhoIsInside() => Interlocked.CompareExchange(ref _state, BusyAndSignalled, Busy) != Idle;
 
-    // Returns false if a signal has arrived since the last check, so that the caller looks for more work.
+    // Marks the pump as idle. If a signal arrived while it was busy, clears the signal and returns false instead; the
+    // caller must then look for more work.
     private bool TryLeave()
     {
         if (Interlocked.CompareExchange(ref _state, Idle, Busy) == Busy)

@@ -29,7 +29,9 @@ internal sealed class CatchUpQueue
         Schedule(owner);
     }
 
-    /// <summary>The values that an owner was waiting for have been read.</summary>
+    /// <summary>
+    /// Lets an owner's watchers continue to catch up, after the values they waited for have been read from disk.
+    /// </summary>
     public void EndLoading(OwnerState owner)
     {
         owner.IsLoading = false;
@@ -64,22 +66,24 @@ internal sealed class CatchUpQueue
 }
 
 /// <summary>
-/// What the hub knows about one <see cref="IWatchOwner"/>. Only the watch delivery loop uses it, except where noted.
+/// The state that <c>WatchHub</c> keeps for one watch stream (an <see cref="IWatchOwner"/>). Only the watch delivery
+/// loop uses it, except where noted.
 /// </summary>
 internal sealed class OwnerState
 {
-    /// <summary>How many watchers the owner has. Guarded by the hub's lock.</summary>
+    /// <summary>How many watchers the owner has. Guarded by the <c>WatchHub</c> lock.</summary>
     public int Watchers { get; set; }
 
     /// <summary>
-    /// The number of the hub's step that will register this owner's newest watcher. Guarded by the hub's lock.
+    /// The iteration of the delivery loop that will register this owner's newest watcher. A progress request for the
+    /// whole stream is deferred until then. Guarded by the <c>WatchHub</c> lock.
     /// </summary>
     public long NewestJoinsIn { get; set; }
 
     /// <summary>How many of the owner's watchers are behind.</summary>
     public int Behind { get; set; }
 
-    /// <summary>Whether the owner has rejected events and has not been resumed since.</summary>
+    /// <summary>Whether delivery is paused because the owner (a watch stream) could not accept more events.</summary>
     public bool IsBlocked { get; set; }
 
     /// <summary>
@@ -88,7 +92,7 @@ internal sealed class OwnerState
     /// </summary>
     public bool IsLoading { get; set; }
 
-    /// <summary>Whether the owner waits for a turn in the <see cref="CatchUpQueue"/>.</summary>
+    /// <summary>Whether the owner is currently queued in the <see cref="CatchUpQueue"/>.</summary>
     public bool IsScheduled { get; set; }
 
     /// <summary>The owner's watchers that wait to catch up.</summary>

@@ -2,7 +2,7 @@ using Quorate.Client;
 
 namespace Quorate.Orleans;
 
-/// <summary>The membership table. A row and the table version change in one transaction.</summary>
+/// <summary>The Orleans membership table. A silo's row and the table version are updated in one transaction.</summary>
 /// <remarks>
 /// Heartbeats have their own keys, because Orleans requires that they invalidate no ETag. A table without a version key
 /// is at version 0, so initialization writes nothing and Orleans clients need only read permission.
@@ -52,7 +52,8 @@ internal sealed class QuorateMembershipTable(ProviderStore store, string ownClus
         TryWriteAsync(
             entry, [Compare.Exists(RowKey(entry)), ETag.Matches(RowKey(entry), etag)], tableVersion, cancellationToken);
 
-    // Without the condition, a late heartbeat of a removed silo would leave a key that is never cleaned up.
+    // Write the heartbeat only if the silo's row exists. Otherwise, a late heartbeat from a removed silo would leave a
+    // key that is never cleaned up.
     public Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken) => store.TryWriteAsync(
         [Compare.Exists(RowKey(entry))], [ProviderStore.PutJson(HeartbeatKey(entry), entry.IAmAliveTime)],
         cancellationToken);

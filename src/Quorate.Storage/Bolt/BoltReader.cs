@@ -79,8 +79,8 @@ public sealed class BoltReader
     private static PageHead HeadOf(ReadOnlyMemory<byte> node) =>
         MemoryMarshal.Read<PageHead>(Slice(node, 0, HeadBytes).Span);
 
-    // Tries every page size. The second meta page's offset depends on it, and the first one, which states it, may be
-    // torn.
+    // Returns the valid meta pages. The second one starts one page into the file, but the first one, which records the
+    // page size, may be torn. Every possible page size is therefore tried.
     private IEnumerable<Meta> ReadMetas()
     {
         for (var offset = 0; offset <= PageBytesMax; offset = Math.Max(PageBytesMin, 2 * offset))

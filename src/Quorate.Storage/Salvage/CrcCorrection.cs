@@ -1,14 +1,17 @@
 namespace Quorate.Storage;
 
 /// <summary>A change of one byte that makes a block match its CRC-32C again.</summary>
-/// <param name="Offset">The byte.</param>
+/// <param name="Offset">The offset of the damaged byte in the block.</param>
 /// <param name="Bits">The bits to flip in it.</param>
-/// <param name="IsReliable">Whether larger damage would look like this in at most 1 of 65,536 cases.</param>
+/// <param name="IsReliable">
+/// Whether the probability of mistaking more extensive damage for such an error is at most 1 in 65,536.
+/// </param>
 internal readonly record struct CrcCorrection(int Offset, byte Bits, bool IsReliable)
 {
     private const long ReliableCandidatesMax = 1 << 16;
 
-    // A longer block has so many possible byte errors that one of them too often matches by chance.
+    // The longest block in which a whole damaged byte is corrected. A longer block has so many candidate corrections
+    // that a wrong one would too often match the CRC by chance.
     private const int ByteErrorLengthMax = 65 << 10;
 
     /// <summary>Finds one flipped bit or, in a small block, one damaged byte. Returns null if there is none.</summary>

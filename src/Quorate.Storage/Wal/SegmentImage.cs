@@ -3,12 +3,14 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The last frame of the chain, in which frames are linked by number and hash. Number 0 means none yet.
+/// The sequence number and hash of the last valid WAL frame found so far. Frames form a chain: each has the next number
+/// and the previous frame's hash. Number 0 means that no frame has been found yet.
 /// </summary>
 internal readonly record struct ChainEnd(ulong Number, ulong Hash)
 {
     /// <summary>
-    /// Whether a frame continues the chain. A log whose older segments were trimmed begins with any number.
+    /// Whether a frame directly follows this one. The first frame found may have any number, because older segments may
+    /// have been deleted.
     /// </summary>
     public bool IsContinuedBy(in FrameHeader header) =>
         Number == 0 || (header.Number == Number + 1 && header.PreviousHash == Hash);
@@ -25,7 +27,7 @@ internal readonly record struct FoundFrame(FrameHeader Header, int BadCopy);
 /// <param name="Torn">The offset of the remains of a torn write, or -1.</param>
 internal readonly record struct TailFinding(int Proof, ulong ProofNumber, int Torn);
 
-/// <summary>All bytes of one segment, while the log is recovered.</summary>
+/// <summary>The contents of one WAL segment, held in memory during recovery.</summary>
 internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcStart)
 {
     public WalSegment Segment { get; } = segment;
@@ -80,7 +82,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
         return new TailFinding(-1, 0, torn >= 0 ? torn : FirstRemains(from));
     }
 
-    /// <summary>Builds the bytes of one copy of a frame from its intact copy.</summary>
+    /// <summary>Rebuilds one of a frame's two copies from the intact copy, whose header is <c>serving</c>.</summary>
     public byte[] CopyOf(in FrameHeader serving, FrameCopy copy)
     {
         var frame = bytes.AsSpan(serving.Offset, serving.Size).ToArray();
@@ -139,8 +141,8 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
         return TryReadWhole(at, out var second) && second.Hash() == first.Hash() ? -1 : at;
     }
 
-    // Returns the offset of the first nonzero byte, which an unfinished write has left; -1 if there is none.
-    // A recycled segment is full of old frames, so an unfinished write without a header cannot be detected.
+    // Finds the remains of an unfinished write: returns the offset of the first nonzero byte, or -1 if there is none.
+    // Always returns -1 for a recycled segment, where such bytes cannot be distinguished from old frames.
     private int FirstRemains(int from)
     {
         var at = Segment.Recycled ? -1 : bytes.AsSpan(from).IndexOfAnyExcept((byte)0);

@@ -64,8 +64,9 @@ internal sealed partial record TlsFile(string Setting, string Path, byte[] Bytes
     public override string ToString() => $"{Setting} {Path}";
 
     /// <summary>
-    /// Returns the PEM blocks. It ignores the text between them, lines that start with <c>#</c>, byte order marks and
-    /// white space. .NET's own parser would skip a damaged block, and a half-written chain must not load.
+    /// Returns the PEM blocks, ignoring the text between them, lines that start with <c>#</c>, byte order marks and
+    /// white space. .NET's parser is not used because it skips damaged blocks, and so would accept a half-written
+    /// certificate chain.
     /// </summary>
     /// <exception cref="IOException">The file is not PEM, or a block is damaged or encrypted.</exception>
     public List<(string Label, string Body)> Blocks()

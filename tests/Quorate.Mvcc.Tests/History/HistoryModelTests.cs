@@ -5,7 +5,10 @@ using State = System.Collections.Immutable.ImmutableSortedDictionary<string, str
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Compares listings and edits with a list of all states, while only the prefix "a" keeps history.</summary>
+/// <summary>
+/// Checks history queries and edits against a model that records the state at every revision. Only the prefix "a" has a
+/// policy that retains history after compaction.
+/// </summary>
 public sealed class HistoryModelTests : IDisposable
 {
     private const long StartMs = 1L << 41;
@@ -23,7 +26,7 @@ public sealed class HistoryModelTests : IDisposable
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Pages_and_edits_match_the_model(int seed)
+    public void Paginated_history_queries_and_edits_match_the_model(int seed)
     {
         var random = new Random(seed);
         Run(new FeatureLevelCommand(8));

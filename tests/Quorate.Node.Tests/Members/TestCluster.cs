@@ -14,10 +14,14 @@ internal sealed class TestCluster : IDisposable
 
     public MemoryNetwork Network { get; } = new();
 
-    /// <summary>The applied entries between snapshots, and the entries retained after a snapshot.</summary>
+    /// <summary>
+    /// The number of applied entries between snapshots. The log retains the same number after a snapshot.
+    /// </summary>
     public int SnapshotCount { get; init; } = 100_000;
 
-    /// <summary>Whether hosts perform pending identity changes automatically.</summary>
+    /// <summary>
+    /// Whether each tick carries out any pending <c>IdentityStep</c>, which restarts an empty node with a new identity.
+    /// </summary>
     public bool TakesSteps { get; init; } = true;
 
     /// <summary>The clock of all nodes, which each tick advances. Without one each node counts its ticks.</summary>

@@ -54,7 +54,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Message_is_truncated_to_its_byte_limit_without_control_characters()
+    public void Response_text_is_stripped_of_control_characters_and_truncated_to_its_byte_limit()
     {
         var answer = Samples.Answer with { Words = "a\nb\0" + string.Concat(Enumerable.Repeat("🌳", 1000)) };
 
@@ -64,9 +64,10 @@ public sealed class PeerCodecChangesTests
         Assert.InRange(Encoding.UTF8.GetByteCount(read.Words), 1000, ChangeAnswer.WordsBytesMax);
     }
 
-    // A rejection may list 31 members with 8 URLs each, and the leader encodes it on its node loop.
+    // Truncation must be cheap, because it runs on the leader's node loop and a rejection message can be long: it may
+    // list 31 members with 8 URLs each.
     [Fact]
-    public void Long_message_is_truncated_without_a_copy_per_character()
+    public void Truncating_a_long_response_text_allocates_little_memory()
     {
         var answer = Samples.Answer with { Words = new string('x', 20_000) };
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -92,7 +93,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Expected_directory_id_must_be_complete_or_absent()
+    public void Optional_directory_id_of_an_add_request_round_trips_and_is_rejected_if_truncated()
     {
         var any = new MemberChange.Add("n5", ["http://n5:2380"], StaysLearner: false);
         var one = any with { Directory = (UInt128.One << 77) + 5 };
@@ -159,7 +160,7 @@ public sealed class PeerCodecChangesTests
                 value = (byte)random.Next();
             }
 
-            // Half of the inputs are valid up to their URLs.
+            // In half of the inputs, make the fields before the URLs valid, so that decoding reaches the URLs.
             if (round % 2 == 0 && body.Length > KindAt)
             {
                 body.AsSpan(8, 8).CopyTo(body.AsSpan(ProposalAt));
@@ -242,7 +243,7 @@ public sealed class PeerCodecChangesTests
         var isRead = false;
         if (PeerCodec.TryReadChange(body, out var request))
         {
-            // The link validates the sender, so any member id works here.
+            // BodyOf encodes Samples.Other as the sender, and the proposal id must name the same member.
             var again = request with { Proposal = request.Proposal with { Member = Samples.Other } };
             Assert.True(PeerCodec.TryReadChange(BodyOf(again), out var read));
             Assert.Equal(Printed(again), Printed(read));

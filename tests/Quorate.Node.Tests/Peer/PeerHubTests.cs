@@ -188,7 +188,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Frames_are_dropped_and_counted_if_the_link_is_down_or_full()
+    public void Frames_are_dropped_and_counted_if_the_connection_is_down_or_its_buffer_is_full()
     {
         var (one, two) = Pair();
         Assert.False(one.Link.Send(Beat(1, 2, 1)));
@@ -240,7 +240,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Buffered_frames_are_dropped_with_their_link()
+    public void Buffered_frames_are_dropped_when_their_connection_closes()
     {
         var (one, two) = Pair();
         _network.Tick(3, one, two);

@@ -17,7 +17,8 @@ public sealed class WatchBackpressureTests
         Assert.False(_room.IsFull());
     }
 
-    // One watcher finds the buffer full, the client reads part of it, and then a second watcher checks.
+    // One watcher finds the buffer full, the client reads part of it, and a second watcher checks for space. That check
+    // must not clear the full state, or draining the rest would send no resume signal.
     [Fact]
     public void Checking_a_partly_drained_buffer_does_not_clear_its_full_state()
     {

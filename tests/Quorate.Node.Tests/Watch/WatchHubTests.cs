@@ -209,7 +209,7 @@ public sealed class WatchHubTests : IDisposable
             _owner.Changes.SelectMany(static piece => piece).Select(static change => change.Kv.ModRevision.Value));
     }
 
-    // No event is lost or duplicated, whatever is written or rejected meanwhile.
+    // No event is lost or duplicated while keys are written and watch streams block and resume at random.
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -65,7 +65,7 @@ public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<C
     }
 
     [Fact]
-    public async Task Requests_that_need_no_value_do_not_wait_for_the_disk()
+    public async Task Requests_that_read_only_keys_do_not_wait_for_the_disk()
     {
         var (pages, locks) = (new RangeRequest { Key = Bytes("page/"), RangeEnd = Bytes("page0") }, Bytes("lock"));
         var client = new Protocol.Lock.LockClient(cluster.Channel);

@@ -5,7 +5,9 @@ using Quorate.Server.Api.Http;
 
 namespace Quorate.Server.Tests.Http;
 
-/// <summary>Requests that no client library would send, and faults that no user should see.</summary>
+/// <summary>
+/// How the HTTP API responds to unusual or malformed requests, to internal errors and during shutdown.
+/// </summary>
 public sealed class EdgeTests
 {
     [Theory]
@@ -25,7 +27,7 @@ public sealed class EdgeTests
     [InlineData("GET", "/members/n2/promote", "405", "POST, OPTIONS")]
     [InlineData("PUT", "/members/n2/replace", "405", "POST, OPTIONS")]
     [InlineData("GET", "/members/n2/elect", "404", null)]
-    public async Task Unknown_paths_and_methods_carry_an_error_and_no_data(
+    public async Task Unknown_path_or_method_gets_a_response_with_only_error_fields(
         string method, string target, string status, string? allow)
     {
         await using var api = await ApiUnderTest.StartAsync();
@@ -52,14 +54,14 @@ public sealed class EdgeTests
         api.Member.Store("a"u8.ToArray(), "1"u8.ToArray());
         var targets = api.Api.Routes.All.Where(route => route.Find("GET") is not null).Select(SampleOf).ToArray();
 
-        // A watch response never ends.
+        // These event streams never end, so there is no complete GET response to compare with HEAD.
         string[] streams = ["/watch", "/ui/api/events"];
         foreach (var stream in streams)
         {
             Assert.Equal("text/event-stream", (await api.SendAsync(HttpMethod.Head, stream)).Header("Content-Type"));
         }
 
-        // Two scrapes differ in length.
+        // These responses change in length between requests, so HEAD is not compared with GET.
         string[] changing = ["/metrics", "/top"];
         foreach (var target in changing)
         {
@@ -206,7 +208,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task Invalid_request_is_explained_after_valid_ones_on_the_same_connection()
+    public async Task Invalid_request_pipelined_after_valid_ones_gets_400_with_an_explanation()
     {
         await using var api = await ApiUnderTest.StartAsync();
         const string Good = "GET /key/a HTTP/1.1\r\nHost: h\r\n\r\n";

@@ -53,7 +53,7 @@ internal sealed class JoinTarget : IDisposable
         }
         catch (Exception e) when (e is HttpListenerException or ObjectDisposedException)
         {
-            // The test is over.
+            // The listener was closed at the end of the test.
         }
     }
 

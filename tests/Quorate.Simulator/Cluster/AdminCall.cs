@@ -3,7 +3,9 @@ using Quorate.Raft;
 
 namespace Quorate.Simulator;
 
-/// <summary>A membership request, which checks that its reported outcome is true.</summary>
+/// <summary>
+/// A membership change request. It checks the reported outcome against what the cluster actually committed.
+/// </summary>
 internal sealed class AdminCall(SimCluster cluster, MemberChange change) : IChangeWaiter
 {
     private readonly AskedChange _asked = cluster.Checker.Changes.Asked(change);
@@ -50,7 +52,8 @@ internal sealed class AdminCall(SimCluster cluster, MemberChange change) : IChan
             MemberChange.Remove remove =>
                 committed.IsJoint || Roster.Of(committed).Find(remove.Member) is null,
 
-            // The addresses need only have matched at some time since the request: a deposed leader has stale ones.
+            // Accept success if the member had these URLs at any time since the request, because a deposed leader may
+            // respond based on a stale configuration.
             MemberChange.Update update => cluster.Checker.Changes.WasAt(_asked, update.Member, update.PeerUrls),
             _ => cluster.Checker.WasMember(member),
         };

@@ -68,7 +68,10 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
 
     public void Link(SimInode inode, string path) => Change(new NameChange(path, inode, IsDelete: false, From: null));
 
-    /// <summary>Whether the WAL has a name for this file, which a segment may have linked.</summary>
+    /// <summary>
+    /// Whether the WAL still has a directory entry for this file. A store segment may have a hard link to the same
+    /// file.
+    /// </summary>
     public bool IsInWal(SimInode inode) => _names.Any(file => file.Value == inode && !IsInStore(file.Key));
 
     public void Rename(string source, string target) =>
@@ -149,8 +152,8 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
         return _locks[path] = new FileLock(process);
     }
 
-    /// <summary>The files that have rotted.</summary>
-    /// <remarks>A segment is also listed if its linked file or its map has rotted.</remarks>
+    /// <summary>The paths of the files that have bit rot.</summary>
+    /// <remarks>Bit rot in a segment's <c>.val</c> or <c>.map</c> file also lists its <c>.seg</c> file.</remarks>
     public IEnumerable<string> RottedFiles() => _names.Where(static file => file.Value is { IsRotted: true })
         .SelectMany(static file => Path.GetExtension(file.Key) is ".val" or ".map"
             ? new[] { file.Key, Path.ChangeExtension(file.Key, ".seg") }

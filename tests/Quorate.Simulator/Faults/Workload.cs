@@ -63,8 +63,8 @@ internal sealed class Workload
     public long? DiskBytes { get; init; }
 
     /// <summary>
-    /// How long a forwarded proposal waits for the old leader's rejection after a leader change. Defaults to an
-    /// election timeout, so that more outcomes are known and can be checked.
+    /// After a leader change, how many ticks a forwarded proposal waits in case the old leader rejects it. The default
+    /// is a whole election timeout, so that fewer proposals end with an unknown outcome and more can be checked.
     /// </summary>
     public int? ForwardGraceTicks { get; init; }
 
@@ -83,16 +83,26 @@ internal sealed class Workload
     /// <summary>The mean time between faults, in election timeouts.</summary>
     public double FaultEvery { get; init; } = 3;
 
-    /// <summary>The number of cycles of injecting faults and healing a quorum.</summary>
+    /// <summary>
+    /// How many times a seed repeats its cycle: inject faults, then heal a quorum and check that it makes progress.
+    /// </summary>
     public int Rounds { get; init; } = 1;
 
-    /// <summary>Chance that a seed overwrites freed memory of the store.</summary>
+    /// <summary>
+    /// The probability that a seed overwrites the memory that the store frees, to expose use-after-free bugs.
+    /// </summary>
     public double PoisonChance { get; init; } = 0.1;
 
-    /// <summary>The probability that a seed sends edge-case requests, unless every seed does.</summary>
+    /// <summary>
+    /// The probability that a seed sends edge-case requests. To send them in every seed, list <c>OddRequest</c> in
+    /// <c>Always</c>.
+    /// </summary>
     public double OddChance { get; init; }
 
-    /// <summary>Chance that bits rot in the checkpoints of a seed with a fixed set of three or more members.</summary>
+    /// <summary>
+    /// The probability that a seed injects bit rot into checkpoints. It applies only to seeds with a fixed set of three
+    /// or more members.
+    /// </summary>
     public double RotChance { get; init; }
 
     public static Workload Swarm { get; } = new() { OddChance = 0.25, RotChance = 0.3 };

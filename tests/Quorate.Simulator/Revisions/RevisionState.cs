@@ -10,7 +10,7 @@ internal sealed record Content(string Value, long Lease)
         stored is { } kv ? new Content(OperationBook.Text(kv.Value), kv.Lease) : null;
 }
 
-/// <summary>All keys after one revision, those that it changed, and the leases that existed.</summary>
+/// <summary>The model's state at one revision: all keys and leases, and the keys that this revision changed.</summary>
 internal sealed record ModelRevision(
     ImmutableDictionary<string, Content> Keys, string[] Changed, RevisionStamp Stamp, ImmutableHashSet<long> Leases)
 {
@@ -24,12 +24,14 @@ internal sealed record ModelRevision(
 }
 
 /// <summary>
-/// The range in which a key's floor (the revision that it is compacted to) must lie, and the revision at its last
-/// purge.
+/// <c>Min</c> and <c>Max</c> bound the revision up to which a key's history is compacted (its floor). <c>PurgedAt</c>
+/// is the revision at which that history was last purged.
 /// </summary>
 internal readonly record struct FloorBounds(long Min, long Max, long PurgedAt);
 
-/// <summary>The state of <see cref="RevisionModel"/> at one log index. It never forgets a revision.</summary>
+/// <summary>
+/// The state of <see cref="RevisionModel"/> at one log index. It keeps all revisions, even compacted ones.
+/// </summary>
 internal sealed record RevisionState
 {
     /// <summary>The prefixes that clients use. The first contains the next two.</summary>
@@ -41,7 +43,9 @@ internal sealed record RevisionState
 
     private static readonly ModelRevision Empty = new([], [], default, []);
 
-    /// <summary>Indexed by revision. An empty store has revision 1.</summary>
+    /// <summary>
+    /// The state at each revision, indexed by revision. An empty store is at revision 1, so index 0 is a placeholder.
+    /// </summary>
     public ImmutableList<ModelRevision> Revisions { get; init; } = [Empty, Empty];
 
     public ImmutableDictionary<string, PrefixPolicy> Policies { get; init; } = [];
@@ -64,7 +68,7 @@ internal sealed record RevisionState
 
     public static IEnumerable<string> In(KeySpan span) => AllKeys.Where(key => span.Contains(OperationBook.Bytes(key)));
 
-    /// <summary>One key, one prefix or all keys.</summary>
+    /// <summary>Picks a random span: one key, one prefix or all keys.</summary>
     public static KeySpan DrawSpan(SimRandom random) => (random.Below(8), random.Pick(Prefixes)) switch
     {
         (0, _) => new KeySpan(OperationBook.Bytes("a"), OperationBook.Bytes("d")),
@@ -72,13 +76,13 @@ internal sealed record RevisionState
         (_, var prefix) => new KeySpan(OperationBook.Bytes(prefix), ServiceRead.EndOf(prefix)),
     };
 
-    /// <summary>A revision, usually a recent one.</summary>
+    /// <summary>Picks a random revision, usually a recent one.</summary>
     public long DrawRevision(SimRandom random) => Math.Max(1, Revision - random.Exponential(random.Pick([2, 10, 60])));
 
-    /// <summary>The last revision up to a given one that changed a key, or -1.</summary>
+    /// <summary>The last revision at or before <c>upTo</c> that changed the key, or -1.</summary>
     public long LastChange(string key, long upTo) =>
         upTo < 0 ? -1 : Revisions.FindLastIndex((int)upTo, revision => revision.Changed.Contains(key));
 
-    /// <summary>The last revision whose time is known and not after a given one, or -1.</summary>
+    /// <summary>The last revision with a known timestamp at or before <c>unixMs</c>, or -1.</summary>
     public long LastAt(long unixMs) => Revisions.FindLastIndex(one => one.Stamp.IsKnown && one.Stamp.UnixMs <= unixMs);
 }

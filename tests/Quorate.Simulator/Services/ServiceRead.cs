@@ -34,7 +34,9 @@ internal sealed class ServiceRead(AccessChecker checker, SimServer server, Login
         return Check(error, "a get", key);
     }
 
-    /// <summary>Reads a range from a cursor that may belong to another range.</summary>
+    /// <summary>
+    /// Reads the keys under a prefix, resuming from a pagination cursor that may lie outside that prefix.
+    /// </summary>
     public async Task<Failure?> RangeAsync(string prefix, string cursor)
     {
         var query = new RangeQuery(Bytes(prefix), EndOf(prefix)) { Cursor = Bytes(cursor) };
@@ -43,13 +45,15 @@ internal sealed class ServiceRead(AccessChecker checker, SimServer server, Login
             return error;
         }
 
-        // A slow client may lose its permission before it reads the keys.
+        // Simulate a slow client, whose permission may be revoked between opening the range and reading its keys.
         await Task.Delay(TimeSpan.FromMilliseconds(100), server.Executor.Time);
         var piece = Now();
         return piece.Check(Check(await range.ReadNextAsync(this), "a range", prefix), "a piece", prefix);
     }
 
-    /// <summary>Acts as a handler that looks up keys outside the range that it had authorized.</summary>
+    /// <summary>
+    /// Simulates a faulty handler, which opens a view authorized for one prefix and then looks up keys outside it.
+    /// </summary>
     public async Task<Failure?> OverreachAsync(string prefix, IEnumerable<string> keys)
     {
         var needed = Privilege.Read(Bytes(prefix), EndOf(prefix));

@@ -31,8 +31,8 @@ internal sealed class SimServer : INodeControl
     public ServiceLayer Services { get; }
 
     /// <summary>
-    /// The open watch. There is at most one, because several sessions would be rechecked in hash table order, which is
-    /// not deterministic.
+    /// The open watch. The simulator opens at most one per server, because the server would recheck the permissions of
+    /// several watches in hash table order, which is not deterministic.
     /// </summary>
     public WatchProbe? Watch { get; set; }
 

@@ -36,8 +36,8 @@ public sealed class WalFullDiskTests
         Assert.Equal(WalHarness.Id(2, 1), log.Reopen().Mark);
     }
 
-    // The hard state slot may already record the frame as durable, so a torn rewrite of the frame would look like
-    // damage.
+    // The failed hard state write may still have recorded the frame as durable. If the retry rewrote the frame and a
+    // crash tore that write, recovery would report the log as damaged.
     [Fact]
     public void Retry_of_a_failed_hard_state_write_does_not_rewrite_the_synced_frame()
     {

@@ -4,12 +4,12 @@ using Quorate.Server;
 namespace Quorate.Cli.Serve.Spellings;
 
 /// <summary>
-/// One system's flag style. It only translates its flags into the common settings, which are validated in one place for
-/// all styles.
+/// The command-line flag style of another system, such as etcd or Permazen. A style only translates its flags into the
+/// common settings, which are validated in one place for all styles.
 /// </summary>
 internal abstract class Spelling
 {
-    /// <summary>The name of the system, for messages.</summary>
+    /// <summary>The name of the system whose flags this style accepts, for use in messages.</summary>
     public abstract string Owner { get; }
 
     /// <summary>The flags that are specific to this style.</summary>
@@ -24,7 +24,10 @@ internal abstract class Spelling
     /// <summary>The value of one of this style's flags; null if it was not given.</summary>
     protected RawSetting? Find(GivenFlags given, string name) => given.Find(Flags.First(flag => flag.Name == name));
 
-    /// <summary>Rejects the initial cluster flags, in a style whose nodes start alone or join one at a time.</summary>
+    /// <summary>
+    /// Records an error if one of etcd's initial cluster flags was given. Used by the flag styles in which a node
+    /// starts alone or joins an existing cluster.
+    /// </summary>
     protected void RefuseStartList(GivenFlags given, SettingDraft draft)
     {
         if (given.FirstOf(EtcdSpelling.StartListFlags) is { } listed)

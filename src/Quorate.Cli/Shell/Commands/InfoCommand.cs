@@ -3,7 +3,10 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Shell.Commands;
 
-/// <summary><c>info</c>, with Permazen's labels first.</summary>
+/// <summary>
+/// The <c>info</c> command, which shows the shell's settings, watches and locks. Its first lines use the same labels as
+/// Permazen's shell.
+/// </summary>
 internal sealed class InfoCommand : ReplCommand
 {
     /// <inheritdoc/>

@@ -60,7 +60,7 @@ internal sealed record ApiError(int Status, string Code, string Message)
     /// <summary>The error for a response that cannot be represented in the requested format.</summary>
     public static ApiError NotAcceptable(string message) => new(406, "not_acceptable", message) { Outcome = null };
 
-    /// <summary>The error as JSON, without a leader.</summary>
+    /// <summary>Serializes the error as JSON, with the <c>leader</c> field set to null.</summary>
     public byte[] ToJson()
     {
         using var bytes = new MemoryStream();

@@ -206,7 +206,9 @@ public sealed class EmbeddedNodeOptions
     private IReadOnlyList<string> PeerUrls =>
         AdvertisePeerUrls.Count > 0 ? AdvertisePeerUrls : ListedPeerUrls ?? PeerListeners;
 
-    /// <summary>The problems that <see cref="QuorateServer.StartAsync"/> cannot detect.</summary>
+    /// <summary>
+    /// Returns a message for each invalid setting that <see cref="QuorateServer.StartAsync"/> cannot detect itself.
+    /// </summary>
     internal IEnumerable<string> Faults()
     {
         if (PeerUrls.FirstOrDefault(IsWildcard) is { } peer)

@@ -118,7 +118,7 @@ internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options
         return bytes.ToArray();
     }
 
-    // The response may come from a server that is not a Quorate node.
+    // Parses an error body. Any other content yields empty fields, because the server may not be a Quorate node.
     private static (string Message, string Failure, bool IsRetryable) Read(ReadOnlySpan<byte> body)
     {
         try

@@ -26,7 +26,7 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
         var isCold = pending.IsCold();
         if (options.Memory is { } memory)
         {
-            // Measuring may also wait for the disk, but only for a range that is sorted by value.
+            // Measure the size of the response. This reads values from disk only for a range that is sorted by value.
             var measured = await values.RunAsync(
                 isCold, (pending, memory), static Outcome<long> (of) => of.pending.Measure(of.memory.MaxBytes / 2),
                 options);
@@ -36,7 +36,8 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
             }
 
             // Reserve twice the size, because the copied values and the serialized response exist at the same time. The
-            // wait for memory is short, so a client that stops reading cannot keep the view pinned.
+            // read view stays open while this waits for memory. The wait has a short timeout, so that a client that
+            // stops reading its responses cannot keep the view open.
             if (await values.ReserveAsync(2 * bytes, options, wasApplied) is { } rejection)
             {
                 return rejection;

@@ -15,7 +15,8 @@ internal static class PolicyText
     private static readonly string[] UserSettings = ["max-requests-per-second", "max-watchers", "max-leases"];
 
     /// <summary>
-    /// The failure for a write that exceeds a limit. Clients match the message up to the word "prefix".
+    /// The failure for a write that exceeds a prefix's limit. Clients recognize it by the text up to the word "prefix",
+    /// so that text must not change.
     /// </summary>
     public static Failure FailureOf(ExceededLimit limit)
     {
@@ -32,7 +33,9 @@ internal static class PolicyText
         };
     }
 
-    /// <summary>The subject of a command and the settings that it changes.</summary>
+    /// <summary>
+    /// Describes a policy change for the audit log: the user or prefix, and each setting that changes.
+    /// </summary>
     public static string? TargetOf(PolicyCommand? change) => change is null ? null : AuditKeys.Join(
     [
         $"{(change.IsForUser ? "user" : "prefix")} "

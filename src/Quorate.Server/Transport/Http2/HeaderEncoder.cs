@@ -13,7 +13,8 @@ internal static class HeaderEncoder
     private const int ShortMax = 0x7f;
 
     /// <summary>
-    /// A table size update to 0. A client that has limited the table expects an update (RFC 7541, 4.2).
+    /// The HPACK instruction that sets the dynamic table's size to 0. A client that has lowered the table's size limit
+    /// expects such a size update (RFC 7541, 4.2).
     /// </summary>
     public static ReadOnlySpan<byte> NoTable => [0x20];
 

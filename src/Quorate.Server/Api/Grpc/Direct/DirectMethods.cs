@@ -47,7 +47,9 @@ internal sealed class DirectMethods(
         }
     }
 
-    /// <summary>Does nothing: Grpc.AspNetCore serves RangeStream.</summary>
+    /// <summary>
+    /// Does nothing, because server-streaming methods (RangeStream) have no fast path. Grpc.AspNetCore serves them.
+    /// </summary>
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler)
     {

@@ -28,14 +28,14 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     // up and retain them after use.
     private const int PooledBytesMax = 4 << 20;
 
-    // The extra memory per key for the JSON gateway's objects and field names. The reservation multiplies it by its
-    // Weight.
+    // The extra bytes reserved per key for the JSON gateway's objects and field names. Like payload bytes, they are
+    // multiplied by MemoryReservation.Weight, which accounts for the copies that JSON needs.
     private const int JsonBytesPerKey = 48;
 
     // The tag of the RangeStreamResponse field that holds the range.
     private const byte StreamedTag = (1 << 3) | 2;
 
-    // No key-value spans two pieces, so each piece can be parsed as a message.
+    // The buffers of encoded key-values. No key-value spans two buffers, so each can be parsed as a message.
     private readonly List<(byte[] Rented, int Length, bool IsPooled)> _pieces = [];
     private int _free = -1;
     private long _length;
@@ -47,7 +47,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     /// </summary>
     public long NeededBytes { get; private set; }
 
-    /// <summary>Whether a key was left out because it did not fit.</summary>
+    /// <summary>Whether a key was left out because it exceeded the size limit or the memory budget.</summary>
     public bool IsFull { get; private set; }
 
     /// <summary>If not 0, this object is a placeholder for an already sent message of this length.</summary>
