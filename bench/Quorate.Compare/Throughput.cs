@@ -3,8 +3,8 @@ using Quorate.Eng;
 namespace Quorate.Compare;
 
 /// <summary>
-/// Runs every workload against every contender. A turn is one such run, and the contenders' order changes with each
-/// round.
+/// Runs every workload against every contender, for several rounds. One run of a workload against one contender is
+/// called a turn. The order of the contenders changes with each round.
 /// </summary>
 internal sealed class Throughput(Settings settings, Report report)
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Compare;
 
-/// <summary>One row of the comparison.</summary>
+/// <summary>A benchmark workload, which is one row of the comparison report.</summary>
 /// <param name="Stem">The first part of its id.</param>
 /// <param name="Name">Its description in the report.</param>
 /// <param name="Options">The load generator's options for it.</param>
@@ -22,7 +22,8 @@ internal sealed record Workload(string Stem, string Name, string Options, int Ke
         KubernetesPuts with { Stem = "k8s-txn", Name = "Kubernetes transactions of 2 KiB", Options = "--mix txn=100" };
 
     /// <summary>
-    /// All rows. Each series gets fresh nodes. Reads run first, because a burst of puts slows down etcd's reads.
+    /// All workloads, grouped into series. Each series runs on fresh nodes. Within a series, reads run first, because a
+    /// burst of puts slows down etcd's reads.
     /// </summary>
     public static IReadOnlyList<Workload[]> Series { get; } =
     [

@@ -73,7 +73,7 @@ internal sealed class MemberProcess : IDisposable
 
     public LogWriter Log { get; }
 
-    /// <summary>The links with other members.</summary>
+    /// <summary>Manages the network connections to the other members.</summary>
     public PeerHub Hub { get; }
 
     public ClusterClock ClusterClock { get; }

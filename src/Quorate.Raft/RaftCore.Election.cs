@@ -4,8 +4,8 @@ namespace Quorate.Raft;
 public sealed partial class RaftCore
 {
     /// <summary>
-    /// Reports that the process of this term's leader is gone, although its host is up. Like a timeout, this affects
-    /// only liveness: a late, false or duplicate report costs at most an election.
+    /// Tells this follower that the leader's process has exited although its host is up, so that an election starts
+    /// sooner. Like a timeout, this affects only liveness: a late, false or duplicate call costs at most an election.
     /// </summary>
     public void LeaderGone(Term term)
     {
@@ -21,8 +21,9 @@ public sealed partial class RaftCore
         Tell(new RaftFact.LeaderReportedGone(leader, term));
     }
 
-    // No leader is known at startup, so the first timeout may be short. If there is a leader, its first heartbeat
-    // restores the normal timeout and its followers reject the pre-vote. A sole voter does not wait at all.
+    // Starts the first election timer. If HastensFirstElection is set, the timeout is short, and a sole voter does not
+    // wait at all. This cannot disrupt an existing leader: its followers reject the pre-vote, and its first heartbeat
+    // restores the normal timeout.
     private void BeginWaiting()
     {
         _haste = _options.HastensFirstElection ? ElectionCause.Start : null;
@@ -33,9 +34,9 @@ public sealed partial class RaftCore
         }
     }
 
-    // While there seems to be no leader, retry sooner than a full timeout. The last attempt may have failed because
-    // peers had not yet noticed that the leader is gone, or were starting, or the vote was split. Another pre-vote does
-    // not change their state.
+    // Restarts the election timer, with a short timeout while there seems to be no leader. A quick retry helps if the
+    // vote was split, or if peers were still starting or had not yet noticed the loss of the leader. It is harmless,
+    // because a pre-vote does not change the peers' state.
     private void RestartTimer()
     {
         if (_haste is null)
@@ -74,9 +75,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Reports that, according to its peers, this member's removal is committed. Its own log may never receive that
-    /// entry. The member stops campaigning. The cluster does not need it as a candidate, because any elected leader has
-    /// the configuration without it.
+    /// Stops this member from campaigning, because peers report that its removal is committed. Its own log may never
+    /// receive the removal entry. The cluster does not need it as a candidate, because every future leader has the
+    /// configuration that excludes it.
     /// </summary>
     public void ToldRemoved()
     {
@@ -161,8 +162,8 @@ public sealed partial class RaftCore
         }
     }
 
-    // Vote requests wait for the fsync, like votes. Otherwise a candidate could win on the others' votes, append
-    // entries, crash, forget the term, and win it again with different entries.
+    // Vote requests are sent only after the new term and this member's own vote are fsynced. Otherwise it could win on
+    // the others' votes, append entries, crash, forget the term, and win the same term again with different entries.
     private void Campaign(bool transfer)
     {
         EndReads(RefusalReason.NoLeader);
@@ -184,7 +185,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Called when the term and vote are durable and the requests are sent. Counts our own vote and starts the timer.
+    /// Counts the candidate's own vote and restarts the election timer. Called once its term and vote are durable and
+    /// its vote requests have been sent.
     /// </summary>
     private void Release(RoleState.Candidate candidate)
     {
@@ -264,7 +266,8 @@ public sealed partial class RaftCore
 
     private void OnPreVoteResponse(Message.PreVoteResponse response)
     {
-        // If the former leader that was reported gone responds, it is running again, and its vote may be decisive.
+        // A response from the former leader shows that it is running again. Stop treating it as gone, because the
+        // election may depend on its vote.
         _gone = response.From == _gone ? NodeId.None : _gone;
         if (_role is RoleState.PreCandidate candidate
             && candidate.Votes.TryRecord(response.From, response.Granted))
@@ -282,7 +285,8 @@ public sealed partial class RaftCore
         }
     }
 
-    // Thesis 3.10. The term check has verified that this comes from our leader, in our term.
+    // Starts an election at once, for a leadership transfer (Raft thesis 3.10). The message has already been verified
+    // to come from the leader of the current term.
     private void OnTimeoutNow(Message.TimeoutNow order)
     {
         if (!IsVoter || !HasItsLog || _writes.DurableHardState != _hard)

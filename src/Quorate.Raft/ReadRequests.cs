@@ -45,8 +45,8 @@ internal sealed class ReadRequests(int readsMax)
     }
 
     /// <summary>
-    /// Moves the reads of a request to <paramref name="target"/>. Returns false if the number is not that of the
-    /// request in flight.
+    /// Handles a read index response: adds a result to <paramref name="target"/> for each read that waited for it.
+    /// Returns false if <paramref name="number"/> does not match the request in flight.
     /// </summary>
     public bool TryAnswer(ulong number, LogIndex index, RefusalReason? refused, List<ReadAnswer> target)
     {

@@ -166,7 +166,7 @@ internal sealed class FilePool(IFileSystem files, int openMax)
             return lease.Handle.Read(offset, target);
         }
 
-        // Returns false if the file is closed, because reopening it may wait for the disk.
+        // This read must not wait for the disk, so it returns false instead of reopening a file that the pool closed.
         public bool TryReadResident(long offset, Span<byte> target)
         {
             using var lease = pool.TryLease(this);

@@ -9,7 +9,7 @@ public sealed unsafe class BulkLoadTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Records_are_sorted_by_key_and_then_by_age(int seed)
+    public void Records_are_sorted_by_key_and_then_in_write_order(int seed)
     {
         var random = new Random(seed);
         using var log = new RevisionLog(new MemoryRecordChunks(1 << 16, poison: false), 1 << 16);
@@ -61,7 +61,7 @@ public sealed unsafe class BulkLoadTests
         Assert.Equal(expected, positions);
     }
 
-    // 20,000 keys take three levels of nodes.
+    // With 20,000 keys, the index tree is three levels deep.
     [Fact]
     public void Loaded_state_behaves_like_the_original()
     {

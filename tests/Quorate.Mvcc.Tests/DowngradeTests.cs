@@ -2,7 +2,7 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Whether a downgrade is enabled belongs to the replicated state.</summary>
+/// <summary>Tests that the downgrade flag is part of the replicated state.</summary>
 public sealed class DowngradeTests
 {
     [Theory]

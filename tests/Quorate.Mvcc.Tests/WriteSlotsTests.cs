@@ -10,7 +10,7 @@ public sealed class WriteSlotsTests : IDisposable
 
     public void Dispose() => _store.Dispose();
 
-    // The model is a store that gets each command once, without an id.
+    // The expected results come from a second store that applies each command only once, without a write id.
     [Fact]
     public void Retried_commands_return_their_original_result_and_change_nothing()
     {
@@ -52,7 +52,7 @@ public sealed class WriteSlotsTests : IDisposable
     }
 
     [Fact]
-    public void Write_rejected_by_a_reservation_can_be_retried_with_the_same_id()
+    public void Write_rejected_because_its_key_is_reserved_can_be_retried_with_the_same_id()
     {
         _store.Apply(Claim(7, Span("a")));
         Assert.Equal(ApplyError.Reserved, _store.Apply(Id(1, 1), Put("a")).Error);
@@ -63,7 +63,7 @@ public sealed class WriteSlotsTests : IDisposable
     }
 
     [Fact]
-    public void Retry_replays_a_large_delete_count_but_not_an_oversized_transaction_result()
+    public void Retry_returns_the_original_delete_count_but_fails_if_the_result_was_too_large_to_store()
     {
         var delete = new DeleteRangeCommand(Bytes("k"), Bytes("l"));
         var many = new TxnCommand([], [.. Enumerable.Repeat(new TxnOperation.DeleteRange(delete), 256)], []);
@@ -76,7 +76,7 @@ public sealed class WriteSlotsTests : IDisposable
     }
 
     [Fact]
-    public void Put_with_an_id_is_applied_inline_and_is_malformed_if_truncated()
+    public void Put_with_a_write_id_qualifies_for_the_fast_path_and_fails_to_decode_if_truncated()
     {
         var put = CommandCodec.ToBytes(Put("a"), Id(1, 1) with { Principal = "user" });
 

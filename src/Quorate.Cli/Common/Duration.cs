@@ -4,7 +4,9 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Timeouts and TTLs of client commands: <c>DurationText</c>, where a bare number is seconds.</summary>
+/// <summary>
+/// Parses the timeouts and TTLs of client commands, such as <c>1m30s</c>. A number without a unit means seconds.
+/// </summary>
 internal static class Duration
 {
     /// <summary>Describes the valid values, to follow "is not" in an error message.</summary>

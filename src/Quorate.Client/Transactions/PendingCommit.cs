@@ -11,7 +11,10 @@ namespace Quorate.Client;
 /// </summary>
 /// <param name="request">The commit, with its request id.</param>
 /// <param name="remembered">How long the cluster remembers a request id.</param>
-/// <param name="after">A revision from before the first attempt, for detecting that the id was evicted.</param>
+/// <param name="after">
+/// A revision from before the first attempt. Retries include it, so that the server can tell whether it may have
+/// forgotten the request id since then.
+/// </param>
 internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, long after)
 {
     private long? _doubtSince;
@@ -23,8 +26,8 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, 
     public bool IsInDoubt => _doubtSince is not null;
 
     /// <summary>
-    /// Whether the commit is safe to resend because the cluster still remembers its request id. To allow for delays,
-    /// the client stops resending after half of the id's lifetime.
+    /// Whether the commit can be resent without being applied twice. Once an attempt may have been applied, the cluster
+    /// must still remember the request id. To allow for delays, only half of the id's lifetime is used.
     /// </summary>
     private bool MayBeRepeated => _doubtSince is not { } since || Stopwatch.GetElapsedTime(since) < remembered / 2;
 
@@ -46,8 +49,9 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, 
         }
         catch (RpcException cause) when (CallFault.Of(cause) is { IsNotDone: true } fault)
         {
-            // The server stores a prefix limit error under the request id and returns it for every duplicate. That
-            // error therefore proves that no earlier attempt succeeded.
+            // A rejection normally says nothing about earlier attempts. The exception is an exceeded limit on a key
+            // prefix: the server stores that error as the result of the request id and returns it for every duplicate,
+            // so no earlier attempt can have succeeded.
             _doubtSince = fault.IsPrefixLimit ? null : before;
             throw;
         }

@@ -3,9 +3,10 @@ namespace Quorate.Extensions;
 /// <summary>Implements the synchronous members of framework interfaces on top of the asynchronous client.</summary>
 /// <remarks>
 /// The call starts on the thread pool, so that no continuation is posted to the blocked caller's synchronization
-/// context or task scheduler. It also needs the pool to complete, and the pool replaces only about four blocked threads
-/// a second, so a burst of callers would time out. Each pool thread that stays blocked therefore raises the pool's
-/// minimum by one until it continues.
+/// context or task scheduler.
+/// Completing the call needs a free pool thread. If many callers block pool threads at once, their calls could time
+/// out, because the pool adds only about four threads a second. To prevent that, a pool thread that waits longer than
+/// usual raises the pool's minimum thread count by one until its call completes.
 /// </remarks>
 internal static class Blocking
 {

@@ -1,11 +1,13 @@
 namespace Quorate.Mvcc;
 
-/// <content>Reads transaction commits, compaction pins and key reservations.</content>
+/// <content>
+/// Decodes the commands with which a transaction commits, protects a revision from compaction, or reserves keys.
+/// </content>
 internal partial struct CommandReader
 {
     private delegate T ReadItem<T>(ref CommandReader reader);
 
-    /// <summary>Reads a body that fills the source exactly; null when it breaks the format.</summary>
+    /// <summary>Decodes a command's body. Returns null if it is malformed or has trailing bytes.</summary>
     public Command? ReadWhole(byte kind)
     {
         var command = ReadBody(kind);

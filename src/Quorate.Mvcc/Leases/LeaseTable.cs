@@ -12,8 +12,9 @@ namespace Quorate.Mvcc;
 public readonly record struct Lease(long Id, long TimeToLive, ulong RenewedAt)
 {
     /// <summary>
-    /// The store's revision when the lease was granted, or 0 if unknown. If a key version at or before that revision
-    /// has this lease id, it belonged to an earlier lease. Equality ignores this property, because users cannot set it.
+    /// The store's revision when the lease was granted, or 0 if unknown. Lease ids can be reused: a key version with
+    /// this id that was written at or before this revision belonged to an earlier lease.
+    /// Equality ignores this property, because users cannot set it.
     /// </summary>
     internal long GrantRevision { get; init; }
 
@@ -25,15 +26,16 @@ public readonly record struct Lease(long Id, long TimeToLive, ulong RenewedAt)
 }
 
 /// <summary>
-/// The replicated leases. The table has no clock: the leader proposes each expiry and names the last renewal that it
-/// knows of, so that a later renewal wins. See docs/adr/0014-leases-are-renewed-through-the-log.md.
+/// The replicated leases. The table has no clock; the leader proposes each expiry. The proposal names the last renewal
+/// that the leader knows of, and has no effect if the lease has been renewed since.
+/// See docs/adr/0014-leases-are-renewed-through-the-log.md.
 /// </summary>
 public sealed class LeaseTable : ReplicatedTable
 {
     /// <summary>A table without leases.</summary>
     public static readonly LeaseTable Empty = new([]);
 
-    /// <summary>The feature level from which renewals can share an entry.</summary>
+    /// <summary>The lowest cluster feature level at which one log entry can renew several leases.</summary>
     internal const uint BatchLevel = 4;
 
     private const int RowBytes = 3 * sizeof(long);
@@ -99,7 +101,10 @@ public sealed class LeaseTable : ReplicatedTable
         return With(lease with { GrantRevision = grantRevision });
     }
 
-    /// <summary>Lease commands change keys too, so <see cref="LeaseApplier"/> applies them.</summary>
+    /// <summary>
+    /// Whether a command kind belongs to this table. <see cref="LeaseApplier"/> executes these commands on the table's
+    /// behalf, because they can also change keys.
+    /// </summary>
     internal override bool Applies(byte kind) => kind is CommandFormat.LeaseGrant or CommandFormat.LeaseRenew
         or CommandFormat.LeaseRevoke or CommandFormat.LeaseRenewBatch;
 
@@ -114,7 +119,7 @@ public sealed class LeaseTable : ReplicatedTable
     /// <summary>Returns a copy of the table without the given lease, which must exist.</summary>
     internal LeaseTable Without(Lease lease) => new(_leases.RemoveAt(_leases.BinarySearch(lease, ById)));
 
-    /// <summary>The table with leases renewed at a log index.</summary>
+    /// <summary>Returns a copy of the table in which the given leases are renewed. Unknown ids are skipped.</summary>
     /// <param name="ids">The leases.</param>
     /// <param name="index">The index of the renewal.</param>
     /// <param name="renewed">Receives the lease of each id that has one.</param>

@@ -4,12 +4,11 @@ using System.Runtime.InteropServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The in-memory entry for one version of a key: this header, the key, the value unless a segment holds it, padding to
-/// a multiple of 8, the <see cref="Lifetime"/> unless it is implied, and the author unless it is interned.
-/// The version itself never changes once its batch is published.
-/// Only its links to other versions do: a newer version sets <see cref="Successor"/> and
-/// <see cref="SupersededAt"/>, and the compactor updates <see cref="Previous"/> and <see cref="Successor"/>, each with
-/// one aligned 8-byte store. Links are never written to a file.
+/// The header of one version of a key in memory. It is followed by the key, the value (unless it is in a segment file),
+/// padding to a multiple of 8 bytes, an optional <see cref="Lifetime"/>, and the author's name (unless interned).
+/// Once a record is visible to readers, only its references to other versions change. Writing a newer version sets
+/// <see cref="Successor"/> and <see cref="SupersededAt"/>. The compactor updates <see cref="Previous"/> and
+/// <see cref="Successor"/>. Each update is one aligned 8-byte store. These fields are never written to a file.
 /// </summary>
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct Record
@@ -38,8 +37,8 @@ internal unsafe struct Record
     public long ModRevision;
 
     /// <summary>
-    /// A running total, taken when this record was written: the size of all versions that a compaction at this revision
-    /// would discard.
+    /// The total size of all versions, of any key, that had become obsolete by the time this record was written. A
+    /// compaction at this revision discards those versions.
     /// </summary>
     public long OutdatedBytes;
 
@@ -50,17 +49,18 @@ internal unsafe struct Record
     public long Row;
 
     /// <summary>
-    /// The stored time and author. Readers use <see cref="StoreRoot.StampOf"/>, which corrects for clock jumps.
+    /// When and by whom this version was written. Read it through <see cref="StoreRoot.StampOf"/>, which corrects the
+    /// time for clock jumps.
     /// </summary>
     public PackedStamp Stamp;
 
-    /// <summary>The place among the changes of its revision, from 0.</summary>
+    /// <summary>The zero-based index of this change within its revision.</summary>
     public uint SubRevision;
 
-    /// <summary>Bytes of the value.</summary>
+    /// <summary>The length of the value in bytes.</summary>
     public int ValueLength;
 
-    /// <summary>The CRC-32C of the value, if it has a <see cref="Row"/>.</summary>
+    /// <summary>The CRC-32C of the value, if the value is stored in a segment rather than inline.</summary>
     public uint Checksum;
 
     private uint _keyLengthAndFlags;
@@ -72,10 +72,10 @@ internal unsafe struct Record
         (_keyLengthAndFlags, ValueLength) = ((uint)keyLength, valueLength);
     }
 
-    /// <summary>Bytes of the key.</summary>
+    /// <summary>The length of the key in bytes.</summary>
     public readonly int KeyLength => (int)(_keyLengthAndFlags & (EndFlag - 1));
 
-    /// <summary>Whether the key was deleted here.</summary>
+    /// <summary>Whether this version records the deletion of the key.</summary>
     public bool IsTombstone
     {
         readonly get => (_keyLengthAndFlags & TombstoneFlag) != 0;
@@ -83,7 +83,7 @@ internal unsafe struct Record
     }
 
     /// <summary>
-    /// Whether this is known to be the last change of its revision. If so, its sub-revision gives the number of
+    /// Whether this is known to be the last change of its revision. If so, the revision has <c>SubRevision + 1</c>
     /// changes.
     /// </summary>
     public bool EndsRevision
@@ -118,7 +118,9 @@ internal unsafe struct Record
     /// </summary>
     public readonly int LifetimeBytes => (HasLifetime ? 2 * sizeof(long) : 0) + (HasLease ? sizeof(long) : 0);
 
-    /// <summary>What the version adds to the size of the state, wherever its value is.</summary>
+    /// <summary>
+    /// The bytes that this version counts toward the store's size, whether its value is inline or in a segment.
+    /// </summary>
     public readonly int Cost => CostOf(KeyLength, ValueLength);
 
     private readonly bool HasLifetime => (_keyLengthAndFlags & LifetimeFlag) != 0;
@@ -133,14 +135,17 @@ internal unsafe struct Record
     public static int BytesOf(int keyLength, int inlineValueLength) =>
         checked(HeadBytes + keyLength + inlineValueLength + Alignment - 1) & -Alignment;
 
-    /// <summary>What a version with such a key and value adds to the size of the state.</summary>
+    /// <summary>The bytes that a version with these key and value lengths counts toward the store's size.</summary>
     public static int CostOf(int keyLength, int valueLength) =>
         checked(BytesOf(keyLength, valueLength) - HeadBytes + CostPerVersion);
 
     /// <summary>The key's bytes.</summary>
     public static ReadOnlySpan<byte> Key(Record* record) => new((byte*)record + HeadBytes, record->KeyLength);
 
-    /// <summary>The value of a record without a <see cref="Row"/>. Use a <see cref="ValueReader"/> instead.</summary>
+    /// <summary>
+    /// The value stored after the key; valid only if <see cref="Row"/> is 0. Most callers should use a
+    /// <see cref="ValueReader"/>, which also reads values from segments.
+    /// </summary>
     public static ReadOnlySpan<byte> InlineValue(Record* record) =>
         new((byte*)record + HeadBytes + record->KeyLength, record->ValueLength);
 
@@ -164,7 +169,7 @@ internal unsafe struct Record
             && !(record->IsTombstone && record->ModRevision < compact);
     }
 
-    /// <summary>The version as a reader sees it, with the given value or none.</summary>
+    /// <summary>Wraps a record and its value for a reader. The caller supplies the value, which may be empty.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static StoredKeyValue Show(Record* record, ReadOnlySpan<byte> value) => new(record, value, unreadLength: 0);
 

@@ -11,8 +11,8 @@ internal sealed unsafe class KeySort(IRecordChunks records)
     /// <summary>A flag that the sort sets on a record position if it has the same key as the previous one.</summary>
     public const ulong RepeatBit = 2;
 
-    // The sort switches to comparing whole keys for groups of up to FewCount keys, where that is faster, and after
-    // LevelsMax levels, which only very long common prefixes reach.
+    // Groups of up to FewCount keys are sorted by comparing whole keys, which is faster for small groups. The sort also
+    // falls back to that at a recursion depth of LevelsMax, which only very long common prefixes reach.
     private const int FewCount = 24;
     private const int LevelsMax = 64;
     private const int SampleCount = 64;

@@ -38,7 +38,8 @@ internal static class RangeCost
         return false;
     }
 
-    // Reads only the index, so a long range is recognized without a cache miss for each record.
+    // Whether more than count index entries lie between the cursors. It does not read the records themselves, which
+    // would cost a cache miss each.
     private static bool HasMoreEntries(KeyCursor place, in KeyCursor end, int count)
     {
         while (count >= 0 && !place.IsAt(end))

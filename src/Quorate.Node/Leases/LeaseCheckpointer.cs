@@ -2,7 +2,10 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node;
 
-/// <summary>Writes the leader's lease clock to the log while leases exist. Owned by the node loop.</summary>
+/// <summary>
+/// Periodically records the time of the leader's lease clock in the Raft log while leases exist, so that the next
+/// leader can continue measuring lease ages from it. Owned by the node loop.
+/// </summary>
 internal sealed class LeaseCheckpointer(LeaseClock clock, MemberTime time) : IProposalWaiter
 {
     private ulong _term;
@@ -18,7 +21,8 @@ internal sealed class LeaseCheckpointer(LeaseClock clock, MemberTime time) : IPr
         var (leases, checkpoints) = (state.Tables.Leases, state.Tables.LeaseCheckpoints);
         if (_term != state.Applied.Term)
         {
-            // In a new term, choose the offset so that the lease clock continues from the previous leader's time.
+            // The time in the log is the local lease clock plus an offset. In a new term, choose the offset so that
+            // this time continues from the previous leader's.
             (_term, _offsetMs, _marked) = (state.Applied.Term, clock.ReplicatedMs(checkpoints) - clock.NowMs, null);
         }
 

@@ -2,7 +2,10 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>Receives one group's messages from the hub. Called on transport threads.</summary>
+/// <summary>
+/// Receives one Raft group's messages from <c>PeerHub</c>, which manages the peer connections. Called on transport
+/// threads.
+/// </summary>
 public interface IGroupSink
 {
     /// <summary>

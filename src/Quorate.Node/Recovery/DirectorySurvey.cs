@@ -33,7 +33,7 @@ public sealed class DirectorySurvey
     /// <summary>The cluster and member that the directory belongs to.</summary>
     public DirectoryIdentity Identity { get; }
 
-    /// <summary>The directory ids that this member has recorded for its peers.</summary>
+    /// <summary>The id of each peer's data directory, as the peer reported it on first contact.</summary>
     public IReadOnlyList<PeerNote> Peers { get; }
 
     /// <summary>The member's latest term, and its vote in that term.</summary>
@@ -79,7 +79,7 @@ public sealed class DirectorySurvey
     public static DirectorySurvey Read(DataDirectory directory) => Read(directory, verifiesSegments: true);
 
     /// <summary>
-    /// Reads a directory, optionally without verifying its segments, which comparing logs does not need.
+    /// Reads a data directory. A caller that only compares logs can skip verifying the snapshot's segment files.
     /// </summary>
     internal static DirectorySurvey Read(DataDirectory directory, bool verifiesSegments)
     {

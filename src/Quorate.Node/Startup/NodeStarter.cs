@@ -110,8 +110,9 @@ internal static class NodeStarter
         return (lone, [new MemberInfo(lone.Member, lone.Name, urls) { Directory = directory }]);
     }
 
-    // Repeats an unfinished bootstrap if the cluster token or member list was changed. The directory keeps its id: if
-    // the flags are changed back, peers that have met this member still recognize it, with the same log, term and vote.
+    // Repeats an unfinished bootstrap if the cluster token or member list was changed.
+    // The data directory keeps its id, so that peers that have recorded the id still accept this member if the flags
+    // are changed back. That is safe, because the member then has the same log, term and vote as before.
     private static void BootstrapAgainIfUnused(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
         var old = directory.Identity;
@@ -132,8 +133,9 @@ internal static class NodeStarter
         logger.BootstrapsAgain(flag, directory.Path);
     }
 
-    // True only if the directory holds exactly what Bootstrap wrote, and the member still waits for a peer. A vote or
-    // an entry from a leader would have raised the durable term above the first one. If in doubt, false.
+    // True only if the directory holds exactly what Bootstrap wrote, and the member has not yet met all of its peers. A
+    // stored term of 1 proves that it has neither voted nor received an entry from a leader. Returns false if the
+    // directory cannot be read.
     private static bool IsStillBootstrapping(DataDirectory directory)
     {
         try
@@ -157,8 +159,8 @@ internal static class NodeStarter
         }
     }
 
-    // The initial member list matters only at bootstrap, because members and addresses change later. The name and token
-    // identify the directory, so a flag cannot override them.
+    // Throws if the configured member name or cluster token differs from the one in the data directory. The initial
+    // member list is not compared, because members and addresses can change after bootstrap.
     private static void Expect(MemberOptions options, DataDirectory directory)
     {
         var identity = directory.Identity;
@@ -190,9 +192,9 @@ internal static class NodeStarter
         var logger = seams.Loggers.CreateLogger("Quorate.Node");
         if (identity.Token.Length == 0)
         {
-            // This directory was not bootstrapped from a member list, so the list is ignored. Warn a sole voter,
-            // because nodes that were each started or restored alone are separate clusters. A member of a larger
-            // cluster needs no warning: it has joined that cluster or was restored with it.
+            // --initial-cluster is ignored, because this directory was not bootstrapped from a member list. Warn if
+            // this member is the only voter: it remains a separate cluster instead of forming one with the listed
+            // nodes. A member of a larger cluster needs no warning: it joined that cluster or was restored with it.
             var group = recovered.First;
             var config = group.Log.Recovered.Configs is [.., var last] ? last.Config : group.Snapshot?.Config;
             if (config is { Voters.Length: 1 } && config.IsVoter(identity.Member))
@@ -337,7 +339,8 @@ internal static class NodeStarter
         }
         catch (DamageException) when (snapshots.Unreadable is { } unreadable)
         {
-            // Report the read error instead, because the snapshot may be readable next time.
+            // An unreadable snapshot may be the cause of the gap before the log. Report the read error rather than data
+            // loss, because the snapshot may be readable at the next startup.
             throw unreadable;
         }
     }

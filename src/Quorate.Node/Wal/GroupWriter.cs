@@ -23,7 +23,9 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
 
     public GroupId Group => log.Id;
 
-    /// <summary>The group's log: what was recovered, and reads of what is durable.</summary>
+    /// <summary>
+    /// The group's part of the WAL. It provides the state recovered at startup, and reads durable entries.
+    /// </summary>
     public GroupLog Log => log;
 
     /// <summary>The inbox that is notified of durable writes.</summary>
@@ -65,7 +67,10 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
         }
     }
 
-    /// <summary>Updates the commit index that the WAL stores, and seals an idle log with an empty frame.</summary>
+    /// <summary>
+    /// Updates the commit index that the WAL stores. If the log is idle, this may append a seal: an empty frame that
+    /// keeps damage to the last write from being mistaken for a torn write.
+    /// </summary>
     public void Tick(LogIndex commit)
     {
         lock (writer.Gate)

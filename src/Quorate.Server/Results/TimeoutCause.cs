@@ -1,6 +1,6 @@
 namespace Quorate.Server;
 
-/// <summary>The likely cause of a timeout, as far as etcd distinguishes them.</summary>
+/// <summary>The likely cause of a timeout. These are the causes that etcd's errors distinguish.</summary>
 internal enum TimeoutCause
 {
     /// <summary>This member sees no specific cause.</summary>

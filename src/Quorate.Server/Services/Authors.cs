@@ -11,7 +11,10 @@ namespace Quorate.Server.Services;
 /// <param name="Name">The author's name in UTF-8.</param>
 internal sealed record CallerAuthor(object? Source, AuthorKind Kind, byte[] Name);
 
-/// <summary>Finds the author of a write. Recent ones are cached, so a put formats nothing. Thread-safe.</summary>
+/// <summary>
+/// Determines the user or address to record as the author of a write. Recent authors are cached, so that their names
+/// are not encoded again for every put. Thread-safe.
+/// </summary>
 /// <param name="guard">Knows the members' addresses.</param>
 internal sealed class Authors(AdminGuard guard)
 {

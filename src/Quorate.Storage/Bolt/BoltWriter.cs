@@ -5,8 +5,9 @@ using static Quorate.Storage.BoltFormat;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Writes a bbolt file front to back, without holding it in memory or on disk. Its first page names the root, which
-/// comes last, so the entries are read twice: once to lay the pages out, once to fill them.
+/// Streams a bbolt file front to back, without buffering it in memory or on disk. The first page must contain the page
+/// number of the tree's root, which is written last. The entries are therefore read twice: once to compute the page
+/// numbers, and once to fill the pages.
 /// </summary>
 public sealed class BoltWriter
 {

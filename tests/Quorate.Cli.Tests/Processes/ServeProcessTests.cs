@@ -84,7 +84,7 @@ public sealed class ServeProcessTests : IDisposable
     [TheoryNeeding(Needs.Linux)]
     [InlineData("clients")]
     [InlineData("peers")]
-    public async Task A_wildcard_listener_reports_a_port_that_is_in_use_at_one_address(string whom)
+    public async Task Startup_on_a_wildcard_address_fails_if_the_port_is_in_use_on_loopback(string whom)
     {
         using var listener = new TcpListener(IPAddress.Loopback, _clients);
         listener.Start();
@@ -136,7 +136,7 @@ public sealed class ServeProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Bad_settings_are_named_in_one_line()
+    public async Task Startup_error_lists_all_invalid_settings_on_one_line()
     {
         using var node = Serve("--heartbeat-interval", "x", "--log-level=loud");
 

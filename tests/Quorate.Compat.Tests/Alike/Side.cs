@@ -43,7 +43,7 @@ internal sealed class Side : IDisposable
     /// <summary>The highest revision seen in a response.</summary>
     public long Revision { get; private set; } = 1;
 
-    /// <summary>Opens a stream of watchers.</summary>
+    /// <summary>Opens a watch stream, which can carry several watchers.</summary>
     public WatchLog OpenWatches() => new(new Watch.WatchClient(_calls));
 
     /// <summary>Returns the response without server-specific fields, or the error code and message.</summary>

@@ -49,7 +49,7 @@ public sealed class SpaceAlarmTests
     }
 
     [Fact]
-    public void Smallest_member_quota_limits_all_puts_and_its_alarm_is_disarmed_manually()
+    public void Exceeding_the_quota_of_one_member_rejects_puts_and_raises_an_alarm_that_can_be_disarmed()
     {
         using var cluster = TestCluster.OfList(3);
         var (leader, small) = (cluster.UntilLed(), cluster.Follower);

@@ -2,7 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>Two groups with members of their own share the links of one process.</summary>
+/// <summary>Tests two Raft groups that have different members but share the peer connections of one process.</summary>
 public sealed class GroupPeersTests
 {
     private readonly MemoryNetwork _network = new();

@@ -22,7 +22,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void Proposal_is_not_done_if_an_entry_of_another_term_takes_its_index()
+    public void Proposal_fails_if_an_entry_of_another_term_takes_its_index()
     {
         var waiter = new Waiter();
         _table.Placed(_table.Add(waiter, deadlineTick: 100), At(10, 5));
@@ -109,7 +109,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void Rejected_proposal_completes_once_as_not_done_with_its_reason()
+    public void Proposal_rejected_twice_fails_once_with_the_first_reason()
     {
         var waiter = new Waiter();
         var id = _table.Add(waiter, deadlineTick: 1);

@@ -15,7 +15,8 @@ internal static class OddMessages
 
     public static IMessage Draw(MessageDescriptor type, OddValues values)
     {
-        // Each request has its own share of missing fields, so that some are almost empty and some almost full.
+        // Pick the probability that a field is set for each request, so that some requests are almost empty and others
+        // almost full.
         return Draw(type, values, present: values.Pick(0.3, 0.6, 0.6, 0.9), depth: 0);
     }
 

@@ -73,7 +73,7 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
     }
 
     [Fact]
-    public async Task Wrong_scheme_is_explained()
+    public async Task Plain_HTTP_on_a_TLS_port_and_TLS_on_a_plain_port_fail_and_log_the_cause()
     {
         using var http = new HttpClient(node.Handler("https", out var secure));
         node.Handler("http", out var plain).Dispose();
@@ -123,7 +123,7 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
     [InlineData("unix", "1.1", "http  127.0.0.1")]
     [InlineData("unix", "2.0", "http  127.0.0.1")]
     [InlineData("unixs", "1.1", "https alice 127.0.0.1")]
-    public async Task Handler_sees_the_scheme_the_certificate_and_a_disconnect(
+    public async Task Request_handler_gets_the_URL_scheme_and_client_certificate_and_is_notified_of_a_disconnect(
         string scheme, string version, string expected)
     {
         var left = new TaskCompletionSource();
@@ -216,7 +216,7 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
                 AdvertiseClientUrls = [_urls["https"]],
             };
 
-            // Auto TLS writes to the data directory before storage opens it.
+            // AutoTls also tests that startup accepts a new data directory that already holds generated certificates.
             var options = new ServerOptions
             {
                 ListenClientUrls = [.. _urls.Values],
@@ -242,7 +242,10 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
             Ca.Dispose();
         }
 
-        /// <summary>A handler for a URL or a kind of URL, and the address to request.</summary>
+        /// <summary>
+        /// Creates an HTTP handler for a listener, given its URL or its name in this fixture, such as "https".
+        /// <paramref name="url"/> receives the URL to send requests to.
+        /// </summary>
         internal SocketsHttpHandler Handler(string target, out string url)
         {
             var handler = Ca.Handler(_alice);

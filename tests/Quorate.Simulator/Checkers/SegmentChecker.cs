@@ -10,23 +10,25 @@ namespace Quorate.Simulator;
 /// </summary>
 internal sealed class SegmentChecker(SimCluster cluster)
 {
-    // The scrubber rests for up to 30 s between its walks over the files.
+    // The time allowed for repairs. The scrubber, which finds the damage, pauses for up to 30 s between scans.
     private const long RepairUs = 120_000_000;
 
-    // The watch hub keeps the history before a compaction open for 5 s.
+    // Extra time allowed for deleting segments, because compacted history stays open to watchers for 5 s.
     private const long WatchGraceUs = 6_000_000;
 
     /// <summary>Runs until the members have found and repaired the damage to their segments.</summary>
     public void RequireRepair(IReadOnlyList<SimNode> core) => cluster.RunUntil(
         () => core.All(static node => !node.HasDamagedSegments()), RepairUs, "repair of the damaged segments");
 
-    /// <summary>Runs until the members have deleted their garbage.</summary>
+    /// <summary>
+    /// Runs the cluster until the members have deleted their unused segment files, or fails on a timeout.
+    /// </summary>
     public void RequireNoLeak(IReadOnlyList<SimNode> members)
     {
         var untilUs = cluster.Events.Now + WatchGraceUs + (20 * cluster.Plan.ElectionTimeoutUs);
         foreach (var node in members)
         {
-            // After an I/O error, garbage stays until the next checkpoint.
+            // After an I/O error, unused segment files remain until the next checkpoint, so request one.
             if (node.HasMetDiskError && FindMismatch(node) is not null)
             {
                 node.Enter(node.Process!, new StoreProbe(node.Member!).Apply.WantSnapshot);
@@ -53,8 +55,8 @@ internal sealed class SegmentChecker(SimCluster cluster)
         var held = probe.Segments.Select(static segment => segment.Info.Id).ToList();
         var listed = roots.List().Select(root => ListSegments(node, roots, root.Last)).ToList();
 
-        // Only the newest checkpoint must have all its segments. Those of an older checkpoint may have been deleted
-        // while its metadata file was unreadable.
+        // Older checkpoints are not checked for missing segments. While the metadata file of such a checkpoint was
+        // unreadable, the node may have deleted its segments as unused.
         var missing = held.Union(listed.FirstOrDefault([])).Except(files).ToList();
         var leaked = files.Except(held).Except(listed.SelectMany(static ids => ids)).ToList();
         return missing.Count > 0 ? $"has lost the segments {string.Join(", ", missing)}"

@@ -4,8 +4,9 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Partitions and pauses a leader, while the others elect a new one and change the address of an unstarted member. When
-/// the old leader resumes, still unaware of that, it gets a request to set the member's old address.
+/// Sends a membership change to a deposed leader. The leader is partitioned and paused. Meanwhile the others elect a
+/// new leader, and change the address of a member that was added but never started. The old leader then resumes,
+/// unaware of either change, and is asked to set that member's address to the original one.
 /// </summary>
 internal sealed class LateLeader(SimCluster cluster, SimRandom random)
 {

@@ -52,8 +52,9 @@ internal sealed partial class SimNode
     }
 
     /// <summary>
-    /// Kills the process and destroys the first frames of its log, optionally with one of the two slots that hold the
-    /// term and vote. Returns false if the log is too short for the loss to be detectable.
+    /// Kills the process and zeroes the frames of its oldest WAL segment. <paramref name="withSlot"/> also zeroes one
+    /// of the two on-disk copies (slots) of the term and vote. Returns false if the log is too short for the loss to be
+    /// detectable.
     /// </summary>
     public bool TryLoseLog(bool withSlot)
     {
@@ -76,7 +77,8 @@ internal sealed partial class SimNode
     }
 
     /// <summary>
-    /// Restores the lost slot. This is safe because the member exited at startup without changing anything.
+    /// Restores the copy of the term and vote that <c>TryLoseLog</c> destroyed. The copy is still current, because the
+    /// member exited at startup without changing anything.
     /// </summary>
     public void FindSlot()
     {
@@ -97,7 +99,7 @@ internal sealed partial class SimNode
 
     private void LoseSlot(SimInode slots)
     {
-        // Losing the newer slot is the harder case.
+        // The term and vote are stored in two slots. Destroy the newer one, so that the survivor may be out of date.
         var first = BinaryPrimitives.ReadUInt64LittleEndian(slots.Cached[8..]);
         var second = BinaryPrimitives.ReadUInt64LittleEndian(slots.Cached[(PageBytes + 8)..]);
         var at = first > second ? 0 : PageBytes;
@@ -106,8 +108,8 @@ internal sealed partial class SimNode
         _cluster.Table.Count(FaultKind.SlotLost);
     }
 
-    // Returns null if the oldest WAL segment is still in use, because its loss is detectable only if a later segment
-    // exists.
+    // Finds the oldest WAL segment, for the caller to destroy. Returns null if it is still being written, because a
+    // node can detect the loss of a segment only if a later one exists.
     private SimInode? FindOldestSegment(string inUse)
     {
         var folder = SimDisk.Parent(inUse);

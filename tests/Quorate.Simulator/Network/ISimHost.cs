@@ -14,7 +14,9 @@ internal interface ISimHost
     /// <summary>Whether the machine is powered off, so that connections time out instead of being refused.</summary>
     bool IsDark { get; }
 
-    /// <summary>When its queued data will have been transmitted; immediately unless its bandwidth is limited.</summary>
+    /// <summary>
+    /// The virtual time at which the machine finishes sending its queued data; 0 if its bandwidth is unlimited.
+    /// </summary>
     long SentAtUs => 0;
 
     /// <summary>Runs an action in the given process, and handles any crash.</summary>

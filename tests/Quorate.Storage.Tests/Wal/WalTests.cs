@@ -42,7 +42,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Merged_writes_are_stored_as_their_net_result()
+    public void Entries_overwritten_within_one_batch_are_not_written_to_disk()
     {
         var log = new WalHarness();
         log.Begin(term: 1).Add(1, 1).Add(2, 1).Add(3, 1);
@@ -71,14 +71,14 @@ public sealed class WalTests
 
         var write = log.Frame();
 
-        // Header, records and padding, written twice because the term changed.
+        // Three buffers (header, records, padding) times two: a frame that changes the term is stored in two copies.
         Assert.Equal(6, write.Buffers.Count);
         log.Finish(write);
         log.ReopenAndCheck();
     }
 
     [Fact]
-    public void Frame_is_written_twice_only_if_it_changes_the_term_or_vote()
+    public void Frame_is_stored_in_two_copies_only_if_it_changes_the_term_or_vote()
     {
         var log = new WalHarness();
 
@@ -274,7 +274,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Reads_are_bounded_by_bytes_and_by_what_is_durable()
+    public void Read_returns_only_durable_entries_and_stops_at_the_byte_limit()
     {
         var log = new WalHarness();
         log.Begin(term: 1).Add(1, 1).Add(2, 1).Add(3, 1).Write();
@@ -325,7 +325,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void SealNeeded_is_set_by_a_write_that_changes_neither_term_nor_vote()
+    public void Log_needs_an_empty_closing_frame_after_a_write_that_changes_neither_term_nor_vote()
     {
         var log = new WalHarness();
         Assert.False(log.Wal.SealNeeded);

@@ -284,7 +284,8 @@ internal sealed class LineEditor(IEnumerable<string>? history = null, int charsM
         Cursor = start;
     }
 
-    // Moves through the history. The line being typed is saved, and comes back after the newest entry.
+    // Shows an older or newer line from the history. The unfinished line is saved, and is restored when the user moves
+    // past the newest entry.
     private void Recall(int step)
     {
         if (_recalled == _history.Count)

@@ -100,7 +100,8 @@ internal sealed class SnapshotOutput : IDisposable
     private static bool IsDevice(FileInfo file) => file.DirectoryName?.Split('/') is
         ["", "dev"] or ["", "dev", "fd" or "pts"] or ["", "proc", _, "fd"];
 
-    // .NET does not report file types, but a named pipe has no length and cannot seek.
+    // Opens the file if it is a named pipe or a device, and otherwise returns null. .NET does not report file types, so
+    // an empty file that cannot seek is treated as a pipe.
     private static FileStream? OpenIfPipe(FileInfo file)
     {
         if (!file.Exists || (file.Length > 0 && !IsDevice(file)))

@@ -7,12 +7,12 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Users;
 
 /// <summary>
-/// Prints the responses of the Auth service as etcdctl does. Scripts wait for these lines on a pseudo-terminal too, so
-/// there are no tables.
+/// Prints the responses of the Auth service as etcdctl does. It prints no tables even on a terminal, because scripts
+/// that use a pseudo-terminal wait for etcdctl's exact lines.
 /// </summary>
 internal sealed class AuthPrinter(ClientCall call)
 {
-    /// <summary>Prints the result of a change: one line, made of text and of keys that need not be text.</summary>
+    /// <summary>Prints the result of a change as one line. The parts are bytes, because keys may be binary.</summary>
     public void PrintChange(Answer answer, params Bytes[] line) =>
         Print(answer, static _ => { }, static _ => { }, () => Line(line));
 

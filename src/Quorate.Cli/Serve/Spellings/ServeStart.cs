@@ -5,14 +5,15 @@ using Quorate.Server;
 namespace Quorate.Cli.Serve.Spellings;
 
 /// <summary>
-/// Reads the settings of <c>quorate serve</c>. It translates the flag style into the names of the
-/// <see cref="SettingTable"/>, adds the environment and the config file, and validates the result.
+/// Reads the settings of <c>quorate serve</c>. It maps flags in the style of etcd, raftdb or Permazen to the names in
+/// <see cref="SettingTable"/>, adds environment variables and the config file, and validates the result.
 /// </summary>
 internal sealed class ServeStart
 {
     private static readonly string[] Prefixes = [Variables.OwnPrefix, Variables.EtcdPrefix];
 
-    // If a flag or variable sets one of these, the node's identity does not come from balsa's variables.
+    // The settings that identify a node. If a flag or environment variable sets any of them, the balsa-compatible
+    // environment variables are not used.
     private static readonly string[] SaysWhoItIs =
         ["name", "data-dir", "listen-client-urls", "listen-peer-urls", "initial-cluster", SettingTable.ConfigFileFlag];
 
@@ -73,7 +74,8 @@ internal sealed class ServeStart
             draft.Default("warning-apply-duration", "24h", "--warning-apply-duration");
         }
 
-        // Both flag styles are translated into one draft, which detects a setting that was given in both.
+        // etcd-style flags can be mixed with one other style. Both are translated into the same draft, so that it can
+        // detect a setting that was given twice.
         _etcd.Translate(given, draft);
         Pick(given, draft)?.Translate(given, draft);
         var file = ReadConfigFile(draft);
@@ -113,7 +115,7 @@ internal sealed class ServeStart
             : null;
     }
 
-    // Returns the flag style that is used in addition to etcd's, if any.
+    // Returns the style (raftdb, Permazen or balsa) of the settings that were not given in etcd's style, or null.
     private Spelling? Pick(GivenFlags given, SettingDraft draft)
     {
         var (raftdb, permazen) = (_raftdb.FirstUsed(given), _permazen.FirstUsed(given));

@@ -12,7 +12,9 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
 {
     private ApplyError _error;
 
-    /// <summary>Applies the entries after the state, up to and including an index.</summary>
+    /// <summary>
+    /// Applies the entries after the last applied index, up to and including <paramref name="last"/>.
+    /// </summary>
     /// <exception cref="UnknownCommandException">An entry was written by a newer version.</exception>
     public void Run(IEnumerable<SalvagedRecord> entries, LogIndex last)
     {

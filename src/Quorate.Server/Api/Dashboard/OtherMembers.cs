@@ -34,8 +34,9 @@ internal sealed class OtherMembers
     }
 
     /// <summary>
-    /// The latest report of each other member. Every user may read the same status, so all pages share one request per
-    /// member and second. A member that is slow to respond keeps its previous report until the request times out.
+    /// Returns the latest status of each other member. Each is polled at most once a second, and all dashboard pages
+    /// share the result, because every user may read the same status. For a slow member, the previous status is
+    /// returned until the request times out.
     /// </summary>
     public async Task<Dictionary<NodeId, MemberReport?>> GetReportsAsync(Caller caller, CancellationToken cancellation)
     {

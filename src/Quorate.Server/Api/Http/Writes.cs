@@ -67,7 +67,8 @@ internal sealed class Writes(
                 TransactionJson.WriteConflict(json, transactions.Conflicts.Label(conflict, label: ""), query.Base64))
             : redirects.RefuseAsync(http, refused);
 
-    // Validates first, so that an invalid write is rejected instead of redirected.
+    // Responds to a write that this member will not execute, with an error or by referring the client to the leader.
+    // Returns true if it responded. Validation comes first, so that an invalid write is not redirected.
     private async ValueTask<bool> AnsweredElsewhereAsync(
         HttpContext http, Command command, KeyQuery query, CallOptions options)
     {

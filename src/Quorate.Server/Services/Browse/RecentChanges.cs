@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Reads the latest changes under a prefix from the store's history. A watch must deliver every change; this leaves
-/// some out instead, so that its cost and its result stay bounded under any write load.
+/// Reads the latest changes under a prefix from the store's history. Unlike a watch, it may omit changes, so that the
+/// work and the size of the result stay bounded under any write load.
 /// </summary>
 internal static class RecentChanges
 {
@@ -32,7 +32,8 @@ internal static class RecentChanges
             return busy with { IsComplete = false };
         }
 
-        // The index finds the changes of a small range, however much was written elsewhere.
+        // For a small key range, use the key index, whose cost does not depend on writes to other keys. If the range is
+        // too large for that, scan the recent revisions instead.
         var reader = ChangeReader.OfRanges(view, scope, from, IndexEntriesMax);
         if (reader is null)
         {

@@ -4,16 +4,17 @@ using Quorate.Storage;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Reads the stored values that a command needs before it is proposed. Once committed, an entry that needs a lost value
-/// cannot be rejected, so it would block all later entries. Prefetching also keeps the disk reads out of this member's
-/// apply loop.
+/// Reads the stored values that a command needs before it is proposed, so that it can be rejected if one is unreadable.
+/// After the commit it would be too late: an entry that cannot be applied blocks all later entries.
+/// Prefetching also keeps the disk reads out of this member's apply loop.
 /// </summary>
 internal static class ApplyPrefetch
 {
     /// <summary>Returns the error if the command needs a value that cannot be read, and otherwise null.</summary>
     public static ValueTask<Failure?> RunAsync(ReadPipeline reads, Command command, CallOptions options)
     {
-        // Errors from Open are ignored: Proposer reports an unauthorized caller or a member that is not serving.
+        // Skip the prefetch if reads.Open fails because the caller is unauthorized or the member is not serving.
+        // Proposer returns those errors to the client afterwards.
         var inputs = new ApplyInputs(command);
         return inputs.IsEmpty || !reads.Open(Privilege.Run(command), options.Caller).TryGet(out var view, out _)
             ? default
@@ -39,7 +40,8 @@ internal static class ApplyPrefetch
         }
         catch (DamageException)
         {
-            // Try once more. If the value is now known to be lost, an equality compare uses its checksum instead.
+            // The failed read may have marked the value as lost. A retry can then succeed, because an equality
+            // comparison uses the checksum of a lost value instead of its bytes.
             state.Inputs.Read(state.View);
         }
 

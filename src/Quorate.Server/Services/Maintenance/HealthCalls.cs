@@ -99,7 +99,7 @@ internal enum HealthCheck
     /// </summary>
     Liveness,
 
-    /// <summary>A majority confirms a read.</summary>
+    /// <summary>A linearizable read, which needs a quorum, succeeds.</summary>
     LinearizableRead,
 
     /// <summary>The member is a voter.</summary>

@@ -45,7 +45,10 @@ internal sealed class NodeTls : IDisposable
     /// <summary>Whether the client port asks for a certificate, which may be optional.</summary>
     public bool RequestsCertificates => Client.Options.RequiresCertificate || Peer.Options.RequiresCertificate;
 
-    /// <summary>Whether the peer port accepts the certificates of clients, because nothing tells them apart.</summary>
+    /// <summary>
+    /// Whether client certificates also work on the peer port: both ports trust the same CA, and no allowlist restricts
+    /// the names of peers.
+    /// </summary>
     public bool AcceptsClientsAsPeers => Peer.Options is { AllowedCommonNames.Count: 0, AllowedHostnames.Count: 0 }
         && Client.Verifier.Authorities?.Value is { } clients && Peer.Verifier.Authorities?.Value is { } peers
         && clients.Any(one => peers.Any(other => CertificateRules.AreSame(one, other)));
@@ -80,7 +83,9 @@ internal sealed class NodeTls : IDisposable
         }
     }
 
-    /// <summary>Performs the handshake of the client port, and returns what the client's certificate proves.</summary>
+    /// <summary>
+    /// Performs the TLS handshake on the client port. Returns the stream and the client's verified identity, if any.
+    /// </summary>
     /// <exception cref="IOException">It failed, which has been logged. The caller disposes the stream.</exception>
     public Task<(SslStream Stream, VerifiedCertificate? Certificate)> AcceptClientAsync(
         Stream stream, EndPoint? remote, CancellationToken cancellationToken) =>
@@ -141,7 +146,8 @@ internal sealed class NodeTls : IDisposable
                 : (isClient ? asClient : null, failure);
         }
 
-        // The connection is accepted either way, so DNS is queried only if a request needs the result.
+        // The connection is valid as a client connection. DNS only decides whether it also counts as a peer, so defer
+        // the lookup until a request needs to know.
         return (asClient with { PeerLookup = new(() => Task.Run(LookUpAsync, CancellationToken.None)) }, null);
 
         async Task<VerifiedCertificate> LookUpAsync() =>
@@ -216,9 +222,9 @@ internal sealed class NodeTls : IDisposable
         }
     }
 
-    // Whether a certificate belongs to a node. One CA may issue both client and peer certificates, so the certificate
-    // must also be usable by a server: it must allow serverAuth and name a host. It must pass the client port's CRL
-    // too.
+    // Whether a certificate belongs to a node rather than a client. Being signed by the peer CA is not enough, because
+    // that CA may issue client certificates too. The certificate must also allow serverAuth, name a host, and not be
+    // revoked by the client port's CRL.
     private bool IsNodeCertificate(PresentedCertificate certificate)
     {
         if (!Peer.Options.RequiresCertificate)
@@ -231,15 +237,17 @@ internal sealed class NodeTls : IDisposable
             && Client.Verifier.CheckRevocation(certificate) is null;
     }
 
-    // Whether a node certificate may act for other users. Many CAs also give clients both key usages and a SAN, so it
-    // must pass an allowlist of names or have the identity of a known member.
+    // Whether the holder of a node certificate may act on behalf of other users. IsNodeCertificate is not enough,
+    // because many CAs also give clients serverAuth and a SAN. The certificate must also have passed an allowlist of
+    // peer names, or have the identity of a known member.
     private bool IsMemberCertificate(PresentedCertificate certificate) =>
         Peer.Options.AllowedCommonNames.Count + Peer.Options.AllowedHostnames.Count > 0
         || Peer.Members.Contains(certificate)
         || (Peer.ClientCertificate is { } own
             && MemberCertificates.HaveSameIdentity(certificate, new(own.TargetCertificate, [])));
 
-    // Handshakes reload files too. This keeps status and metrics current on a node that has no new connections.
+    // Reloads changed certificate files and logs expiry warnings, on a timer. Handshakes also reload the files, but
+    // without the timer, status and metrics would go stale on a node that gets no new connections.
     private void CheckFiles()
     {
         if (!_checking.TryEnter())
