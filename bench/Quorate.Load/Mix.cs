@@ -5,7 +5,7 @@ namespace Quorate.Load;
 /// <summary>The percentage of each kind of operation.</summary>
 internal sealed class Mix
 {
-    /// <summary>The kinds that a load can have, by name.</summary>
+    /// <summary>The kinds of operation that a mix can include, with their command-line names.</summary>
     public static readonly IReadOnlyList<(string Name, OperationKind Kind)> Kinds =
     [
         ("put", OperationKind.Put), ("get", OperationKind.Get), ("txn", OperationKind.Txn),

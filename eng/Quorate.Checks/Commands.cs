@@ -3,7 +3,7 @@ namespace Quorate.Checks;
 /// <summary>The command line of this project and of the scripts in <c>eng</c>.</summary>
 public static class Commands
 {
-    /// <summary>The checks that <c>all</c> runs, longest first. Each has a short form.</summary>
+    /// <summary>The checks that <c>all</c> runs, slowest first. Each does less work with <c>--short</c>.</summary>
     internal static readonly Command[] FaultChecks =
     [
         new("upgrade", 26_900, c => new Upgrade(c), "Upgrade a cluster from the previous release under load."),
@@ -24,7 +24,7 @@ public static class Commands
         new("kill-all", 24_790, c => new KillAll(c), "Kill all nodes under load, and look for lost writes."),
     ];
 
-    /// <summary>Starts this program in another process.</summary>
+    /// <summary>The command line that starts this program in another process.</summary>
     internal static readonly string[] Self = ["dotnet", typeof(Commands).Assembly.Location];
 
     private static readonly Command[] All =

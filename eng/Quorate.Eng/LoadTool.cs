@@ -20,7 +20,7 @@ public sealed class LoadTool
         return new LoadTool(cluster, "dotnet", Assembly);
     }
 
-    /// <summary>The tool as a prebuilt executable or assembly.</summary>
+    /// <summary>Returns a load generator that runs a prebuilt executable or assembly.</summary>
     public static LoadTool Published(string executable, Cluster cluster) =>
         new(cluster, Path.GetExtension(executable) == ".dll" ? ["dotnet", executable] : [executable]);
 

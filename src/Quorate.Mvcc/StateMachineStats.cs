@@ -6,7 +6,7 @@ public sealed record StateMachineStats
     /// <summary>Keys that exist.</summary>
     public required long Keys { get; init; }
 
-    /// <summary>Keys in the index: those that exist and those whose delete is still remembered.</summary>
+    /// <summary>The number of keys in the index, including deleted keys that still have a tombstone.</summary>
     public required long IndexedKeys { get; init; }
 
     /// <summary>Bytes of the newest versions of the keys that exist.</summary>
@@ -31,11 +31,11 @@ public sealed record StateMachineStats
     /// <summary>Native memory held for records, and for values that are not in a segment file yet.</summary>
     public required long RecordBytesAllocated { get; init; }
 
-    /// <summary>Native memory held for the index, retired nodes included.</summary>
+    /// <summary>Native memory held for the index, including removed index nodes that are not freed yet.</summary>
     public required long IndexBytes { get; init; }
 
     /// <summary>
-    /// The number of nodes that have left the index, but are not freed yet because readers may use them.
+    /// The number of index tree nodes that were removed, but are not freed yet because readers may use them.
     /// </summary>
     public required long RetiredNodes { get; init; }
 
@@ -44,7 +44,7 @@ public sealed record StateMachineStats
     /// </summary>
     public required long RetiredChunks { get; init; }
 
-    /// <summary>The number of segment files that hold its values.</summary>
+    /// <summary>The number of segment files, which hold the store's values on disk.</summary>
     public int Segments { get; init; }
 
     /// <summary>The total size of the segment files.</summary>

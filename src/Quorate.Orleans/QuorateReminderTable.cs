@@ -30,8 +30,8 @@ internal sealed class QuorateReminderTable(ProviderStore store) : IReminderTable
             : [KeyRange.Between(After(begin), KeyRange.Prefix(_prefix).End), KeyRange.Between(_prefix, After(end))],
         cancellationToken);
 
-    // An upsert ignores the entry's ETag. The write is conditional all the same, so that a request that timed out and
-    // arrives late cannot overwrite a newer schedule.
+    // An upsert ignores the entry's ETag. The write still requires that the key is unchanged since this method read it,
+    // so that a request that timed out and arrives late cannot overwrite a newer schedule.
     public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
     {
         var key = KeyOf(entry.GrainId, entry.ReminderName);

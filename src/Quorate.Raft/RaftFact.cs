@@ -105,14 +105,16 @@ public abstract record RaftFact
         public override string ToString() => $"follows {Leader} in t{Term}";
     }
 
-    /// <summary>The node reported that this member was removed, so it no longer campaigns.</summary>
+    /// <summary>
+    /// The Raft core was notified that this member was removed from the cluster, and stopped campaigning.
+    /// </summary>
     public sealed record RemovalTold : RaftFact
     {
         /// <inheritdoc/>
         public override string ToString() => "is said to be removed, and stands for no election";
     }
 
-    /// <summary>The node reported that the leader's process is gone.</summary>
+    /// <summary>The Raft core was notified that the leader's process is gone.</summary>
     public sealed record LeaderReportedGone(NodeId Leader, Term Term) : RaftFact
     {
         /// <inheritdoc/>
@@ -242,7 +244,7 @@ public abstract record RaftFact
     }
 
     /// <summary>
-    /// The leader told another voter to campaign, because its own disk is stalled while a quorum makes progress.
+    /// The leader's disk is stalled while a quorum still makes progress, so the leader asked another voter to campaign.
     /// </summary>
     public sealed record GaveWay(NodeId To, WriteId Oldest) : RaftFact
     {

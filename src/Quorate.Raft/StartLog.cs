@@ -4,8 +4,9 @@ namespace Quorate.Raft;
 internal static class StartLog
 {
     /// <summary>
-    /// Builds the log at startup. A snapshot that ends after the log is installed as if just received. Then
-    /// <paramref name="voidsLog"/> is set: the log on disk is obsolete, and the installation must be recorded in it.
+    /// Builds the log at startup. If the log does not contain the snapshot's last entry, the snapshot is installed as
+    /// if it had just been received, and <paramref name="voidsLog"/> is set. The entries on disk are then obsolete, and
+    /// the installation must be recorded in the WAL.
     /// </summary>
     public static RaftLog Build(RaftStart start, out bool voidsLog)
     {

@@ -2,7 +2,7 @@ using Quorate.Client.Calls;
 
 namespace Quorate.Client.Tests;
 
-/// <summary>Keys, values, ranges and addresses as they are typed.</summary>
+/// <summary>Conversions to <c>Bytes</c>, prefix ranges, and the parsing of endpoint addresses.</summary>
 public sealed class BytesTests
 {
     [Fact]
@@ -47,6 +47,6 @@ public sealed class BytesTests
     [InlineData("ftp://n1:2379")]
     [InlineData("http://n1:2379/v3")]
     [InlineData("n1:port")]
-    public void Invalid_endpoint_is_reported(string text) =>
+    public void Invalid_endpoint_throws_an_ArgumentException_that_quotes_it(string text) =>
         Assert.Contains($"'{text}'", Assert.Throws<ArgumentException>(() => EndpointAddress.Parse(text)).Message);
 }

@@ -16,7 +16,8 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
 
     private IHistoryClient History => node.OverSocket.History;
 
-    // History needs a feature level that a new cluster reaches after a moment. A put with a TTL waits for it.
+    // A new cluster supports history calls only once it has raised its feature level, shortly after startup. This put
+    // has a TTL because such a put waits for that upgrade.
     public async Task InitializeAsync() =>
         _start = HistoryPoint.AtRevision((await Kv.PutAsync(_key, "old", TimeSpan.FromHours(1))).Header.Revision);
 
@@ -88,7 +89,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Copy_without_a_preview_copies_the_value_of_a_concurrent_write()
+    public async Task Copy_without_a_preview_uses_the_new_value_if_the_source_changes_concurrently()
     {
         await using var client = Intercepted(call => call == 1 ? Kv.PutAsync(_key, "new") : Task.CompletedTask);
 

@@ -63,7 +63,7 @@ public sealed class GrpcWireTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Missing_keys_and_rejections_are_reported()
+    public async Task Load_report_counts_missing_keys_and_rejected_requests()
     {
         var options = Options("get=50,renew=50") with { Keys = 1_000_000, Leases = 1_000_000, Count = 100 };
 

@@ -51,7 +51,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void A_refused_write_in_the_log_is_rejected()
+    public void A_write_that_commits_after_its_client_got_a_rejection_fails_the_check()
     {
         var refused = Put("a", "1");
         refused.Outcome = OperationOutcome.NotDone;
@@ -72,7 +72,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void An_unknown_outcome_may_be_in_the_log_or_not()
+    public void A_write_with_an_unknown_outcome_passes_whether_or_not_it_is_in_the_log()
     {
         var there = Put("a", "1");
         var absent = Put("a", "2");
@@ -112,7 +112,7 @@ public sealed class HistoryCheckerTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(2, false)]
-    public void The_branch_taken_by_a_transaction_is_checked(long version, bool told)
+    public void A_transaction_that_reports_the_wrong_branch_fails_the_check(long version, bool told)
     {
         Commit(Put("a", "1"), index: 1, revision: 2);
         var txn = new Operation
@@ -134,7 +134,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void A_wrong_value_is_rejected()
+    public void A_read_that_returns_the_wrong_value_fails_the_check()
     {
         Commit(Put("a", "1"), index: 1, revision: 2);
         Answer(Read("a"), revision: 2, new Pair("a", "9", 2, 2, 1));
@@ -143,7 +143,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void Identical_renewals_each_match_a_log_entry()
+    public void Identical_lease_renewals_pass_if_each_has_its_own_log_entry()
     {
         var (mine, open) = (Renew(), Renew());
         _checker.Committed(1, Renew(isAsked: false));
@@ -156,7 +156,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void A_renewal_that_nobody_asked_for_is_rejected()
+    public void A_committed_lease_renewal_that_no_client_requested_fails_the_check()
     {
         _checker.Committed(1, Renew(isAsked: false));
 

@@ -21,7 +21,8 @@ internal sealed class Schedule
     private Exception? _fault;
     private int _steps;
 
-    // Some bugs need frequent thread switches, and others need one thread to stall while another runs.
+    // The seed also chooses how often threads switch. Some bugs appear only with frequent switches, and others only if
+    // one thread stalls while another runs.
     private Schedule(int seed)
     {
         _random = new Random(seed);

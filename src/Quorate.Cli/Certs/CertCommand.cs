@@ -5,7 +5,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Certs;
 
-/// <summary><c>quorate cert</c>: a certificate authority with node and client certificates.</summary>
+/// <summary><c>quorate cert</c>: creates a certificate authority, and issues node and client certificates.</summary>
 internal static class CertCommand
 {
     public static Command Create(CliContext context)
@@ -87,7 +87,7 @@ internal static class CertCommand
             : new CertificateDirectory(expanded);
     }
 
-    // A bare number is rejected, because OpenSSL would read it as days and our other flags as seconds.
+    // A number without a unit is rejected as ambiguous: it means days in OpenSSL, but seconds in our other flags.
     private static TimeSpan ParseLifetime(string text) =>
         DurationText.TryParse(text, out var lifetime) && lifetime >= TimeSpan.FromSeconds(1)
             ? lifetime
@@ -101,7 +101,8 @@ internal static class CertCommand
             : renews ? throw new CommandException($"{directory.Path} has no certificates to renew; check --dir")
             : CertificateSubject.LocalCluster;
 
-        // A mistyped name or directory must not look like a successful renewal.
+        // With --renew, every certificate must already exist. Otherwise a mistyped name or directory would create a new
+        // certificate and look like a successful renewal.
         var files = subjects.Select(subject => directory.CertificateFile(subject.FileStem));
         return renews && files.FirstOrDefault(file => !File.Exists(file)) is { } missing
             ? throw new CommandException($"{missing} does not exist; check the name, or omit --renew to create it")

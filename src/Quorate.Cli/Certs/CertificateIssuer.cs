@@ -4,7 +4,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Certs;
 
-/// <summary>What a run did with a certificate.</summary>
+/// <summary>What <c>CertificateIssuer.Run</c> did with a certificate.</summary>
 internal enum CertificateAction
 {
     Kept,

@@ -13,7 +13,10 @@ internal static class CommandParser
         EnablePosixBundling = false,
     };
 
-    /// <summary>Returns null if a validator read an option whose value is missing or invalid.</summary>
+    /// <summary>
+    /// Parses the arguments. Returns null and an error message if the parser throws, which happens when a validator
+    /// reads an option whose value is missing or invalid.
+    /// </summary>
     public static ParseResult? TryParse(Command root, string[] args, out string error)
     {
         try

@@ -56,7 +56,7 @@ internal static class UsageErrors
             }
         }
 
-        // Detects valid options that were given without their command.
+        // If the command has subcommands and every unmatched option is a known one, report the missing subcommand.
         var command = found[^1];
         return command.Command.Subcommands.Count == 0 || !parsed.UnmatchedTokens.All(IsKnownOrValue) ? null
             : command == root ? (root, "a command is required")
@@ -123,7 +123,7 @@ internal static class UsageErrors
             option => option.Name == parts[0] && option.ValueType == typeof(bool))
         select $"{parts[0]} must be true or false, not '{parts[1]}'";
 
-    // Returns null if another error of the same call explains the problem better.
+    // Rewords a parser error. Returns null if another error for the same command line explains the problem better.
     private static string? Explain(ParseError error, ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;

@@ -124,7 +124,8 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
                 CallFault.Of(cause), mayProbePlaintext: false, Caller.TimeLeft(limits), CancellationToken.None)
                 .ConfigureAwait(false);
 
-            // A rejection does not count as connected: a learner rejects the check even if the cluster has no quorum.
+            // Treat an endpoint that rejects the check as unreachable. A learner rejects it whether or not the cluster
+            // has a quorum, so a rejection does not show that the cluster is available.
             return IsOutage(fault.Reason) ? fault.ToException(endpoint)
                 : fault.Reason == QuorateErrorReason.Refused
                     ? new(QuorateErrorReason.Unreachable, $"{endpoint.Name} serves no calls: {fault.ServerMessage}")

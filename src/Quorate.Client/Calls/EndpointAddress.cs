@@ -77,7 +77,7 @@ internal sealed record EndpointAddress(Uri Url, string? SocketPath = null)
             : null;
     }
 
-    // Uri converts an international name only on demand, and throws then if the name breaks the IDN rules.
+    // Uri does not validate an internationalized host name until IdnHost is read, so read it here to fail early.
     private static bool HasHost(Uri url)
     {
         try

@@ -36,7 +36,10 @@ internal sealed class AuthRole : INamed
     /// <summary>The encoded size of the permissions.</summary>
     public long Bytes { get; }
 
-    /// <summary>The keys that the role may read, or write. Thread-safe: a race only computes them twice.</summary>
+    /// <summary>
+    /// Returns the keys to which the role has the given access. The result is cached without a lock; at worst,
+    /// concurrent callers each compute it.
+    /// </summary>
     public KeyCoverage CoverageOf(KeyAccess access) => access == KeyAccess.Read
         ? _readable ??= new KeyCoverage(_permissions, access)
         : _writable ??= new KeyCoverage(_permissions, access);
@@ -54,7 +57,10 @@ internal sealed class AuthRole : INamed
             : new AuthRole(Name, _permissions.Insert(end, permission), Bytes + permission.Bytes);
     }
 
-    /// <summary>The role without the permissions for exactly this range; null if it has none.</summary>
+    /// <summary>
+    /// Returns a copy of the role with its permissions for exactly this range removed, or null if there is no such
+    /// permission.
+    /// </summary>
     public AuthRole? Revoke(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {
         var (kept, bytes, first) = (_permissions, Bytes, CountBefore(key, orEqual: false));

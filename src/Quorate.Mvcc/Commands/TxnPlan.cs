@@ -11,10 +11,13 @@ internal sealed class TxnPlan
 {
     private readonly List<Step> _steps = [];
 
-    /// <summary>The steps in execution order. Each transaction, from the outermost on, precedes its branch.</summary>
+    /// <summary>
+    /// The steps in execution order. Each transaction, whether outermost or nested, has a step of its own, followed by
+    /// the steps of its chosen branch.
+    /// </summary>
     public ReadOnlySpan<Step> Steps => CollectionsMarshal.AsSpan(_steps);
 
-    /// <summary>Whether the bytes are exactly the body of a transaction.</summary>
+    /// <summary>Whether the bytes are one valid encoded transaction body, with nothing left over.</summary>
     /// <param name="body">The bytes.</param>
     /// <param name="hasPuts">Set if any branch has a put.</param>
     /// <param name="depth">The transaction's level of nesting.</param>
@@ -54,7 +57,10 @@ internal sealed class TxnPlan
         return compares == 0 && operations == 0 && at == bytes.Length;
     }
 
-    /// <summary>Replaces the steps with those of a well-formed transaction.</summary>
+    /// <summary>
+    /// Evaluates a transaction's compares, and replaces <c>Steps</c> with the steps of the chosen branches. The body
+    /// must be well formed.
+    /// </summary>
     public void Choose(ReadOnlySpan<byte> body, in TxnJudge state)
     {
         _steps.Clear();

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Selects among the versions that a state holds.</summary>
+/// <summary>Specifies which stored versions of keys to include.</summary>
 [Flags]
 internal enum VersionSet
 {

@@ -1,15 +1,18 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Scans and counts the current keys of a view, within a set of ranges and a limit on the work. Unlike a range query,
-/// it tells deleted keys from live ones by the index alone, so counting reads no records. The view must stay open.
+/// Scans and counts the current keys of a view, visiting a limited number of index entries. Unlike a range query, it
+/// recognizes deleted keys from the index alone, so counting reads no records. The view must stay open.
 /// </summary>
 /// <param name="view">The view to read.</param>
 /// <param name="scope">Keys outside it are neither visited nor counted.</param>
-/// <param name="entriesMax">How many index entries all scans together may visit, and likewise all counts.</param>
+/// <param name="entriesMax">
+/// The most index entries that all scans may visit in total. Counts have a separate budget of the same size.
+/// </param>
 internal sealed class KeyScanner(ReadView view, SpanSet scope, long entriesMax)
 {
-    // Every count may visit this many entries, so small ranges stay exact after a large one has used up the limit.
+    // Each call to Count may visit this many entries even if the entriesMax budget is used up. Small ranges thus still
+    // get exact counts after a large range.
     private const int CountEntriesMin = 1024;
 
     private readonly KvReader _reader = view.Reader;
@@ -17,7 +20,10 @@ internal sealed class KeyScanner(ReadView view, SpanSet scope, long entriesMax)
     private long _counted;
 
     /// <summary>Passes the keys of a range to a sink, in order, until the sink or the limit stops it.</summary>
-    /// <returns>Null at the end of the range; otherwise a short key from which to continue.</returns>
+    /// <returns>
+    /// Null at the end of the range. Otherwise the key to resume from: the next key, shortened to a prefix that still
+    /// sorts after the keys already visited.
+    /// </returns>
     public unsafe byte[]? Scan(KeySpan range, IRangeSink sink)
     {
         ulong previous = 0;

@@ -32,7 +32,7 @@ internal readonly ref struct KvRow
 
     public KeyLifetime Lifetime => new(CreateRevision, Version, Lease);
 
-    /// <summary>Converts a record to a snapshot row, without its time and author.</summary>
+    /// <summary>Converts a record to its snapshot form, leaving out when and by whom it was written.</summary>
     public static unsafe KvRow Of(Record* record, ReadOnlySpan<byte> value) =>
         Of(Record.Show(record, value), record->SubRevision, record->IsTombstone) with
         {

@@ -38,8 +38,8 @@ public sealed class MemberOptions
     public bool StartsUnconfigured { get; init; }
 
     /// <summary>
-    /// Whether the data is only in memory, and lost when the process exits. The program that starts the member supplies
-    /// the in-memory file system; this setting only makes the member retain less in it.
+    /// Whether the data is only in memory, and lost when the process exits. The caller must supply the in-memory file
+    /// system. This setting only reduces memory use, for example by keeping a single snapshot.
     /// </summary>
     public bool InMemory { get; init; }
 
@@ -50,8 +50,8 @@ public sealed class MemberOptions
     public IReadOnlyList<string> AdvertisePeerUrls { get; init; } = [];
 
     /// <summary>
-    /// Whether the peer URLs are only defaults. If so, the member does not ask its cluster to replace the recorded URLs
-    /// with them.
+    /// Whether <c>AdvertisePeerUrls</c> holds defaults rather than configured values. If so, the member does not ask
+    /// the cluster to update its recorded peer URLs.
     /// </summary>
     public bool AdvertisedIsAssumed { get; init; }
 
@@ -83,7 +83,8 @@ public sealed class MemberOptions
     public bool HastensFirstElection { get; init; } = true;
 
     /// <summary>
-    /// Whether each follower picks its election timeout from its own part of the range instead of all of it.
+    /// Whether the range of election timeouts is divided among the followers, so that no two time out together. If
+    /// false, each follower picks its timeout from the whole range.
     /// </summary>
     public bool StaggersElections { get; init; } = true;
 
@@ -91,8 +92,8 @@ public sealed class MemberOptions
     public long SnapshotCount { get; init; } = 100_000;
 
     /// <summary>
-    /// The applied bytes that trigger a snapshot before <see cref="SnapshotCount"/> is reached. If a snapshot is larger
-    /// than this, its size is used instead.
+    /// A snapshot is taken once this many bytes of entries have been applied since the last one, even if
+    /// <see cref="SnapshotCount"/> is not reached. If the last snapshot is larger, its size is the threshold instead.
     /// </summary>
     public long SnapshotLogBytes { get; init; } = 64 * 1024 * 1024;
 
@@ -139,8 +140,9 @@ public sealed class MemberOptions
     public long SnapshotSendBytesPerSecond { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>
-    /// The size of the cache for values that were read from disk, in addition to the page cache; 0 disables it. The
-    /// cache also uses whatever the keys leave free of a shared budget (64 MiB, or an eighth of the memory limit).
+    /// The minimum size of the cache for values read from disk, which is separate from the page cache; 0 disables it.
+    /// The cache can grow into the unused part of a budget that it shares with the keys. That budget is 64 MiB or an
+    /// eighth of the memory limit, whichever is smaller.
     /// </summary>
     public long ValueCacheBytes { get; init; } = 8 * 1024 * 1024;
 
@@ -164,8 +166,8 @@ public sealed class MemberOptions
 
     /// <summary>
     /// The store size at which puts are rejected; null for no quota. The smallest quota in a cluster applies to all
-    /// members. If this is not set, the member derives its quota from the size of its file system, and ignores the 2
-    /// GiB that the getter returns. <see cref="MemberStatus.QuotaBytes"/> has the quota in use.
+    /// members. If this property is never set, it reads as etcd's default of 2 GiB, but the member derives its actual
+    /// quota from the size of its file system. <see cref="MemberStatus.QuotaBytes"/> reports the quota in effect.
     /// </summary>
     public long? QuotaBytes { get; init => (field, _hasQuota) = (value, true); } = DefaultQuota.EtcdBytes;
 
@@ -179,7 +181,8 @@ public sealed class MemberOptions
     public TimeSpan SlowApply { get; init; } = UsualSlowApply;
 
     /// <summary>
-    /// The disk space to keep free, capped at 5% of the disk. Puts are rejected unless a quorum has this much.
+    /// The disk space to keep free, capped at 5% of the disk. Puts are rejected unless a quorum of members each have
+    /// this much free space.
     /// </summary>
     public long DiskReserveBytes { get; init; } = UsualDiskReserveBytes;
 
@@ -189,7 +192,9 @@ public sealed class MemberOptions
     /// </summary>
     public TimeSpan? ForwardGrace { get; init; }
 
-    /// <summary>The pause between two scrubs of all records. The pause between scrubs of the files is longer.</summary>
+    /// <summary>
+    /// The pause between scrubs (background integrity checks) of all records. Scrubs of the files pause for longer.
+    /// </summary>
     public TimeSpan ScrubRest { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How many bytes of records the scrubber verifies per heartbeat.</summary>
@@ -206,7 +211,9 @@ public sealed class MemberOptions
     /// </summary>
     public HistoryKept History { get; init => (field, _hasHistory) = (value, true); } = new(TimeSpan.FromHours(1));
 
-    /// <summary>Whether the operator has left <see cref="History"/> unset, so that it may be shortened.</summary>
+    /// <summary>
+    /// Whether <see cref="History"/> was left unset. If so, history may be compacted early when memory runs low.
+    /// </summary>
     internal bool HasDefaultHistory { get => field || !_hasHistory; init; }
 
     /// <summary>
@@ -240,7 +247,7 @@ public sealed class MemberOptions
     public long SnapshotBytesPerTick =>
         BytesPerTick(SnapshotBytesPerSecond);
 
-    /// <summary>A rate in bytes per tick, at least 1.</summary>
+    /// <summary>Converts bytes per second to bytes per tick. The result is at least 1.</summary>
     internal long BytesPerTick(long bytesPerSecond) => Math.Max(1, (long)(bytesPerSecond * TickInterval.TotalSeconds));
 
     /// <summary>The number of ticks in a span, at least 1.</summary>
@@ -344,7 +351,10 @@ public sealed class MemberOptions
         return copy;
     }
 
-    /// <summary>Sets the client URLs of a copy from <see cref="WithDerivedClientUrls"/> that has none yet.</summary>
+    /// <summary>
+    /// Sets the client URLs, but only if these options came from <see cref="WithDerivedClientUrls"/> and have no client
+    /// URLs yet.
+    /// </summary>
     internal void DeriveClientUrls(IEnumerable<string> urls)
     {
         if (_derivesClientUrls && _clientUrls.Count == 0)

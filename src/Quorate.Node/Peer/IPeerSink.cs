@@ -3,23 +3,29 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Receives the hub's process-wide events: link changes, invitations and probe results. Called on transport threads.
-/// The link notifications of one hub never overlap.
+/// Receives process-wide events from <c>PeerHub</c>, which manages the connections (links) to peers: connection
+/// changes, invitations to join a cluster, and probe results. Called on transport threads. One hub never makes
+/// concurrent calls to <c>LinkUp</c> and <c>LinkDown</c>.
 /// </summary>
 public interface IPeerSink
 {
-    /// <summary>The first link to this peer is up. The receiver must persist the peer's directory id.</summary>
+    /// <summary>
+    /// Called when a peer that had no connection gets one. The implementation must persist the id of the peer's data
+    /// directory.
+    /// </summary>
     void LinkUp(NodeId peer, PeerHello hello);
 
-    /// <summary>The last link to this peer is down. Called once more if reconnecting is refused.</summary>
+    /// <summary>Called when the last connection to a peer closes, and once more if reconnecting is refused.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="refused">Whether the connection was refused, which means that the peer's process is gone.</param>
     void LinkDown(NodeId peer, bool refused);
 
-    /// <summary>Delivers the result of an address probe.</summary>
+    /// <summary>Delivers the result of probing an address to learn which node, if any, listens there.</summary>
     void InquiryEnded(ulong token, in InquiryResult result);
 
-    /// <summary>Another cluster's committed configuration names this node.</summary>
+    /// <summary>
+    /// Called when a cluster invites this node to join, because its committed configuration includes this node.
+    /// </summary>
     void Invited(Invitation invitation);
 
     /// <summary>A peer reports that this member was removed.</summary>

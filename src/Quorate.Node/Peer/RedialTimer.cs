@@ -4,8 +4,8 @@ namespace Quorate.Node;
 
 /// <summary>Schedules redials with capped exponential backoff, starting at one tick.</summary>
 /// <remarks>
-/// Delays are jittered to 50-100%, so that members that start together do not dial in step. Only the ticking thread
-/// uses the random source, because it belongs to the node loop.
+/// Each delay is a random 50-100% of the backoff, so that members that start together do not dial in step. The random
+/// source belongs to the node loop, so only the thread that calls <c>TickIsDue</c> uses it.
 /// </remarks>
 internal sealed class RedialTimer(int ticksMax, IRandomSource random)
 {

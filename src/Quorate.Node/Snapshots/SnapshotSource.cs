@@ -9,7 +9,7 @@ namespace Quorate.Node;
 /// unacknowledged bytes are buffered in case they must be resent after a broken connection.
 /// </summary>
 /// <param name="stored">The snapshot, which this object takes ownership of.</param>
-/// <param name="stepBytes">About how many bytes one call converts.</param>
+/// <param name="stepBytes">The approximate number of bytes that one <c>Read</c> call generates.</param>
 internal sealed class SnapshotSource(StoredState stored, int stepBytes) : IBufferWriter<byte>, IDisposable
 {
     private readonly CheckpointExport? _export = stored.Checkpoint is null ? null : new(stored.Checkpoint);
@@ -21,10 +21,13 @@ internal sealed class SnapshotSource(StoredState stored, int stepBytes) : IBuffe
     /// <summary>The snapshot's last entry and configuration.</summary>
     public SnapshotMetadata Metadata => stored.Metadata;
 
-    /// <summary>Its length in bytes.</summary>
+    /// <summary>The snapshot's length in bytes.</summary>
     public long Length => _export?.Length ?? stored.Whole!.ContentLength;
 
-    /// <summary>Fills <paramref name="target"/> unless the snapshot ends. Returns 0 if not ready yet.</summary>
+    /// <summary>
+    /// Reads enough bytes to fill <paramref name="target"/>, or fewer at the end of the snapshot. Returns their number,
+    /// or 0 if they have not all been generated yet; call again to generate more.
+    /// </summary>
     /// <param name="offset">Where to read; at least <paramref name="acknowledged"/>.</param>
     /// <param name="acknowledged">The bytes before this offset will not be read again.</param>
     /// <param name="target">Receives the bytes.</param>

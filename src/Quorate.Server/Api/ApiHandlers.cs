@@ -11,8 +11,8 @@ internal static class ApiHandlers
 {
     /// <summary>Creates the handlers for a listener.</summary>
     /// <param name="serve">Handles any request.</param>
-    /// <param name="findDirect">Finds the direct handler of a request; null if there are none.</param>
-    /// <param name="strays">Responds to members that use this port for the peer protocol.</param>
+    /// <param name="findDirect">Finds a request's fast-path handler; null if the listener has no fast path.</param>
+    /// <param name="strays">Responds to members that mistakenly send peer traffic to this port.</param>
     /// <param name="logger">Logs the exceptions of handlers.</param>
     public static ListenerHandlers For(
         RequestDelegate serve, Func<RequestHead, IDirectMethod?>? findDirect, StrayMembers strays, ILogger logger) =>

@@ -9,8 +9,8 @@ internal static class ProcessMemory
     /// The limit of the container, cgroup or job object, or else physical memory; null if the runtime does not know it.
     /// </summary>
     /// <remarks>
-    /// The runtime exposes it only through its high-load threshold. The heap limit is smaller, and does not apply to
-    /// the store's native memory.
+    /// The limit is computed from the GC's high memory load threshold, because the runtime does not expose it directly.
+    /// The GC heap limit is no substitute: it is smaller, and does not cover the store's native memory.
     /// </remarks>
     public static long? FindLimitBytes()
     {

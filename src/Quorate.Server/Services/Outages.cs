@@ -14,8 +14,8 @@ namespace Quorate.Server.Services;
 internal sealed class Outages(IHostedMember member, MemberOptions settings, Func<string> joining)
 {
     /// <summary>
-    /// Adds the cause to a failure that is due to a missing leader or quorum, or to a lack of space. The reported
-    /// outcome is unchanged.
+    /// Adds the cause to a failure that is due to a missing leader or quorum, or to a lack of space. This does not
+    /// change what the failure says about whether the request took effect.
     /// </summary>
     public Failure Explain(Failure refusal)
     {
@@ -94,7 +94,8 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             return $"\"{name}\" is not a member of a cluster yet and is trying to join one: {answer}";
         }
 
-        // Do not suggest starting a new cluster: the flags name an existing one, and clients would be split in two.
+        // The startup flags list other members, so do not suggest starting a new cluster. Clients would end up divided
+        // between two clusters.
         if (settings.InitialCluster.Count > 1)
         {
             return $"\"{name}\" is not a member of a cluster yet: if it is a member that has lost its data, run "

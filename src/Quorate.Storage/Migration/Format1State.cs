@@ -48,7 +48,8 @@ internal sealed class Format1State(string path, SnapshotReader source, SnapshotW
         return bytes;
     }
 
-    // One row becomes a tagged row per field. Version 1 implied feature level 1 and a limit of 1,024 members.
+    // Version 1 stores all metadata in one row; version 2 has one tagged row per field. The last two rows hold values
+    // that were implicit in version 1: feature level 1 and a limit of 1,024 members.
     private void ConvertMeta()
     {
         Copy("\u0004meta\u0001\0"u8);

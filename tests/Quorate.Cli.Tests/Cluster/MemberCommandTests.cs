@@ -10,7 +10,7 @@ public sealed class MemberCommandTests
     private const string Url = "http://127.0.0.1:32380";
 
     [Fact]
-    public async Task List_prints_the_lines_of_etcdctl()
+    public async Task List_prints_lines_in_the_same_format_as_etcdctl()
     {
         await using var node = await FakeCluster.StartAsync(
             ("GET /members", 200, FakeCluster.List(FakeCluster.N1, FakeCluster.N2, FakeCluster.Announced)));
@@ -69,7 +69,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task List_prints_the_json_of_etcdctl()
+    public async Task List_prints_json_in_the_same_format_as_etcdctl()
     {
         await using var node = await FakeCluster.StartAsync(
             ("GET /members", 200, FakeCluster.List(FakeCluster.N1, FakeCluster.Announced)));

@@ -24,7 +24,7 @@ public abstract class InputFixture(RealNode node) : IClassFixture<RealNode>, IAs
         return Path.Combine(Home, name);
     }
 
-    /// <summary>All pairs, as in <c>a=1|b=2</c>.</summary>
+    /// <summary>Returns all keys and values in the store, formatted as <c>a=1|b=2</c>.</summary>
     protected async Task<string> StoreAsync() => string.Join(
         '|', (await node.RunAsync("get", "--prefix", "")).Out.Split('\n')[..^1].Chunk(2).Select(
             pair => string.Join('=', pair)));

@@ -9,7 +9,8 @@ namespace Quorate.Cli.Tests.Keys;
 /// <summary>The commands that read history, undo changes, and copy or move keys.</summary>
 public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>, IAsyncLifetime
 {
-    // History needs a feature level that a new cluster reaches after a moment. The lease grant for --ttl waits for it.
+    // A new cluster supports history commands only once it has raised its feature level, shortly after startup. The
+    // first put uses --ttl because granting its lease waits for that upgrade.
     public async Task InitializeAsync()
     {
         await OutputAsync("put ready 1 --ttl 1h");
@@ -122,7 +123,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Diff_shows_the_part_that_changed_with_escapes()
+    public async Task Diff_shows_the_changed_part_and_escapes_control_characters()
     {
         var padding = new string('x', 100);
         await WriteAsync("put d/lines 1\n2\n3\n4\n5\n6\n7\n8\n9\n");

@@ -98,7 +98,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("kvget \"12", "has no closing quote")]
     public async Task An_invalid_line_gets_a_one_line_error_with_the_correct_usage(string line, string expected)
     {
-        // A command that contacted a node would report a connection error.
+        // Nothing listens on this endpoint, so the expected error shows that the line was rejected without a request.
         var run = await TestRun.OfAsync(
             ["shell", "--kv-mode", "--endpoints", FreePorts.TakeAddress()], input: Encoding.UTF8.GetBytes(line));
 
@@ -179,7 +179,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task A_missing_file_is_reported()
+    public async Task A_missing_script_file_prints_an_error_and_exits_with_1()
     {
         var run = await RunAsync("", "-f", "/no/such/file");
 
@@ -231,7 +231,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
         var history = Path.GetTempFileName();
         await File.WriteAllTextAsync(history, "kvput 01 02\n");
 
-        // Ctrl-C is typed first, because later it could cancel a command that is still running.
+        // Ctrl-C (\u0003) is typed on the first line. On a later line, it could cancel the previous command instead.
         var keys = new TypedKeys("kvput 01 \u0003^\nkvg\t01\n\u0004");
 
         var run = await TypeAsync(node.Endpoint, keys, "--kv-mode", "--history-file", history);

@@ -3,7 +3,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>Permazen's command lines.</summary>
+/// <summary>Parsing of startup command lines that use Permazen's flags.</summary>
 public sealed class PermazenLineTests
 {
     private const string Least = "--raft-dir /r --raft-identity nodeA ";
@@ -45,7 +45,7 @@ public sealed class PermazenLineTests
     }
 
     [Fact]
-    public void Flags_of_later_Permazen_versions_are_equivalent()
+    public void Flags_of_later_Permazen_versions_are_also_accepted()
     {
         var (settings, faults) = StartLineRun.Of("--raft /r --raft-identity a --array /r/kv");
 

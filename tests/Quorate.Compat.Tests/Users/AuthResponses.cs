@@ -18,7 +18,10 @@ internal static partial class AuthResponses
             ? new AuthUserChangePasswordRequest { Name = change.Name, Password = "never sent" }
             : request;
 
-    /// <summary>Since 3.5, the root role lists one permission for all keys, whatever it was granted.</summary>
+    /// <summary>
+    /// Rewrites etcd 3.4.23's RoleGet response for the root role to match later versions. Since 3.5, that response
+    /// lists one permission for all keys, regardless of what was granted.
+    /// </summary>
     public static string AsLaterEtcd(IMessage request, string response)
     {
         if (request is not AuthRoleGetRequest { Role: RandomAuthCalls.Root } || !response.StartsWith('{'))

@@ -11,7 +11,9 @@ using Quorate.Extensions.Tests.Testing;
 
 namespace Quorate.Extensions.Tests.Configuration;
 
-/// <summary>Each failure reaches the host's log, the callback and the health check.</summary>
+/// <summary>
+/// Each failure to update the configuration is reported to the host's log, the error callback and the health check.
+/// </summary>
 public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNode>
 {
     private readonly string _prefix = $"{Guid.NewGuid():N}/";
@@ -21,7 +23,7 @@ public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNod
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_outage_is_reported_until_it_ends(bool isAtStartup)
+    public async Task An_outage_is_reported_as_unhealthy_until_it_ends(bool isAtStartup)
     {
         var down = FreePorts.TakeAddress().ToString();
         using var proxy = new FreezingProxy(isAtStartup ? down : node.Cluster.ConnectionString);
@@ -39,7 +41,7 @@ public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNod
     }
 
     [Fact]
-    public async Task An_invalid_value_is_reported_until_it_is_fixed()
+    public async Task An_invalid_value_is_reported_as_degraded_until_it_is_fixed()
     {
         using var host = Build(source => source.Client = node.Client);
 
@@ -51,7 +53,7 @@ public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNod
     }
 
     [Fact]
-    public async Task A_disposed_client_is_reported()
+    public async Task A_disposed_client_is_reported_as_degraded()
     {
         var client = node.Cluster.CreateClient();
         using var host = Build(source => source.Client = client, node.Client);

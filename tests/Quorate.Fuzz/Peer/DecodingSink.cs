@@ -3,10 +3,10 @@ using Quorate.Raft;
 
 namespace Quorate.Fuzz.Peer;
 
-/// <summary>Stands in for the node loop: decodes what the hub delivers, but passes nothing to Raft.</summary>
+/// <summary>Stands in for the node loop: decodes the frames from peers, but passes nothing to Raft.</summary>
 internal sealed class DecodingSink : IPeerSink, IGroupSink
 {
-    /// <summary>Whether a link has come up.</summary>
+    /// <summary>Whether any peer connection has completed its handshake.</summary>
     public bool WasLinked { get; private set; }
 
     /// <summary>Whether a delivered frame was malformed.</summary>

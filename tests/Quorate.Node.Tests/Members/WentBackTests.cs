@@ -120,7 +120,7 @@ public sealed class WentBackTests
         Array.ForEach(_logs, log => log.Usual.Clear());
         cluster.Tick(1000);
 
-        // No member has lost a link, and each has logged the duplicate process once.
+        // Each member has logged exactly one message, about the duplicate process. So none has lost a peer connection.
         Assert.All(_logs, log => Assert.Single(log.Usual));
         Assert.Contains("another process, at ", _logs[original.Number - 1].Usual[0]);
         Assert.Contains("two processes are running as", _logs[3].Usual[0]);

@@ -6,8 +6,8 @@ namespace Quorate.Server.Tests.Grpc;
 
 public sealed class CountedMessagesTests
 {
-    // If the reservation were released earlier, other reads could reserve that memory while the response piece is still
-    // being copied, which would exceed the budget.
+    // If a message's memory were released before the message is sent, other reads could reserve it while the message is
+    // still being copied. Actual memory use would then exceed the budget.
     [Fact]
     public async Task Memory_for_a_streamed_range_message_stays_reserved_until_it_is_sent()
     {

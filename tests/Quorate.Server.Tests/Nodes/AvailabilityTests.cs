@@ -3,12 +3,15 @@ using Quorate.Server.Tests.Grpc;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>What a gRPC load balancer, which waits for the server preface, sees of a member.</summary>
+/// <summary>
+/// Tests when a member appears available to a gRPC load balancer, which uses a connection only after it has received
+/// the HTTP/2 server preface.
+/// </summary>
 [Collection("real nodes")]
 public sealed class AvailabilityTests
 {
     [Fact]
-    public async Task Member_is_unavailable_while_wiped_and_not_yet_replaced_or_once_removed()
+    public async Task Member_is_unavailable_from_data_loss_until_replacement_and_again_after_removal()
     {
         using var directory = new TempDirectory();
         var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");

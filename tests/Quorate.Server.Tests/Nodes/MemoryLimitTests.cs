@@ -173,7 +173,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     [Fact]
-    public async Task Write_whose_response_does_not_fit_says_that_it_was_applied()
+    public async Task Error_for_a_write_response_over_the_memory_budget_says_that_the_write_was_applied()
     {
         var key = Bytes("replaced");
         await node.Kv.PutAsync(new PutRequest { Key = key, Value = Bytes(new string('x', 1 << 20)) });

@@ -41,7 +41,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
             {
                 await UpdateAsync(member, url);
 
-                // The member must not revert to its old peer URL while it waits for its restart.
+                // Until it restarts, the member is still configured with its old peer URL. It must not undo the update.
                 await member.Log.AwaitAsync($"The cluster has the peer URL {url} for this member");
             }
 
@@ -163,7 +163,8 @@ public sealed class TlsClusterTests : IAsyncLifetime
             }
             catch (Exception fault) when (fault is RpcException or ObjectDisposedException)
             {
-                // That member is stopping, or the leader is changing. Only acknowledged writes must survive.
+                // A put may fail because its member is stopping or the leader is changing. Ignore the failure: only
+                // acknowledged writes must survive.
             }
         }
     }

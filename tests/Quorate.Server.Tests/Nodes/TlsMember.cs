@@ -38,7 +38,9 @@ internal sealed class TlsMember(string name, string directory) : IAsyncDisposabl
         return new TlsOptions { CertFile = own.CertFile, KeyFile = own.KeyFile, TrustedCaFile = ca.CaFile };
     }
 
-    /// <summary>A URL with one of this node's three ports, or a socket file with that number.</summary>
+    /// <summary>
+    /// Returns one of this node's URLs. The number (0 to 2) selects the TCP port, or for a Unix scheme the socket file.
+    /// </summary>
     public string Url(string scheme, int number) => scheme is "unix" or "unixs"
         ? $"{scheme}://{directory}/{name}.{number}"
         : $"{scheme}://127.0.0.1:{_ports[number]}";

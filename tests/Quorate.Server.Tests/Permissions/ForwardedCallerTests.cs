@@ -24,7 +24,7 @@ public sealed class ForwardedCallerTests
     [Theory]
     [InlineData(true, "zo\u00eb=1")]
     [InlineData(false, null)]
-    public void Only_a_peer_can_vouch_for_the_user_of_a_certificate(bool isPeer, string? expected)
+    public void Forwarded_certificate_identity_is_accepted_only_from_a_peer(bool isPeer, string? expected)
     {
         var original = Credentials.Of(IPAddress.Loopback, new("zo\u00eb=1", IsPeer: true), authorization: null);
 

@@ -9,8 +9,8 @@ internal static class AbstractLaws
         ref readonly var node = ref state.Nodes[id - 1];
         var earlier = state.LeaderOf(node.Term);
         Demand(earlier == 0 || earlier == id, state, $"two leaders of term {node.Term}");
-        // A node may win an election after a newer term has begun. It can no longer commit anything, so it needs only
-        // the entries that were committed in earlier terms.
+        // A node may win an election after a newer term has begun. Such a stale leader cannot commit anything, so
+        // require only that a leader has the committed entries from terms before its own.
         var earlierTerms = state.Committed;
         while (earlierTerms.LastTerm >= node.Term)
         {

@@ -13,8 +13,9 @@ internal sealed class LeaseTimeChecker(EventQueue events, HistoryChecker history
     private const double SlowestClock = 0.95;
     private const long LateUs = 500_000;
 
-    // Upper and lower bounds on the time with a leader. The upper bound includes 1.5 s of each outage, because members
-    // notice an outage late, especially one that resumes and finds old heartbeats in its sockets.
+    // Upper and lower bounds on how long the cluster has had a leader. The upper bound also counts the first 1.5 s of
+    // each outage, because members notice a lost leader late. This is especially true of a member that resumes from a
+    // pause and reads old heartbeats from its sockets.
     private readonly LeaderClock _atMost = new(events, allowanceUs: 1_500_000);
     private readonly LeaderClock _atLeast = new(events, allowanceUs: 20_000);
     private readonly Dictionary<ulong, (long AtMost, long AtLeast)> _renewed = [];

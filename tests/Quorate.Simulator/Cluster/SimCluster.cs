@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One run of one seed: nodes, network, clients and faults on one thread in virtual time. First a phase in which
-/// faults strike, then one in which a connected quorum is healed and must become live.
+/// Simulates one seed: nodes, network, clients and faults, all on one thread in virtual time. The first phase injects
+/// faults. The second restores a connected quorum, which must then make progress.
 /// </summary>
 internal sealed class SimCluster : IDisposable
 {
@@ -41,8 +41,8 @@ internal sealed class SimCluster : IDisposable
         Network = new SimNetwork(Events, _random.Fork("network"), Table);
         Operations = new OperationBook(Plan, Table);
 
-        // When all machines are paused, leases still age by up to three heartbeat intervals or 0.2 s, whichever is
-        // longer.
+        // A resumed node's timer reports only part of the time that it was paused. So a pause of all machines counts
+        // toward lease TTLs only up to a cap: three heartbeat intervals or 0.2 s, whichever is longer.
         _awake = new AwakeClock(Events, Math.Max(30_000L * Plan.HeartbeatTicks, 200_000));
         Checker = new ClusterChecker(Plan.Machines, Plan.ElectionTicks, History)
         {
@@ -127,7 +127,9 @@ internal sealed class SimCluster : IDisposable
     /// <summary>The clients of the service layer; null in workloads without them.</summary>
     public ServiceClients? Services { get; }
 
-    /// <summary>The clients of history and policies; null in workloads without them.</summary>
+    /// <summary>
+    /// The clients that revert, copy, move and purge keys and set policies; null in workloads without them.
+    /// </summary>
     public HistoryClients? HistoryClients { get; }
 
     public List<SimNode> Nodes { get; } = [];
@@ -269,7 +271,8 @@ internal sealed class SimCluster : IDisposable
             : new HistoryKept(TimeSpan.FromSeconds(Plan.HistorySeconds)),
     };
 
-    // An initialized node needs the member list only to find peers that have moved.
+    // Returns the InitialCluster option for a node. Once its data directory exists, a node needs that list only to find
+    // peers whose addresses have changed.
     private StartMember[] StartListOf(SimNode started)
     {
         var isNew = !started.HasDirectory;
@@ -310,7 +313,9 @@ internal sealed class SimCluster : IDisposable
     /// <summary>Called on each tick of a node.</summary>
     public void Ticked(SimNode node) => _clients.ForEach(client => client.DemandAnswer(node));
 
-    /// <summary>Called when a machine starts or stops running.</summary>
+    /// <summary>
+    /// Records whether any machine is running. Called when a machine starts, stops, pauses or resumes.
+    /// </summary>
     public void RunsOrNot() => _awake.Note(Nodes.Exists(static node => node is { IsUp: true, IsPaused: false }));
 
     /// <summary>Called when a node's process exits. Its outstanding requests get no response.</summary>
@@ -334,13 +339,14 @@ internal sealed class SimCluster : IDisposable
     {
         _options.Trace?.Invoke($"{Clock()} n{node.Number + 1} started: {node.Member?.Core.Status()}");
 
-        // A full disk has postponed the sync. Until it is done, the checker counts only what was durable before.
+        // Skip the check if a full disk kept recovery from syncing the log. Until that sync completes, the checker
+        // treats only previously synced data as durable.
         if (node.Member?.Core.StartedWith is not null)
         {
             return;
         }
 
-        // Only the newest WAL directory counts: those that a repair left behind are never read.
+        // Check only the newest WAL directory. Older ones were left behind by a repair and are never read.
         var log = node.Disk.List("/data").Where(static name => name.StartsWith("wal", StringComparison.Ordinal))
             .MaxBy(static name => (name.Length, name));
         foreach (var file in node.Disk.UnsyncedFiles($"/data/{log}/"))
@@ -392,7 +398,8 @@ internal sealed class SimCluster : IDisposable
         RunUntil(() => HasOneCommit(core), (20 * timeoutUs) + TransferUs(core), "agreement of the healed quorum");
         RunUntil(() => Upgrader.IsInForce(core), 20 * timeoutUs, "rise of the feature level");
 
-        // The last slow write may still depose a leader. After that, requests must succeed promptly.
+        // A slow disk write from the fault phase may still cause a leader change. Allow time for that before requiring
+        // requests to succeed promptly.
         RunFor(4 * timeoutUs);
         if (Plan.Spares > 0)
         {
@@ -428,7 +435,8 @@ internal sealed class SimCluster : IDisposable
         }
     }
 
-    // A member that lost its log needs the whole state, possibly in small chunks that are sent one at a time.
+    // Estimates the time for snapshot transfers. A member that lost its log needs the whole state, possibly in small
+    // chunks that are sent one at a time.
     private long TransferUs(IReadOnlyList<SimNode> core)
     {
         const int roundUs = 2000;
@@ -443,7 +451,8 @@ internal sealed class SimCluster : IDisposable
             + ((core.Count - 1) * most * 1_000_000 / Plan.SnapshotSendBytesPerSecond);
     }
 
-    // A write can unblock a read that would otherwise hang. So this restarts some nodes, and then only reads.
+    // Restarts some nodes, and checks that reads then complete without any writes. A write could unblock a stuck read
+    // and so hide the bug.
     private void RequireQuietReads(IReadOnlyList<SimNode> core)
     {
         foreach (var node in core)

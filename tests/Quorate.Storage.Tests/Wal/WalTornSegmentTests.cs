@@ -2,7 +2,9 @@ using Quorate.Raft;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>A torn frame at the start of a segment, after the segment that has the last whole frame.</summary>
+/// <summary>
+/// Recovery when the first frame of a WAL segment is torn, so that the last intact frame is in an earlier segment.
+/// </summary>
 public sealed class WalTornSegmentTests
 {
     [Fact]

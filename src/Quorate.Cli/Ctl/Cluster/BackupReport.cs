@@ -3,7 +3,10 @@ using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
-/// <summary>Scheduled backups in <c>quorate status</c>. The cause of a failure is among the node's warnings.</summary>
+/// <summary>
+/// Formats the state of scheduled backups for <c>quorate status</c>. It omits why a backup failed, because the node's
+/// warnings show that.
+/// </summary>
 internal static class BackupReport
 {
     private static readonly TableColumn[] Columns =

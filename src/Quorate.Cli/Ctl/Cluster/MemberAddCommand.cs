@@ -69,7 +69,7 @@ internal static class MemberAddCommand
         }
     }
 
-    // As etcdctl does, prints the settings for the process that is still to be started.
+    // Prints the settings with which to start the new member, as etcdctl does.
     private static async Task PrintStartLineAsync(
         ClientCall call, string name, IReadOnlyList<string> urls, CancellationToken cancellationToken)
     {

@@ -17,7 +17,7 @@ internal sealed record RaftVerb(Command Syntax, Func<ParseResult, ClientCall, Ca
     /// <summary>Whether the command changes the membership.</summary>
     public bool ChangesMembers { get; init; }
 
-    /// <summary>Creates the command-line version, with the shared client options.</summary>
+    /// <summary>Creates the command for use outside the shell, adding the shared client options.</summary>
     public Command ToCommand(CliContext context)
     {
         var options = new ClientOptions(context);

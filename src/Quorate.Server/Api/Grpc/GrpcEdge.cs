@@ -14,7 +14,7 @@ namespace Quorate.Server.Api.Grpc;
 internal sealed class GrpcEdge(
     ServiceLayer services, LeaderRelay relay, TimeProvider time, ServerMetrics metrics, Action<Exception> mustStop)
 {
-    /// <summary>The header with which a client requires the member to have a leader.</summary>
+    /// <summary>The header with which a client asks that its call fail if the member has no leader.</summary>
     public const string WantsLeader = "hasleader";
 
     /// <summary>The header with the version of the caller's library.</summary>
@@ -165,8 +165,8 @@ internal sealed class GrpcEdge(
 
     private static RpcException Refused(StatusCode code, string words) => new(new Status(code, words));
 
-    // Whether the call is to one of etcd's services rather than Quorate's own. The difference matters on a learner,
-    // which serves Quorate's own services just as it serves the HTTP API.
+    // Whether the call is to one of etcd's services rather than Quorate's own. A learner rejects most calls to etcd's
+    // services, but serves Quorate's own, as it does the HTTP API.
     private static bool IsEtcds(ServerCallContext context) =>
         !context.Method.StartsWith("/quorate.", StringComparison.Ordinal);
 
@@ -250,7 +250,8 @@ internal sealed class GrpcEdge(
         var elapsed = time.GetElapsedTime(call.StartedAt);
         if (GrpcCallers.FindCaller(context) is { } caller)
         {
-            // These calls mostly wait for other clients, so their duration does not count toward the caller's load.
+            // Streams, locks and campaigns mostly wait for other clients, so their duration is left out of the load
+            // that is recorded for the caller.
             var waits = call.Request is null or LockRequest or CampaignRequest
                 || call.Stats.Name is "Observe" or "Watch";
             elapsed -= caller.Usage.Delay;

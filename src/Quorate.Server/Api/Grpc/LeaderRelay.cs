@@ -91,9 +91,9 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
         }
     }
 
-    // Verifies that the leader is at a URL: a published URL such as localhost:2379 may lead to a different node on this
-    // machine, which must not get the credentials. The check calls AuthStatus, which needs no credentials and fails at
-    // a member that would forward the call again.
+    // Whether the node behind this channel really is the leader. A published URL such as localhost:2379 may reach a
+    // different node, which must not get the caller's credentials. AuthStatus is used because it needs no credentials.
+    // It also fails on a member that would forward the call again.
     private async Task<bool> LeadsAsync(GrpcChannel channel, CallOptions options)
     {
         try

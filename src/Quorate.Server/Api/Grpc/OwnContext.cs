@@ -3,7 +3,10 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>A call that has not come through the gRPC package, and so has no <c>HttpContext</c>.</summary>
+/// <summary>
+/// The context of an in-process or fast-path call. Such a call bypasses Grpc.AspNetCore, so it has no
+/// <c>HttpContext</c>.
+/// </summary>
 internal abstract class OwnContext : ServerCallContext
 {
     /// <summary>The status of a call whose deadline has expired.</summary>

@@ -33,8 +33,8 @@ internal sealed class RangeReads(
             new(query.Key, query.RangeEnd), options.Caller, options.Caller.Usage.BodyBytes, options.Deadline.Elapsed);
     }
 
-    // A failure before anything is sent becomes an error response. A later one ends the response early, as the size
-    // limit does, and the body gives the reason.
+    // If reading fails before anything is sent, the client gets an error response. If it fails later, the result is
+    // truncated, as it is at the size limit, and the end of the body reports the error.
     private async Task SendAsync(
         HttpContext http, RangeParameters asked, RangeQuery query, RangeReading range, MemoryReservation? memory)
     {

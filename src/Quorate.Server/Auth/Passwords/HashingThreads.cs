@@ -31,7 +31,7 @@ internal static partial class HashingThreads
     public static bool IsCurrent => _isCurrent;
 
     /// <summary>Queues work and waits for it. The caller continues on the thread pool.</summary>
-    /// <param name="address">The client's address; null in this process.</param>
+    /// <param name="address">The client's address; null for an in-process caller.</param>
     /// <param name="user">The user that the work is for.</param>
     /// <param name="work">The work.</param>
     /// <param name="isLowPriority">Decides, when the work starts, whether it runs slowly, at a low priority.</param>
@@ -84,7 +84,7 @@ internal static partial class HashingThreads
         Job job;
         lock (Gate)
         {
-            // The queue can be empty, if a job was cancelled after the pool had already started this call for it.
+            // No job may be left: a job can be cancelled after the pool has already started the RunNext call for it.
             if (Waiting.Count == 0)
             {
                 return;
@@ -100,8 +100,8 @@ internal static partial class HashingThreads
             return;
         }
 
-        // Hash on a temporary thread, because on Linux a thread that lowers its priority cannot raise it again.
-        // Complete the job on the current thread: completion may start a pool thread, which would inherit the low
+        // Hash on a temporary thread, because on Linux a thread that lowers its priority cannot raise it again. Do not
+        // complete the job on that thread: completion may start a thread-pool thread, which would inherit the low
         // priority.
         var startedAt = Stopwatch.GetTimestamp();
         var thread = new Thread(() =>

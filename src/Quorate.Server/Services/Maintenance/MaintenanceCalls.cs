@@ -14,7 +14,7 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
     /// <summary>The only valid downgrade target: the previous minor version.</summary>
     public static readonly Version DowngradeTarget = new(ApiVersion.Major, ApiVersion.Minor - 1, 0);
 
-    /// <summary>Opens this member's state for a backup. It needs no quorum, since there may be none.</summary>
+    /// <summary>Opens this member's state for a backup. This works even if the cluster has lost its quorum.</summary>
     public async ValueTask<Outcome<OpenBackup>> OpenBackupAsync(CallOptions options)
     {
         var error = await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone)

@@ -11,7 +11,8 @@ internal sealed record Http2Handlers(
     RequestDelegate Answer, Func<RequestHead, IDirectMethod?> FindDirect, ILogger Logger)
 {
     /// <summary>
-    /// The queue to which a busy connection defers the node loop's next iteration; null to run it at once.
+    /// The queue of deferred node loop iterations. A busy connection defers the next iteration, so that requests from
+    /// several connections are handled in one batch. If null, iterations are not deferred.
     /// </summary>
     public SocketThreadQueue? Turns { get; } = SocketThreadQueue.Shared;
 

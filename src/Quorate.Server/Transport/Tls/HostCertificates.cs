@@ -14,7 +14,10 @@ internal sealed class HostCertificates(NodeTls tls)
     // Caches the result by certificate object, which all requests of one connection share.
     private readonly ConditionalWeakTable<X509Certificate2, Task<VerifiedCertificate?>> _verified = [];
 
-    /// <summary>Sets the <see cref="VerifiedCertificate"/> feature of a request, if it has one.</summary>
+    /// <summary>
+    /// Verifies the request's client certificate, if any, and stores the result as the request's
+    /// <see cref="VerifiedCertificate"/> feature.
+    /// </summary>
     public async ValueTask IdentifyAsync(HttpContext http)
     {
         if (tls.RequestsCertificates && http.Connection.ClientCertificate is { } certificate)

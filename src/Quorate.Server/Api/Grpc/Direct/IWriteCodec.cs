@@ -5,12 +5,16 @@ using Quorate.Server.Api.Grpc.Marshalling;
 namespace Quorate.Server.Api.Grpc.Direct;
 
 /// <summary>
-/// Decodes the usual requests of a write method and encodes their responses, without message objects. It gives the same
-/// commands and bytes as protobuf with <see cref="KvRequests"/> and <see cref="KvResponses"/>, which handle the rest.
+/// The fast path of a write method: decodes common requests and encodes their responses without protobuf message
+/// objects. Other requests go through <see cref="KvRequests"/> and <see cref="KvResponses"/>. Both paths produce the
+/// same commands and response bytes.
 /// </summary>
 internal interface IWriteCodec<out TResponse>
 {
-    /// <summary>Decodes a request into a command that refers to its bytes; null if it is unusual or invalid.</summary>
+    /// <summary>
+    /// Decodes a request into a command, without copying the request's bytes. Returns null if the request is invalid or
+    /// the fast path does not support it.
+    /// </summary>
     Command? Decode(FieldReader fields);
 
     /// <summary>Whether a decoded command is cheap enough for an I/O thread.</summary>
