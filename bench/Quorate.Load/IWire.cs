@@ -30,7 +30,7 @@ internal interface IWire
 /// <summary>How a request ended.</summary>
 internal enum AnswerKind : byte
 {
-    /// <summary>No request has ended.</summary>
+    /// <summary>The frame that was parsed did not complete a request.</summary>
     None,
 
     Done,

@@ -113,7 +113,7 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// <summary>Moves to the next change; false after the last one.</summary>
     public bool MoveNext()
     {
-        // Skip a version that was overwritten within its own revision, if the store is compacted at that revision.
+        // Skip versions that a compaction at _oldest discards. One exists if that revision wrote the same key twice.
         do
         {
             _record = _found is null ? _scan.Next() : _nextFound < _found.Count ? (Record*)_found[_nextFound++] : null;

@@ -31,7 +31,7 @@ public abstract class ReplicatedTable
     /// <exception cref="StateFormatException">The row breaks a rule of the table.</exception>
     internal abstract ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits);
 
-    /// <summary>Whether the table applies commands of this kind by itself.</summary>
+    /// <summary>Whether this table's <c>Apply</c> method handles commands of the given kind.</summary>
     internal virtual bool Applies(byte kind) => false;
 
     /// <summary>The feature level that introduces one of this table's command kinds.</summary>

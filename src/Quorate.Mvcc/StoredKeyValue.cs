@@ -5,7 +5,9 @@ namespace Quorate.Mvcc;
 /// <summary>One version of one key, not copied. Its bytes are valid only during the call that receives it.</summary>
 public readonly ref struct StoredKeyValue
 {
-    /// <summary>The version in a record. Unlike an initializer, this needs no temporary copy.</summary>
+    /// <summary>
+    /// Creates an instance from a stored record. An object initializer would need a temporary copy of the struct.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal unsafe StoredKeyValue(Record* record, ReadOnlySpan<byte> value, int unreadLength)
     {
@@ -40,7 +42,7 @@ public readonly ref struct StoredKeyValue
     /// <summary>The length of a value that was left out; see <see cref="ValueUse"/>.</summary>
     internal int UnreadLength { get; init; }
 
-    /// <summary>Wraps a copy, without copying it again.</summary>
+    /// <summary>Creates an instance that refers to the bytes of a <c>KeyValue</c> without copying them.</summary>
     public static StoredKeyValue Of(in KeyValue copy) => new()
     {
         Key = copy.Key.Span,

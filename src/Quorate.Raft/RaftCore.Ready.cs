@@ -98,8 +98,8 @@ public sealed partial class RaftCore
     /// </summary>
     private LogIndex AnswerableIndex(RoleState.Follower follower) => LogIndex.Min(follower.Matched, _writes.Handed);
 
-    // Sends one response for all appends accepted since the last Ready. If some of their entries are submitted to the
-    // disk only later, it then sends another response.
+    // Sends one response for all appends accepted since the last Ready. It covers only the entries already submitted to
+    // the disk. A later call acknowledges the others once they are submitted too.
     private void AnswerAppends()
     {
         if (_role is not RoleState.Follower follower || follower.Following == NodeId.None)
@@ -126,7 +126,8 @@ public sealed partial class RaftCore
         }
     }
 
-    // Votes and rejections are based on the whole log, so they wait until all of it has been submitted to the disk.
+    // Moves the held messages, such as votes and rejections, into the next Ready. They depend on the whole log, so this
+    // happens only once every entry has been submitted to the disk.
     private void ReleaseHeld()
     {
         if (_writes.Handed < _log.LastIndex)

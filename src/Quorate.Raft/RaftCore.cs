@@ -13,8 +13,8 @@ public sealed partial class RaftCore
     private readonly WritesInFlight _writes;
     private readonly ForwardMemory _forwards = new();
 
-    // Detects duplicates of forwarded membership changes. They are tracked apart from other proposals, because they are
-    // queued and so may arrive out of sequence with them.
+    // Detects duplicates of forwarded membership changes. Such a change waits in a queue, where later commands may
+    // overtake it, so it cannot share the commands' duplicate detection.
     private readonly ForwardMemory _forwardedChanges = new();
     private readonly List<Message> _held = [];
     private readonly EntryId _lastHeld;
@@ -32,7 +32,8 @@ public sealed partial class RaftCore
     private ulong _termSince = 1;
     private bool _isTimeoutTold;
 
-    // Why there seems to be no leader, which shortens the election timeout; null for the normal timeout.
+    // The reason for using a shortened election timeout: this member has just started, or the leader's process has
+    // exited. Null if the normal timeout applies.
     private ElectionCause? _haste;
 
     // The former leader whose process was reported gone. Elections do not wait for its vote.
@@ -124,8 +125,8 @@ public sealed partial class RaftCore
                 TickLeader(leader);
                 break;
 
-            // A candidate's timer starts only when its requests are sent, so a slow disk does not cause a second
-            // campaign.
+            // A candidate's election timer does not run while its vote requests wait for an fsync. Otherwise, a slow
+            // disk could make it time out and start a second election.
             case RoleState.Candidate { IsReleased: false }:
                 break;
 

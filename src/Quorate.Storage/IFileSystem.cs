@@ -1,15 +1,15 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// The disk as Storage sees it: synchronous, and every call may throw <see cref="StorageException"/>. What was not
-/// synced, names included, may be lost or torn by a crash. <see cref="RealFileSystem"/> is the disk,
-/// <see cref="MemoryFileSystem"/> keeps nothing; the simulator has its own.
+/// The storage layer's file system abstraction. Calls are synchronous and may throw <see cref="StorageException"/>. A
+/// crash may lose or tear anything that was not synced, including directory entries. <see cref="RealFileSystem"/> uses
+/// the disk, <see cref="MemoryFileSystem"/> uses memory, and the simulator has its own implementation.
 /// </summary>
 public interface IFileSystem
 {
     /// <summary>
-    /// Makes a directory that only its owner may enter (mode 0700 on Unix); its name is durable then. Fine if it
-    /// exists.
+    /// Creates a directory that only its owner may access (mode 0700 on Unix), and makes its directory entry durable.
+    /// It is not an error if the directory already exists.
     /// </summary>
     void CreateDirectory(string path);
 
@@ -37,7 +37,10 @@ public interface IFileSystem
     /// <summary>Makes the names in a directory durable.</summary>
     void SyncDirectory(string path);
 
-    /// <summary>Locks a file (made if need be) until disposed or the process ends; null when it is taken.</summary>
+    /// <summary>
+    /// Locks a file, creating it if necessary, until the result is disposed or the process exits. Returns null if the
+    /// file is already locked.
+    /// </summary>
     /// <exception cref="StorageException">The file system does not provide locks.</exception>
     IDisposable? TryLock(string path);
 }
@@ -45,7 +48,7 @@ public interface IFileSystem
 /// <summary>A file system that may support hard links, which let a checkpoint keep a WAL file.</summary>
 internal interface ILinkingFileSystem
 {
-    /// <summary>Whether the other members may be called on this operating system.</summary>
+    /// <summary>Whether this operating system supports <c>Allocate</c> and <c>Link</c>.</summary>
     bool IsSupported => true;
 
     /// <summary>Creates a file that reads as zeros, and reserves its disk space without writing it.</summary>

@@ -103,7 +103,7 @@ public sealed class LogArena
         var kept = first <= First ? 0 : (int)(first - First);
         for (var position = kept; position < _count; position++)
         {
-            // This chunk's live records now end before the truncation point. A chunk without any may be freed.
+            // Lower the chunk's last index to exclude the removed records, so that they do not prevent freeing it.
             PlaceAt(position).Chunk.LastIndex = kept == 0 ? LogIndex.Zero : first.Previous;
             PlaceAt(position) = default;
         }
@@ -146,7 +146,10 @@ public sealed class LogArena
         Release(_options.CacheBytes);
     }
 
-    /// <summary>Drops the cache for slow peers and the free chunks. Records that are still needed stay.</summary>
+    /// <summary>
+    /// Frees memory by dropping unused chunks and the records that are only cached for slow peers. Records that are
+    /// still needed are kept.
+    /// </summary>
     internal void Shrink()
     {
         Release(cacheBytes: 0);
@@ -244,7 +247,9 @@ public sealed class LogArena
     }
 }
 
-/// <summary>One block of pinned memory, with the watermarks that decide when it can be freed.</summary>
+/// <summary>
+/// One block of pinned memory. Its last log index, write and apply batch determine when it can be freed.
+/// </summary>
 internal sealed class ArenaChunk(byte[] bytes)
 {
     public byte[] Bytes { get; } = bytes;

@@ -3,7 +3,9 @@ using static Quorate.Raft.Tests.Cluster.Solo;
 
 namespace Quorate.Raft.Tests;
 
-/// <summary>Startup, limits and hints, which the scenarios and the thesis tests do not cover.</summary>
+/// <summary>
+/// Tests of the Raft core that the scenarios and the thesis tests do not cover, such as startup and limits.
+/// </summary>
 public class CoreTests
 {
     private static readonly ClusterConfig Three = new([N1, N2, N3]);

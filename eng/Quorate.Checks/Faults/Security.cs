@@ -143,7 +143,8 @@ internal sealed class Security(CheckContext context) : ICheck
         return await fresh.IssueAsync();
     }
 
-    // For two seconds no key matches its certificate, as when an operator copies the files one by one.
+    // Replaces the private keys, and two seconds later the certificates. In between they do not match, as when an
+    // operator copies the files one by one.
     private async Task InstallAsync(Certificates source, Action<string, string> replace)
     {
         foreach (var stem in Certificates.Stems)
@@ -220,7 +221,8 @@ internal sealed class Security(CheckContext context) : ICheck
         var raging = storm.RunAsync(stop.Token);
         var (processor, clock) = (Cluster.ProcessorTime, Stopwatch.StartNew());
 
-        // Nodes cache verified passwords. The guest has not logged in yet, so each node must hash its password once.
+        // Log in as the guest, whose password no node has cached yet, so that the timing includes hashing it once on
+        // each node.
         var logins = TimeLoginsAsync(Accounts.Guest, length);
         var stormy = await MeasureAsync(length);
         var stormyLogins = await logins;

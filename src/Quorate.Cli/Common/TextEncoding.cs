@@ -13,7 +13,7 @@ internal static class TextEncoding
 
     public const char ByteOrderMark = '\uFEFF';
 
-    /// <summary>The error message for invalid text, to follow "line N".</summary>
+    /// <summary>The end of the error message for invalid text. The caller puts "line N" before it.</summary>
     public const string NotUtf8 = "is not valid UTF-8; save the file as UTF-8";
 
     /// <summary>The encoding of a text that starts with these bytes.</summary>

@@ -12,7 +12,8 @@ namespace Quorate.Cli.Shell;
 /// </summary>
 internal sealed class NodeFlags
 {
-    // This flag is valid without a node too, because it also controls the shell's own warnings and stack traces.
+    // This flag is accepted even if the shell runs no node, because it also controls the shell's own warnings and stack
+    // traces.
     private const string LogLevel = "log-level";
 
     // The shell's help lists these flags. The help of serve lists the others.

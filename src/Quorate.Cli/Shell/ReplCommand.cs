@@ -14,7 +14,9 @@ internal abstract class ReplCommand
     /// <summary>The preformatted text that <c>help</c> prints below the usage.</summary>
     public abstract string Details { get; }
 
-    /// <summary>Usage examples that work in both text and hexadecimal notation.</summary>
+    /// <summary>
+    /// Usage examples. They must work whether the shell reads keys and values as text or as hexadecimal.
+    /// </summary>
     public virtual string Examples => Syntax.Name;
 
     /// <summary>The command's name and aliases.</summary>

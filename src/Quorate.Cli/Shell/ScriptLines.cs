@@ -24,7 +24,8 @@ internal sealed class ScriptLines(LineReader reader, string name) : IReplLines
         }
         catch (CommandException e)
         {
-            // The reader has dropped some lines, so the ones after them must not run.
+            // The reader dropped the invalid line and the lines buffered with it. End the script here, so that it does
+            // not continue with commands missing.
             _isUnreadable = true;
             throw new CommandException(name.Length > 0 ? $"{name}: {e.Message}" : e.Message);
         }

@@ -48,7 +48,9 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     /// <summary>The server's error string, in etcd's format; null if the transport failed.</summary>
     public string? ServerMessage => IsByServer(Cause) ? Cause.Status.Detail : null;
 
-    /// <summary>Replaces the transport's message if the client closed the connection itself.</summary>
+    /// <summary>
+    /// If the client closed the connection itself, the reason. It is shown instead of the transport's error message.
+    /// </summary>
     public string? Explanation { get; init; }
 
     /// <summary>The most readable message available.</summary>

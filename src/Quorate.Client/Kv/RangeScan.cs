@@ -5,7 +5,10 @@ using Quorate.Protocol;
 
 namespace Quorate.Client;
 
-/// <summary>Streams a range at one revision. It can resume after the last key at any endpoint.</summary>
+/// <summary>
+/// Streams a key range at one revision. If interrupted, the scan can continue on any endpoint, starting after the last
+/// key received.
+/// </summary>
 /// <param name="rest">The request for the remaining keys.</param>
 internal sealed class RangeScan(RangeRequest rest) : IDisposable
 {

@@ -35,8 +35,9 @@ public sealed record WatchOptions
     public bool TellCreated { get; init; }
 
     /// <summary>
-    /// Whether a lost connection fails the watch with a compaction error, so that its reader reloads the keys. Resuming
-    /// could miss a restore from a backup, which is not always visible in the cluster ID or the revision.
+    /// Whether a lost connection ends the watch with a compaction error instead of resuming it. The error makes the
+    /// consumer reload the keys. A resumed watch might not notice that the cluster was restored from a backup, because
+    /// the cluster ID and the revision do not always reveal a restore.
     /// </summary>
     internal bool DetectsRollback { get; init; }
 }

@@ -12,8 +12,8 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ListenerTimeout = TimeSpan.FromSeconds(10);
 
-    // How often all keys are read again. This bounds how long a broken watch goes unnoticed, for example behind a proxy
-    // that hides a restore.
+    // How often all keys are read again. This limits how long settings stay stale if the watch fails silently, for
+    // example when a proxy hides that the cluster was restored from a backup.
     private static readonly TimeSpan ResyncInterval = TimeSpan.FromSeconds(30);
 
     private readonly QuorateConfigurationSource _source;

@@ -3,8 +3,9 @@ using System.Buffers;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Reads a checkpoint as a snapshot, in the format that members exchange (docs/format/state.md). The bytes are those of
-/// a <see cref="StateSnapshot"/> at the same index. It holds one segment's index at a time, and verifies each value.
+/// Converts a checkpoint to the snapshot format that members exchange (docs/format/state.md). The output is identical
+/// to a <see cref="StateSnapshot"/> taken at the same log index. Only one segment file's index is in memory at a time,
+/// and every value is verified.
 /// </summary>
 internal sealed class CheckpointExport : IDisposable
 {

@@ -6,10 +6,13 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal static class DiffListing
 {
-    // Comparing two values may read the disk, so it counts as many visits.
+    // The work for one page is measured in key visits. Comparing two values may read the disk, so a comparison is
+    // charged VisitsPerRead visits, plus one for every BytesPerVisit bytes.
     private const int VisitsPerRead = 64, BytesPerVisit = 256;
 
-    /// <summary>Selects a page. The caller must be allowed to read all keys of the query.</summary>
+    /// <summary>
+    /// Selects one page of the differing keys. The user must have read permission for the query's whole key range.
+    /// </summary>
     public static VersionSelection Select(ReadView view, HistoryQuery query, long nowMs)
     {
         var (keys, first, second) = (query.Keys, query.From, query.To);

@@ -6,7 +6,8 @@ internal sealed unsafe class ReverseScan
     private readonly RecordSequence _records;
     private readonly (long, uint) _end;
 
-    // Records can only be read forward, so those of each chunk part are pushed here and then popped in reverse.
+    // Records can only be read forward, so the scan pushes one contiguous run of them at a time onto this stack, and
+    // pops them newest first.
     private readonly Stack<nint> _listed = new();
     private int _partsLeft;
 

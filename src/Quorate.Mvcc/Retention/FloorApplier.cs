@@ -112,13 +112,14 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
             return ApplyError.TooManyPurges;
         }
 
-        // Record the purge even if it discards no history, because already compacted versions may still be on disk.
+        // Record the purge even if it compacts nothing new, because it must also remove versions that were compacted
+        // earlier but may still be on disk.
         batch.RaiseFloors(table.WithPurge(), compact);
         return ApplyError.None;
     }
 
-    // Finds the lowest revision to compact these keys to so that only their current versions remain. A tombstone in the
-    // store's newest revision also remains, but it holds no value.
+    // Finds the lowest compact revision that leaves only the current version of each of these keys. The result cannot
+    // exceed the store's newest revision, so a tombstone in that revision survives, but it holds no value.
     private long FindPurgeFloor(KeySpan keys)
     {
         var history = new KeptKeys(batch.Reader, batch.Floors);
@@ -157,8 +158,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         return seconds;
     }
 
-    // Pairs a revision to compact to with its timestamp. The timestamp cannot be looked up later, because the
-    // revision's records may belong to other keys and be compacted.
+    // Returns a new compact revision for a key range, together with its timestamp. The timestamp is saved now because
+    // it is read from a record, which may belong to another key range and be compacted away later.
     private FloorRange FloorAt(long revision)
     {
         var (floors, scan) = (batch.Floors, RecordScan.From(batch.Records, revision));

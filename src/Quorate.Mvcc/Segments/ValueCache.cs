@@ -5,8 +5,9 @@ using System.Runtime.InteropServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Values that were recently read from segment files, by row number. It saves a system call for each of them. A ring
-/// of native memory that any thread reads and writes without a lock; new entries overwrite the oldest.
+/// Caches values that were recently read from segment files, so that reading one again needs no system call. The cache
+/// key is the row number, which identifies a stored value. The cache is a lock-free ring buffer in native memory that
+/// any thread may use; new entries overwrite the oldest.
 /// </summary>
 /// <remarks>
 /// A row's value never changes, so nothing is ever invalidated. A reader copies an entry, checks that the ring has not
@@ -17,7 +18,7 @@ internal sealed unsafe class ValueCache : IDisposable
     private const int BytesPerSlot = 256;
     private const int LargestValueBytes = 128 << 10;
 
-    // No entry may occupy more than 1/Shares of the ring.
+    // One cache entry may occupy at most the size of the ring buffer divided by this number.
     private const int Shares = 16;
 
     private readonly long _size;
@@ -34,7 +35,7 @@ internal sealed unsafe class ValueCache : IDisposable
         _ring = (byte*)NativeMemory.Alloc((nuint)_size);
     }
 
-    /// <summary>The size of the ring.</summary>
+    /// <summary>The capacity of the cache's ring buffer in bytes.</summary>
     public long Bytes => _size;
 
     /// <summary>How much can still be added before the first entry is overwritten.</summary>
@@ -43,7 +44,10 @@ internal sealed unsafe class ValueCache : IDisposable
     /// <summary>Whether a value is here, and not about to be overwritten.</summary>
     public bool Contains(long row) => Find(row, _size - (_size / Shares), out _) is not null;
 
-    /// <summary>Copies a value. On false, <paramref name="target"/> is undefined.</summary>
+    /// <summary>
+    /// Copies a cached value. Returns false on a cache miss, and the content of <paramref name="target"/> is then
+    /// undefined.
+    /// </summary>
     public bool TryRead(long row, uint checksum, Span<byte> target)
     {
         var value = Find(row, _size, out var position);
@@ -57,7 +61,9 @@ internal sealed unsafe class ValueCache : IDisposable
         return Volatile.Read(ref _head) - position <= _size && StateFormat.Checksum(0, target) == checksum;
     }
 
-    /// <summary>Adds a value, unless it is too large. It need not be verified yet.</summary>
+    /// <summary>
+    /// Adds a value, unless it is too large. The caller need not verify its checksum, because every read does.
+    /// </summary>
     public void Add(long row, ReadOnlySpan<byte> value)
     {
         var bytes = (value.Length + (2L * sizeof(long)) - 1) & -sizeof(long);
@@ -87,7 +93,8 @@ internal sealed unsafe class ValueCache : IDisposable
         NativeMemory.Free(_ring);
     }
 
-    // Concurrent writers may tear a slot, so the ring entry also stores its row number for the reader to check.
+    // Concurrent writers may leave a slot with the row number of one value and the position of another. TryRead detects
+    // this by checking the row number that is stored just before the value.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private byte* Find(long row, long ageMax, out long position)
     {

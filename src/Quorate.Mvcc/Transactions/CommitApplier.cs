@@ -22,8 +22,8 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
                 : CheckLimits()?.ToResult() ?? new ApplyResult { Deleted = Write() };
         }
 
-        // A commit blocked by another transaction's reservation will be retried, so it keeps its own reservation and
-        // compaction pin.
+        // The transaction is over, so release its key reservation and its hold on compaction. Keep both if another
+        // transaction's reservation blocked the commit, because the commit will then be retried.
         if (commit.TransactionId != 0 && result.Error != ApplyError.Reserved)
         {
             batch.Replace(batch.Tables.Claims.Without(new ReleaseCommand(commit.TransactionId)));

@@ -104,7 +104,10 @@ internal ref struct PeerReader(ReadOnlySpan<byte> source)
 
     public ProposalId Proposal() => new(Node(), U64(), U64());
 
-    /// <summary>Text of <paramref name="bytesMin"/> to <paramref name="bytesMax"/> bytes, fit for a log line.</summary>
+    /// <summary>
+    /// Reads a UTF-8 string of <paramref name="bytesMin"/> to <paramref name="bytesMax"/> bytes. Control characters
+    /// fail the read, so the result is safe to log.
+    /// </summary>
     public string String(int bytesMin, int bytesMax)
     {
         int count = U16();

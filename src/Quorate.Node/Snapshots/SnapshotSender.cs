@@ -82,8 +82,9 @@ internal sealed class SnapshotSender(
         }
         catch (StorageException fault)
         {
-            // The leader keeps offering this snapshot until a new checkpoint replaces it. Only a damaged snapshot file
-            // is set aside here; a segment file has already reported its own damage.
+            // If the snapshot file is damaged, rename it to *.damaged. A segment file needs nothing here, because it
+            // has already reported its own damage. The leader keeps offering this snapshot until a new checkpoint
+            // replaces it.
             if (fault.Path.EndsWith(SnapshotFormat.Extension, StringComparison.Ordinal))
             {
                 store.Snapshots.SetAside(transfer.Id.Last, fault);
@@ -91,8 +92,8 @@ internal sealed class SnapshotSender(
 
             End(transfer, succeeded: false);
 
-            // Request a new checkpoint unless a segment is damaged. In that case the repairer requests one as soon as a
-            // checkpoint can fix the damage.
+            // Request a new checkpoint to replace the unreadable snapshot. If the cause is a damaged segment, leave
+            // that to the repairer, which waits until a checkpoint can fix the damage.
             if (!store.Segments.Damaged.Any(file => file.Path == fault.Path))
             {
                 damaged();
@@ -116,7 +117,7 @@ internal sealed class SnapshotSender(
     {
         if (transfer.Source is null && store.Segments.Damaged.Any(static file => file.Damage == SegmentDamage.Value))
         {
-            // The transfer would fail at the damaged value, so it waits for the repair.
+            // A segment file has a damaged value, which would fail the transfer. Do not start until it is repaired.
             transfer.Blocked = true;
             return;
         }

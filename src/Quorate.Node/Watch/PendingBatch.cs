@@ -24,8 +24,8 @@ internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, lon
     public long Bytes { get; } = events.Sum(change => change.SizeFor(watcher));
 
     /// <summary>
-    /// Whether this batch is for a watcher that is catching up alone. The owner's other lagging watchers wait until the
-    /// batch is loaded.
+    /// Whether the watcher is reading past events on its own to catch up. Other lagging watchers with the same receiver
+    /// (<c>IWatchOwner</c>) wait until this batch's values are loaded.
     /// </summary>
     public bool IsCatchUp { get; } = watcher.Index is null;
 

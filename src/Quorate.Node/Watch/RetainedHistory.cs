@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Keeps compacted history readable for a short time, for watchers that have not received it yet. A member that has
-/// fallen behind applies writes and their compaction together, before even the fastest watcher can see the writes.
+/// Keeps compacted history readable for a short time, for watchers that have not received it yet. Even a fast watcher
+/// needs this: a lagging member may apply writes and their compaction together, before any event is sent.
 /// </summary>
 /// <remarks>
 /// Each view was opened after a compaction was applied and before its space was reclaimed, so it still has the records

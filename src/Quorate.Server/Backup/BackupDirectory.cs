@@ -36,7 +36,7 @@ internal sealed class BackupDirectory(string path) : IBackupDestination
 
     public string PathOf(string name) => Path.Combine(path, name);
 
-    // Another member may delete a file while it is being listed.
+    // Checks file.Exists, because another member that shares the directory may delete a file during the listing.
     public IReadOnlyList<StoredFile> List(CancellationToken cancellationToken) =>
     [
         .. from file in new DirectoryInfo(path).EnumerateFiles()

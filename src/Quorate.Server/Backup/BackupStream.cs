@@ -32,7 +32,7 @@ internal static class BackupStream
         }
     }
 
-    // The function's argument is true if only the lengths of the entries are needed.
+    // buckets(false) returns the data to write. buckets(true) need only give the entries' lengths, for the file layout.
     private static IEnumerable<(byte[] Bytes, long Remaining)> Of(Func<bool, BoltBucket[]> buckets)
     {
         var file = new BoltWriter(buckets(false), buckets(true));

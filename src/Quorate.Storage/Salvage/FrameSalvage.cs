@@ -45,7 +45,8 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
                 var frame = ReadRecords(header);
                 yield return frame;
 
-                // Skip only over an intact frame, because later frames may have been written into a torn one's space.
+                // Jump to the end of an intact frame. Keep scanning inside a damaged one, because later frames may have
+                // been written over a torn write.
                 at += frame.DamagedAt is null ? header.Size - segment.Block : 0;
             }
         }
@@ -57,7 +58,8 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
         return files.Read(file, 0, (int)Math.Clamp(length, SegmentHeader.Bytes, Array.MaxLength));
     }
 
-    // Tries a correction only if the segment id or the offset field matches: one damaged byte cannot affect both.
+    // Tries to repair one damaged byte in a frame header. One byte cannot corrupt both the segment id and the offset
+    // field, so a position where neither has its expected value is skipped.
     private bool TryCorrectHeader(int at) =>
         (BinaryPrimitives.ReadUInt64LittleEndian(_bytes.AsSpan(at + SegmentIdOffset)) == id
             || BinaryPrimitives.ReadInt64LittleEndian(_bytes.AsSpan(at + PositionOffset)) == at)
@@ -112,7 +114,8 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
         return at;
     }
 
-    // A recycled segment holds valid records of earlier frames, which have other indexes.
+    // Reads a record, or returns null if it is invalid or does not belong to this frame. The index is checked because a
+    // recycled segment still holds old records with valid checksums.
     private SalvagedRecord? Read(FrameHeader header, int at, int end)
     {
         var bytes = _bytes.AsSpan(at..end);

@@ -41,7 +41,8 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
     public int Pins { get; set; }
 
     /// <summary>
-    /// Whether damage was found, so that it is removed as soon as possible. Guarded by the lock of <c>LogSegments</c>.
+    /// Whether the segment is known to be damaged. A damaged segment is removed as soon as possible. Guarded by the
+    /// lock of <c>LogSegments</c>.
     /// </summary>
     public bool IsDamaged { get; set; }
 
@@ -74,7 +75,9 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
 /// </param>
 internal readonly record struct SegmentForm(int Block, bool Recycled)
 {
-    /// <summary>Whether a checkpoint may keep the file through a hard link. Such a file was not zeroed first.</summary>
+    /// <summary>
+    /// Whether a checkpoint may keep the file through a hard link. Such a file is preallocated without writing zeros.
+    /// </summary>
     public bool IsLinkable { get; init; }
 }
 
@@ -115,7 +118,8 @@ internal static class SegmentHeader
             throw new DamageException(path, 0, "invalid log segment header");
         }
 
-        // All versions have the checksum in the same place, so a corrupt version field is reported as damage.
+        // Verify the checksum first, so that a corrupt version field is reported as damage, not as an unsupported
+        // format. The checksum has the same offset in every format version.
         if (Crc32C.Of(bytes[..ChecksumOffset]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]))
         {
             throw new DamageException(path, 0, "segment header checksum mismatch");

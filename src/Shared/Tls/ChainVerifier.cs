@@ -7,15 +7,16 @@ namespace Shared;
 
 /// <summary>
 /// Verifies a certificate as Go does: it is accepted if any path to any trusted certificate is valid.
-/// <see cref="X509Chain"/> checks signatures and constraints, but it builds only one path, so after a failure it gets
-/// the certificates of each candidate path in turn. Nothing is downloaded.
+/// <see cref="X509Chain"/> checks signatures and constraints, but builds only one path. If that path fails, this class
+/// finds the other candidate paths and has <c>X509Chain</c> check each one. Nothing is downloaded.
 /// </summary>
 /// <param name="trusted">The trust anchors, which need not be roots; null for those of the system.</param>
 /// <param name="usages">The extended key usages that the path must allow.</param>
 /// <param name="now">The current time.</param>
 internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[] usages, DateTimeOffset now)
 {
-    // Limits the total length of the paths tried, because the remote side can send any intermediate certificates.
+    // Limits the combined length of all certificate paths tried. The remote side chooses the intermediate certificates,
+    // and could otherwise make the search very expensive.
     private const int SearchStepsMax = 100;
 
     private const X509ChainStatusFlags NoRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
@@ -126,8 +127,8 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
         var elements = chain.ChainElements.ToList();
         try
         {
-            // X509Chain accepts only self-signed trust anchors, so its result is used only with the system's trust
-            // store.
+            // Find the trust anchor in the chain. X509Chain trusts only self-signed anchors, but a configured one may
+            // be an intermediate CA, so look for those ourselves. Rely on X509Chain only for the system's trust store.
             var anchor = anchors is not null ? elements.FindIndex(element => IsAnchor(element.Certificate))
                 : chain.ChainStatus.Any(static status => (status.Status & NoRoot) != 0) ? -1
                 : elements.Count - 1;

@@ -2,7 +2,7 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Keys;
 
-/// <summary><c>watch</c>, at a real node.</summary>
+/// <summary>Runs the <c>watch</c> command against a real node.</summary>
 public sealed class WatchCommandTests : IAsyncLifetime
 {
     private readonly RealNode _node = new();

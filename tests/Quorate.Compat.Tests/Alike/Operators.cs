@@ -18,7 +18,9 @@ internal sealed class Operators(Side etcd, Side quorate, Findings findings, int 
     private readonly Random _random = new(seed);
     private int _urls;
 
-    /// <summary>Occasionally sends a request. Leaves no alarm raised.</summary>
+    /// <summary>
+    /// Occasionally sends a random administrative request. Any alarm that it raises is cleared again.
+    /// </summary>
     public Task SometimesAsync() => _random.Next(200) switch
     {
         0 => AlarmAsync(),
@@ -53,7 +55,8 @@ internal sealed class Operators(Side etcd, Side quorate, Findings findings, int 
                 0 => new MemberAddRequest { PeerURLs = { wrong } },
                 1 or 2 => new MemberAddRequest { PeerURLs = { url }, IsLearner = true },
 
-                // Never update the learner's URL: etcd 3.4 would clear its learner flag.
+                // Use a URL that is already taken, so that an update of the learner fails. If it succeeded, etcd 3.4
+                // would clear the learner flag.
                 3 => new MemberUpdateRequest { ID = id, PeerURLs = { self.PeerURLs } },
                 4 => new MemberPromoteRequest { ID = id },
                 5 or 6 => new MemberRemoveRequest { ID = id },

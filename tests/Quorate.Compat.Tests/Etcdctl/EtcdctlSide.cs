@@ -8,7 +8,8 @@ namespace Quorate.Compat.Tests.Etcdctl;
 /// <summary>One of the two clusters as etcdctl sees it.</summary>
 internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string form) : IDisposable
 {
-    // Transient errors: etcd rejects membership changes just after peers connect, and leaders change.
+    // Fragments of transient error messages. They occur during a leader change, or when etcd rejects a membership
+    // change because its peers have only just connected.
     private static readonly string[] Passing = ["unhealthy cluster", "not leader", "no leader endpoint", "too long"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("quorate-compat-").FullName;
@@ -84,7 +85,8 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
             .Replace("{begin}", (_begin + 1).ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal)
             .Replace("{revision}", side.Revision.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
 
-        // A snapshot comes from one member, and etcd 3.4 lists members from the queried member's local state.
+        // Use only the first endpoint for these commands. A snapshot comes from one member, and in etcd 3.4 the member
+        // list may depend on which member is asked.
         var asked = call.Command is "snapshot" or "member" ? urls.Take(1) : urls;
         var endpoints = string.Join(',', asked.Select(static url => new Uri(url).Authority));
 
@@ -99,7 +101,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
             await LookAtMembersAsync();
         }
 
-        // Parse the id of a newly granted lease from the output.
+        // The command may have granted a lease. Fetch its id from the server, so that it can be masked in the output.
         lease = lease == 0 ? (await side.ReadLeasesAsync()).FirstOrDefault() : lease;
         var output = run.Output.Replace(_folder, "FOLDER", StringComparison.Ordinal);
         var errors = run.Errors.Split('\n').Where(static line => !line.StartsWith('{'));

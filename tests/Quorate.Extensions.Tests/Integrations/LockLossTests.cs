@@ -15,7 +15,7 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
         new(node.Client, new() { LeaseDuration = Long.TimeToLive });
 
     [Fact]
-    public async Task A_holder_and_a_leader_notice_that_their_keys_are_deleted()
+    public async Task A_lock_holder_and_an_election_leader_are_notified_when_their_keys_are_deleted()
     {
         await using var held = await node.Client.Lock.AcquireAsync(_name, Long);
         var lost = held.Lost;
@@ -70,7 +70,7 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_lease_that_expires_before_its_response_arrives_is_replaced()
+    public async Task KeepNew_grants_another_lease_if_the_first_expires_before_the_grant_response_arrives()
     {
         await using var slow = new HeldResponses(node, "LeaseGrant");
         var before = (await node.Client.Lease.ListAsync()).Ids;
@@ -85,7 +85,7 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_call_that_is_canceled_before_its_response_arrives_removes_its_key_from_a_shared_lease()
+    public async Task TryAcquire_canceled_in_flight_deletes_its_lock_key_even_though_the_lease_stays_alive()
     {
         await using var slow = new HeldResponses(node, "Txn");
         await using var lease = await slow.Client.Lease.KeepNewAsync(Long.TimeToLive);

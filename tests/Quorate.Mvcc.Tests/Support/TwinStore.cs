@@ -54,7 +54,10 @@ internal sealed class TwinStore
         return new TwinAnswer(error, lines);
     }
 
-    /// <summary>All keys at a revision, in order. The newest includes what the running command has changed.</summary>
+    /// <summary>
+    /// Returns all keys at a revision, in order. The newest revision includes the changes that the current command has
+    /// made so far.
+    /// </summary>
     public SortedDictionary<string, TwinVersion> At(long revision)
     {
         var state = new SortedDictionary<string, TwinVersion>(StringComparer.Ordinal);
@@ -126,7 +129,7 @@ internal sealed class TwinStore
 
     private TwinVersion? Find(ReadOnlyMemory<byte> key) => Range(key, default, long.MaxValue).SingleOrDefault();
 
-    // Only a store that was never compacted accepts revision 0, because the compact revision starts at -1.
+    // Compacting to revision 0 succeeds only as the store's first compaction, while the compact revision is still -1.
     private ApplyError ApplyCompact(CompactCommand compact)
     {
         var revision = compact.Revision ?? Revision;

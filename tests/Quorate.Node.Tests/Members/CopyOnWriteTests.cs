@@ -41,7 +41,8 @@ public sealed class CopyOnWriteTests
         Assert.Equal(!restarts, node.Holds("stalled"));
     }
 
-    // This disk cannot bypass the page cache, so the node cannot verify that the last frame is durable.
+    // After the restart, the node cannot establish that its last WAL frame is durable: the full disk rejects a rewrite,
+    // and the test's disk does not support reads that bypass the page cache.
     [Fact]
     public void Single_node_rejects_linearizable_reads_while_a_full_disk_blocks_recovery_of_its_last_write()
     {
@@ -72,7 +73,8 @@ public sealed class CopyOnWriteTests
         leader.Pump(100);
         cluster.Network.Run();
 
-        // The follower writes the entry while it stops, so its acknowledgement is never sent.
+        // Let the follower accept the entry. It writes the entry only during the shutdown below, so it never sends the
+        // acknowledgement.
         follower.Host.PumpNode(100);
         _disk.IsFull = true;
         Restart(follower);

@@ -53,7 +53,7 @@ internal sealed class LeftDirectory(int number)
 
     public static string UrlOf(int number) => $"http://n{number}:2380";
 
-    /// <summary>Adds puts of keys named after their index, one in each of these terms.</summary>
+    /// <summary>Appends one put entry for each given term. The entry at log index N writes the key "kN".</summary>
     public LeftDirectory Puts(params ulong[] terms)
     {
         foreach (var term in terms)

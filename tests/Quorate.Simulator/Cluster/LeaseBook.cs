@@ -30,7 +30,8 @@ internal sealed class LeaseBook(SeedPlan plan, FaultTable table)
         var isRevoked = draw == 1 && plan.Has(FaultKind.LeaseRevoked);
         if (isRevoked)
         {
-            // Each lease is revoked only once, because only the lease ID identifies the request in the log.
+            // Forget the lease, so that it is never revoked twice. A revoke's log entry is identified only by the lease
+            // ID, so two revokes could not be told apart.
             table.Count(FaultKind.LeaseRevoked);
             _kept.Remove(lease);
         }

@@ -2,7 +2,7 @@ using Quorate.Node;
 
 namespace Quorate.Simulator;
 
-/// <summary>The network as one process of a node uses it.</summary>
+/// <summary>The simulated peer transport of one node process.</summary>
 internal sealed class SimTransport(SimNetwork network, int host, SimProcess process) : IPeerTransport
 {
     public int Host => host;
@@ -24,7 +24,7 @@ internal sealed class SimTransport(SimNetwork network, int host, SimProcess proc
         network.Dial(this, peerUrl, handler);
     }
 
-    /// <summary>Calls into the process, if it still lives.</summary>
+    /// <summary>Runs an action inside the simulated process, unless that process has exited.</summary>
     public void Tell(Action action)
     {
         if (process.IsAlive)

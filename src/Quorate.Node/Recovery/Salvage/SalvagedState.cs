@@ -8,8 +8,9 @@ namespace Quorate.Node;
 internal sealed record SalvagedState(StateMachine Machine, SalvageLosses Losses) : IDisposable
 {
     /// <summary>
-    /// The history for a backup, with the length of each value. A damaged version becomes a delete, so that no older
-    /// value takes its place. Uncertain keys are deleted in one extra revision, so they stay readable as history.
+    /// Lists the versions to back up, with the length of each value. A damaged version becomes a delete, so that no
+    /// older value takes its place. A key is uncertain if a lost change may have written it. Such keys are deleted in
+    /// one extra revision at the end, so their last known values stay readable at earlier revisions.
     /// </summary>
     /// <param name="keepsUncertain">Whether to leave out that extra revision.</param>
     /// <param name="isOutline">Whether to leave out the values.</param>
@@ -33,7 +34,7 @@ internal sealed record SalvagedState(StateMachine Machine, SalvageLosses Losses)
         }
     }
 
-    /// <summary>The number of keys that exist at the end of that history.</summary>
+    /// <summary>The number of keys that exist at the last revision that <c>ReadHistory</c> returns.</summary>
     public long CountKeys(bool keepsUncertain) => Machine.Stats.Keys
         - Losses.Lost.Count(static lost => lost.SupersededAt is null)
         - Losses.Uncertain.Count(key => !keepsUncertain && key.Revision is not null);

@@ -24,8 +24,8 @@ internal sealed class ClusterEvents(
     {
         using var timer = new PeriodicTimer(Interval, time);
 
-        // To predict whether the page's admin requests would be allowed, apply their host check here. This stream is a
-        // GET without an Origin, so it has not been through that check.
+        // The event tells the dashboard whether its admin requests would be allowed, which requires a trusted Host
+        // header. Check the header here, because a GET without an Origin, like this stream, skips that check.
         var isTrusted = BrowserRequests.HasTrustedHost(stream.Http.Request, access);
         var credentials = stream.Caller.Credentials;
         do

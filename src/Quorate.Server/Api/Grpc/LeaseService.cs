@@ -16,8 +16,8 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
     // What one renewal in progress is charged to the memory budget.
     private const int RenewalBytes = MemoryReservation.FreeBytes;
 
-    // The conditions for keeping a keep-alive stream open. The leader condition applies only if the client sent the
-    // hasleader header; that client then learns early that it must renew at another member.
+    // A keep-alive stream stays open only while this node is a member. If the client sent the hasleader header, the
+    // node must also have a leader, so that the client learns early that it must renew at another member.
     private const StreamNeeds KeepAliveNeeds = StreamNeeds.Membership | StreamNeeds.SteadyLeader;
 
     /// <inheritdoc/>

@@ -5,7 +5,7 @@ using V1 = Quorate.Protocol.V1;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>How a user's request rate applies to each RPC.</summary>
+/// <summary>Decides whether an RPC that exceeds its user's rate limit is rejected, delayed or exempt.</summary>
 internal static class RpcRates
 {
     public static OverRate Of(in GrpcEdge.Call call) => ((call.Request as RequestBytes)?.Message ?? call.Request) switch

@@ -281,8 +281,8 @@ internal static class SettingTable
             (o, v) => o.Client = o.Client with { LeaderTimeout = v }, o => o.Client.LeaderTimeout),
     ];
 
-    // Creates the TLS settings for clients or for peers. The last four flags are shared by both, so each of those sets
-    // both a ClientTls key and a PeerTls key.
+    // Creates the TLS settings for clients or for peers. The last four settings use the same flag for both roles, so
+    // each of those flags sets an option in both ClientTls and PeerTls.
     private static Setting[] TlsRows(
         bool isPeer, Func<EmbeddedNodeOptions, TlsOptions> getTls, Action<EmbeddedNodeOptions, TlsOptions> setTls)
     {

@@ -12,7 +12,9 @@ internal sealed class LimitRejections(LoadTracker load)
     public IEnumerable<(string Limit, long Count)> Counts =>
         Limits.Select((limit, at) => (limit, Volatile.Read(ref _counts[at])));
 
-    /// <summary>Counts a failure if a limit has caused it, and returns it.</summary>
+    /// <summary>
+    /// Increments a limit's rejection count if that limit caused the failure. Returns the failure unchanged.
+    /// </summary>
     public Failure Count(Caller caller, Failure failure)
     {
         if (failure.Code == FailureCode.LimitExceeded && Array.IndexOf(Limits, failure.Reason) is >= 0 and var at)

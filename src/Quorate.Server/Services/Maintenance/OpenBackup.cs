@@ -6,25 +6,25 @@ using Quorate.Storage;
 
 namespace Quorate.Server.Services;
 
-/// <summary>A state that is being backed up. Dispose it.</summary>
+/// <summary>A backup in progress. It keeps a view of the store open until it is disposed.</summary>
 /// <param name="view">The state.</param>
 /// <param name="member">The member whose state it is.</param>
 /// <param name="values">Logs when damaged history is left out of the backup.</param>
 internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads values) : IDisposable
 {
-    // While the cluster commits writes, a backup rests this many times as long as it has worked.
+    // While the cluster is committing writes, a backup pauses for this multiple of the time it spent working.
     private const int RestFactor = 6;
 
     private static readonly TimeSpan RestMin = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan IdleAfter = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Whether a downgrade is in progress in that state.</summary>
+    /// <summary>Whether a downgrade is in progress in the state that is being backed up.</summary>
     public bool IsDowngradeEnabled => view.IsDowngradeEnabled;
 
     /// <summary>
-    /// The pieces of the snapshot file, each with the number of bytes that follow it. Enumerating blocks: it reads the
-    /// disk, and pauses to leave the processors to clients.
+    /// Returns the pieces of the snapshot file, each with the number of bytes that follow it. The enumerator blocks its
+    /// thread: it reads the disk, and pauses to leave CPU time for client requests.
     /// </summary>
     public IEnumerable<(byte[] Bytes, long Remaining)> Read(CancellationToken cancellationToken)
     {
@@ -59,9 +59,9 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
     /// <inheritdoc/>
     public void Dispose() => view.Dispose();
 
-    // Returns the revision from which all history is readable. This is checked in advance, because a backup cannot skip
-    // a version once its layout is sent. Files without known damage are checked only if no peer is likely to repair
-    // them during the backup.
+    // Returns the revision from which all history is readable. This must be known in advance, because a backup cannot
+    // omit a version once the file's layout is sent. Normally only files with known damage are scanned. With a single
+    // voter or no leader, all files are, because no peer is likely to repair damage found during the backup.
     private Revision FindIntactHistory(CancellationToken cancellationToken)
     {
         var (raft, start) = (member.Raft, view.Root.Floors.Lowest);

@@ -12,8 +12,8 @@ internal sealed class EndCalls(
     Action<string> beginStop)
 {
     /// <summary>
-    /// Stops the other members, or the other nodes of a plan that includes this one. Nodes that are already down are
-    /// skipped.
+    /// Stops the other members. If a setup plan (a list of nodes, which must include this one) is given, stops the
+    /// other nodes in that list instead. Nodes that are already down are skipped.
     /// </summary>
     public async ValueTask<Outcome<IReadOnlyList<NodeEnd>>> EndOthersAsync(SetupPlan? plan, CallOptions options)
     {

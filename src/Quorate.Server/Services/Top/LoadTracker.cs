@@ -71,7 +71,7 @@ internal sealed class LoadTracker(TimeProvider time)
                 entries = age <= WholeSlices ? [.. table.Entries] : [];
             }
 
-            // The oldest slice is only partly inside the window.
+            // The oldest time slice is only partly inside the sliding window, so scale its load to that part.
             var share = age == WholeSlices ? 1 - ((double)passed / _sliceLength) : 1;
             rows.AddRange(entries.Select(entry => new LoadRow(group, $"{entry.Key}", entry.Load.Scale(share))));
         }

@@ -16,8 +16,9 @@ internal sealed record CertificateExpiry(string Flag, string Subject, DateTimeOf
         new(flag, certificate.Subject, certificate.NotBefore, certificate.NotAfter);
 
     /// <summary>
-    /// A warning if the certificate is not valid, or expires within 30 days; otherwise null. A short-lived certificate
-    /// gets it only in the last fifth of its life, by when automatic renewal should have replaced it.
+    /// Returns a warning if the certificate is not yet valid, has expired or expires soon; otherwise null. "Soon" is 30
+    /// days or a fifth of its lifetime, whichever is shorter, so that a short-lived certificate is normally renewed
+    /// before it causes a warning.
     /// </summary>
     public string? Warning(DateTimeOffset now)
     {
