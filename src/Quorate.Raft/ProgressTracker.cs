@@ -89,7 +89,10 @@ internal sealed class ProgressTracker
         }
     }
 
-    /// <summary>Finds the sender of a response. Returns null if it is unknown or was rolled back.</summary>
+    /// <summary>
+    /// Returns the progress of a response's sender. Returns null if the sender is unknown, or has lost entries that it
+    /// had acknowledged.
+    /// </summary>
     public Progress? FindAnswering(NodeId id) => Find(id) is { WentBack: false } peer ? peer : null;
 
     public Progress? Find(NodeId id)
@@ -115,7 +118,10 @@ internal sealed class ProgressTracker
         return JointQuorum.Agreed(incoming, outgoing);
     }
 
-    /// <summary>Whether this member and one peer form a quorum. A peer that was rolled back does not count.</summary>
+    /// <summary>
+    /// Whether this member and the given peer form a quorum. Always false if the peer has lost entries that it had
+    /// acknowledged.
+    /// </summary>
     public bool IsQuorumWith(NodeId peer)
     {
         return FindAnswering(peer) is not null && AreMajorityOf(_config.Voters)

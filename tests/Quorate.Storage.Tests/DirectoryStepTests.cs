@@ -44,7 +44,8 @@ public sealed class DirectoryStepTests
             var isNew = ExpectWhole(disk, step);
             if (!crashed)
             {
-                // A recovery deletes nothing, so the identity switch may be its last operation.
+                // Some crashes must have happened after the switch to the new identity. Recovery is exempt: it deletes
+                // no old files, so the switch may be its last disk operation.
                 var hasRest = done > 0 || step == Step.Recover;
                 Assert.True(isNew && old > 5 && hasRest, $"{old} before, {done} behind the step");
                 return;
@@ -170,7 +171,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Retained_files_are_deleted_when_their_identity_file_is_removed()
+    public void Files_kept_by_a_recovery_are_deleted_once_the_identity_file_backup_is_removed()
     {
         var disk = MakeOld();
         Take(disk, Step.Recover);
@@ -244,7 +245,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Leftover_that_cannot_be_removed_is_reported_and_does_not_prevent_startup()
+    public void Leftover_WAL_directory_that_cannot_be_deleted_is_reported_and_does_not_prevent_startup()
     {
         var disk = MakeOld();
         disk.Create("data/wal-2/deep/file").Dispose();

@@ -119,8 +119,8 @@ internal sealed class Rot(CheckContext context) : ICheck
         return isBack;
     }
 
-    // Each case gets a copy of one directory with several segments. They run in parallel, because the scrubber takes
-    // half a minute to get to the files.
+    // Runs the single-node cases, each on its own copy of a data directory with several segments. The cases run in
+    // parallel, because each waits half a minute for the background scrubber to verify the files.
     private async Task<bool> RunLoneAsync()
     {
         await using var origin = NewLone(0);
@@ -218,9 +218,9 @@ internal sealed class Rot(CheckContext context) : ICheck
             lost == 0 && kind.IsValue && await ReadAsync(lone, node, value));
     }
 
-    // Waits until the node reports the damage. If a checkpoint that merges small segments replaces the snapshot root
-    // before the scrubber reads it, the new root is damaged too. Write times are compared as well as names, because a
-    // checkpoint that begins before any entry is applied reuses the old name.
+    // Waits until the node reports the damage. A checkpoint that merges small segments may replace the damaged snapshot
+    // root file before the scrubber reads it. This method then damages the replacement. It detects a replacement by
+    // write time as well as by name, because a checkpoint that begins before any entry is applied reuses the old name.
     private static Task WaitForReportAsync(ClusterNode node, Kind kind, string value, string damaged)
     {
         var damagedAt = File.GetLastWriteTimeUtc(damaged);
@@ -263,7 +263,8 @@ internal sealed class Rot(CheckContext context) : ICheck
         }
     }
 
-    // Returns the damaged path. A running node may replace a file at any time.
+    // Damages a file and returns its path. Retries if the chosen file disappears, because a running node may replace a
+    // file at any time.
     private static async Task<string> DamageAsync(ClusterNode node, Kind kind, string value)
     {
         string? path = null;
@@ -304,7 +305,7 @@ internal sealed class Rot(CheckContext context) : ICheck
         }
     }
 
-    // A node shortens a large segment in steps before it deletes the file.
+    // An unexpected end of file also means deletion: a node truncates a large segment in steps before it deletes it.
     private static bool IsDeleted(IOException e) => e is FileNotFoundException or EndOfStreamException;
 
     private static string? FindReport(ClusterNode node, int skipped) =>

@@ -4,7 +4,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Certs;
 
-/// <summary>Prints the certificates of a run and the commands to run next.</summary>
+/// <summary>Prints a table of the certificates and their status, followed by the commands to run next.</summary>
 internal sealed class CertificateReport(CliContext context, CertificateDirectory directory)
 {
     private const int ClientPort = 2379;
@@ -114,7 +114,8 @@ internal sealed class CertificateReport(CliContext context, CertificateDirectory
         return Url(hosts[0], ports[0]);
     }
 
-    // Returns the default client URL of some node, since the ports of a running cluster are not known here.
+    // Prints each node's TLS flags, and returns a client URL of the first node in the certificate directory. The URL
+    // has the default port, because the ports of a running cluster are not known here.
     private string PrintNodeFlags(CertificateSubject[] nodes)
     {
         foreach (var node in nodes)

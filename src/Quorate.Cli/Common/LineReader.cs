@@ -24,7 +24,9 @@ internal sealed class LineReader(Stream input)
     private int? _invalidLine;
     private bool _hasEnded;
 
-    /// <summary>Whether lines that start with <c>#</c> may be in any encoding.</summary>
+    /// <summary>
+    /// Whether lines that start with <c>#</c> are comments. Invalid bytes in a comment are not an error.
+    /// </summary>
     public bool HasComments { get; init; }
 
     /// <summary>The number of the line that was returned last, starting at 1.</summary>

@@ -133,7 +133,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         return listened.SequenceEqual(advertised) ? here : $"{here} (advertised: {string.Join(" and ", advertised)})";
     }
 
-    // Names the trigger of the shutdown. A stop request through the API logs its own caller.
+    // Describes what triggered the shutdown, for the log. For a stop request through the API, the API logs who sent it.
     private static string AskerOf(StopSignals signals, Task parentGone) =>
         signals.First ?? (parentGone.IsCompletedSuccessfully ? "the exit of the parent process" : "the caller");
 

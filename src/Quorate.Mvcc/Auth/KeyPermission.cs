@@ -21,8 +21,8 @@ internal sealed record KeyPermission(KeyAccess Access, byte[] Key, byte[] RangeE
     public int Bytes => FixedBytes + Key.Length + RangeEnd.Length;
 
     /// <summary>
-    /// Whether the key is not empty and the range contains it. etcd 3.4.23 stores other ranges too, so a backup can
-    /// contain them. They allow nothing.
+    /// Whether <c>Key</c> is not empty and the range contains at least that key. An invalid range grants no access. It
+    /// can come from a backup, because etcd 3.4.23 stores invalid ranges.
     /// </summary>
     public bool HasValidRange => Key.Length > 0 && KeyRange.Contains(Key, RangeEnd, Key);
 }

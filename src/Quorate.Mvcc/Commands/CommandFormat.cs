@@ -21,7 +21,10 @@ internal static class CommandFormat
     public const byte MemberPublish = 5;
     public const byte FeatureLevel = 6;
 
-    /// <summary>The highest command kind of feature level 1. Higher kinds belong to tables of later levels.</summary>
+    /// <summary>
+    /// The highest command kind that exists at feature level 1, which is the <c>FeatureLevel</c> command. Higher kinds
+    /// are applied by the replicated tables that later levels added.
+    /// </summary>
     public const byte LastOfFirstLevel = FeatureLevel;
 
     public const byte Range = 7;
@@ -36,7 +39,8 @@ internal static class CommandFormat
     public const byte Downgrade = 20;
 
     /// <summary>
-    /// An alarm command that needs a feature level above 2. Its body has the same format as <see cref="Alarm"/>.
+    /// The command kind for every alarm other than a NOSPACE alarm that must be disarmed manually. It needs a feature
+    /// level above 2. Its body has the same format as <see cref="Alarm"/>.
     /// </summary>
     public const byte AnyAlarm = 25;
 

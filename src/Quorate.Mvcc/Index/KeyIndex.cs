@@ -27,10 +27,12 @@ internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory
     /// <summary>Begins a batch: from now on nodes of earlier batches are copied before they change.</summary>
     public void BeginBatch(long batch) => _batch = batch;
 
-    /// <summary>The record a leaf's value points at.</summary>
+    /// <summary>Returns the record whose position is stored in a leaf entry's value.</summary>
     public Record* RecordOf(ulong value) => records.At(value & PositionMask);
 
-    /// <summary>The position in a leaf's value.</summary>
+    /// <summary>
+    /// Extracts the record's position from a leaf entry's value, without flags such as the tombstone bit.
+    /// </summary>
     public static ulong PositionOf(ulong value) => value & PositionMask;
 
     /// <summary>Looks up a key in the tree with the given root node. Returns its leaf value, or 0 if absent.</summary>

@@ -25,7 +25,9 @@ internal sealed class FloorTable : ReplicatedTable
     /// <inheritdoc cref="HistoryFloors.Ranges"/>
     public FloorRange[] Ranges { get; }
 
-    /// <summary>The time up to which retained history has expired; 0 while no policy retains history.</summary>
+    /// <summary>
+    /// The Unix time that the last history expiry used as the current time; 0 while no policy retains history.
+    /// </summary>
     public long ClockMs { get; }
 
     /// <summary>
@@ -117,6 +119,9 @@ internal sealed class FloorTable : ReplicatedTable
         return new FloorTable([.. Ranges, new(start.ToArray(), revision, unixMs)], _lastCompaction, ClockMs, Purges);
     }
 
-    /// <summary>These commands also read the keys, and are applied by <see cref="FloorApplier"/>.</summary>
+    /// <summary>
+    /// Returns true for purge and history expiry commands. <see cref="FloorApplier"/> applies them, because they need
+    /// the store's keys as well as this table.
+    /// </summary>
     internal override bool Applies(byte kind) => kind is CommandFormat.Purge or CommandFormat.ExpireHistory;
 }

@@ -15,8 +15,8 @@ internal static class RewritePlan
     {
         var chosen = Array.ConvertAll(segments, static segment => segment.Info.LiveBytes == 0);
 
-        // After a purge every linked segment is rewritten, which can take long. Those with dead versions go first,
-        // because they are the most likely to hold the purged values.
+        // After a purge, every segment that is a linked WAL file must be rewritten, which can take long. Choose the
+        // segments with dead versions first, because they are the most likely to hold the purged values.
         for (var at = 0; at < segments.Length && bytesMax > 0; at++)
         {
             if (segments[at] is { Info.Dead.Length: > 0, File.Damage: not SegmentDamage.Value } segment
@@ -62,8 +62,8 @@ internal static class RewritePlan
         segment.File.Damage != SegmentDamage.Value
         && (NeedsRewrite(segment, firstCleanId) || segment.Info.FileBytes < segmentBytes / 4);
 
-    // Rewriting a segment once a third of it is dead keeps the files within 1.5 times their live bytes, and copies at
-    // most two bytes for each one that it frees.
+    // A segment is rewritten once a third of its bytes are no longer needed. This threshold keeps the files within 1.5
+    // times the size of their live data, and a rewrite copies at most two bytes for each byte that it frees.
     private static bool NeedsRewrite(Segment segment, ulong firstCleanId) =>
         segment.Info.LiveBytes * 3 <= segment.DiskBytes * 2
         || segment.MayHoldPurged(firstCleanId)

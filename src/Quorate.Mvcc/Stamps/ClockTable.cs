@@ -29,8 +29,8 @@ internal sealed class ClockTable : ReplicatedTable
     // earlier timestamp to confirm that the clock jumped.
     private const long FirstToleranceMs = 2 * DayMs;
 
-    // A gap between timestamps that is longer than this may be another clock jump, so it does not count as elapsed
-    // time.
+    // The longest gap between timestamps that is assumed to be idle time. A longer gap may be another clock jump, so
+    // EarliestReturn excludes it from the time elapsed since an earlier jump.
     private const long IdleMsMax = 30 * DayMs;
 
     private const int GapsMax = 32;
@@ -74,7 +74,8 @@ internal sealed class ClockTable : ReplicatedTable
     }
 
     /// <summary>
-    /// Whether the clock has returned from a forward jump: it shows a time that fits inside one of the recorded gaps.
+    /// Whether the clock was set back after a forward jump. This is assumed if the current time is a plausible true
+    /// time within a recorded gap, which is a period that the revision timestamps skipped.
     /// </summary>
     public bool HasReturned(long lastStampMs, long nowMs)
     {
@@ -163,7 +164,8 @@ internal sealed class ClockTable : ReplicatedTable
             caps = [(caps[1].Revision, caps[0].UnixMs), .. caps[2..]];
         }
 
-        // Keep the part of the gap before the current time, because the clock may be set back in several steps.
+        // Keep the gap on record from its start up to the corrected time. The clock may be set back again, and that is
+        // recognized only within a recorded gap.
         var fromMs = _gaps.Last(gap => gap.FromMs <= nowMs).FromMs;
         return new ClockTable([.. _gaps.Where(gap => gap.FromMs < fromMs)], caps).Advance(fromMs, nowMs);
     }

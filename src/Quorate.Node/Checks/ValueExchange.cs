@@ -40,7 +40,9 @@ internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink l
         wake();
     }
 
-    /// <summary>Asks a peer for values. Returns false if it is unreachable or too old.</summary>
+    /// <summary>
+    /// Asks a peer for copies of values. Returns false if the peer is unreachable or its feature level is too low.
+    /// </summary>
     public bool Request(NodeId to, ValueId[] ids)
     {
         lock (_gate)
@@ -116,7 +118,7 @@ internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink l
         }
         catch (StorageException)
         {
-            // The failed read has recorded the damage, and the peer will ask again.
+            // Safe to ignore: the failed read has already recorded the log damage, and the peer will retry its request.
         }
     }
 }

@@ -12,6 +12,9 @@ public sealed class MemberRestartingException(string why) : Exception(why)
     {
     }
 
-    /// <summary>Whether the member is loading its log or a snapshot. A restart only delays that.</summary>
+    /// <summary>
+    /// Whether the member is loading its log or a snapshot. A health check may accept this state, because restarting
+    /// the process would only delay the loading.
+    /// </summary>
     internal bool IsStarting { get; init; }
 }

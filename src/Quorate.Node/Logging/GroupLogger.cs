@@ -55,8 +55,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
                 logger.SteppedDown("leader", down.Term, CoreText.Of(down.Because, FindName));
                 return true;
             case RaftFact.PreVoteStarted started when started.Asked != _askedBefore:
-                // Log a pre-vote only once per term, because a member without a quorum repeats it forever. The first
-                // election after startup is logged only if it was requested.
+                // Log a pre-vote only once per term, because a member without a quorum repeats it forever. Until this
+                // member has seen a leader, log a pre-vote only if the election was explicitly requested.
                 _askedBefore = started.Asked;
                 if (_lastLeader is not null || started.Because == ElectionCause.Asked)
                 {
@@ -178,7 +178,9 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
         }
     }
 
-    /// <summary>Logs that an announced member responded but cannot be added.</summary>
+    /// <summary>
+    /// Logs that a member that was registered before it started has now responded, but cannot be added.
+    /// </summary>
     public void CannotTakeIn(IReadOnlyList<string> urls, string why) =>
         logger.CannotTakeIn(string.Join(',', urls), why);
 

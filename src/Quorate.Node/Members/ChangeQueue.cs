@@ -64,7 +64,8 @@ internal sealed class ChangeQueue
     /// <summary>Queues a change that a peer forwarded. Duplicates are already filtered out.</summary>
     public void Requested(NodeId from, ChangeRequest request)
     {
-        // The leader times out slightly before the forwarding member, so that the reason reaches it in time.
+        // Time out slightly before the forwarding member does, so that it receives the reason for the rejection before
+        // its own deadline.
         var ticks = _context.Options.Ticks(TimeSpan.FromMilliseconds(request.TimeoutMs));
         var deadline = Now + ticks - Math.Min(ticks / 4, _context.Options.ElectionTicks);
         Take(new PendingChange(request.Proposal, from, request.Change, request.Force, deadline));
@@ -149,8 +150,8 @@ internal sealed class ChangeQueue
     }
 
     /// <summary>
-    /// Returns the next queued change that can be proposed, in request order. Call it until it returns null, which
-    /// visits each change once.
+    /// Returns the next queued change that can be proposed, in request order. Each call resumes where the last one
+    /// stopped, so call it until it returns null to complete one pass over the queue.
     /// </summary>
     public ConfigProposal? NextProposal()
     {
@@ -288,21 +289,23 @@ internal sealed class ChangeQueue
                 : "no leader; an election may be in progress");
             if (pending.Change is MemberChange.Update moved)
             {
-                // Dial the new address anyway. If many members have moved, there may be no leader until they connect.
+                // Dial the member's new address even though the update cannot be proposed yet. If many members have
+                // changed address, there may be no leader until they reconnect.
                 _hub.Hint(moved.Member, moved.PeerUrls);
             }
         }
         else if (IsFirstToPassOn(pending)
             && _link.SendChange(_core.Leader, pending.ToRequest(MsOf(pending.DeadlineTick - Now))))
         {
-            // From now on, only the leader's response or the log can determine the outcome.
+            // The leader may now commit the change, so this queue must no longer reject it. The outcome comes from the
+            // leader's response or from the log.
             _proposals.Forwarded(pending.Proposal, _core.Term);
             _waiting.Remove(pending);
         }
     }
 
-    // Changes are forwarded in order, because the leader drops those that arrive out of order. If the link is full, the
-    // first one blocks the rest.
+    // Only the oldest local change may be forwarded, because the leader drops changes that arrive out of order. While
+    // the send buffer to the leader is too full for that change, the later ones wait too.
     private bool IsFirstToPassOn(PendingChange pending) => _waiting.Find(other => other.Asker == Self) == pending;
 
     private ClusterConfig? Lead(PendingChange pending)
@@ -369,8 +372,8 @@ internal sealed class ChangeQueue
         return false;
     }
 
-    // A deposed leader may have a stale configuration. So, as for a linearizable read, a quorum must confirm its
-    // leadership after the request arrived.
+    // Before the leader reports a change as a no-op, a quorum must confirm that it still led after the request arrived,
+    // as for a linearizable read. Otherwise a deposed leader could respond from a stale configuration.
     private bool IsLeadConfirmed(PendingChange pending)
     {
         if (!pending.IsLeadConfirmed && Now >= pending.ConfirmAgainAt)
@@ -432,7 +435,7 @@ internal sealed class ChangeQueue
     private uint MsOf(long ticks) =>
         (uint)Math.Clamp(ticks * _context.Options.TickInterval.TotalMilliseconds, 1, uint.MaxValue);
 
-    // May be completed on any thread.
+    // Waits for a quorum to confirm leadership. It may complete on any thread, so it posts the result to the node loop.
     private sealed class LeadWaiter(Inbox inbox, ProposalId change) : IReadWaiter
     {
         public void Completed(in ReadOutcome outcome)

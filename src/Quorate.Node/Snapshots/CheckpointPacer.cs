@@ -1,14 +1,14 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Decides how fast a checkpoint is written. Its syncs compete with those of the log, so under a light load it goes
-/// slowly and in small pieces. It speeds up as far as it must to stay ahead of the writes.
+/// Decides how fast a checkpoint is written. A checkpoint's fsyncs compete with those of the WAL, so under a light load
+/// it is written slowly, in small steps. The rate rises as needed to save values faster than new ones arrive.
 /// </summary>
 /// <param name="options">The usual rate and step size.</param>
 /// <param name="segmentBytes">The size of a segment.</param>
 internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
 {
-    // A slow step is this many times smaller than a normal step, and a full-speed step is this many times larger.
+    // The bytes written per step are divided by this factor at slow speed, and multiplied by it at full speed.
     private const int Gear = 4;
 
     // With this many segments' worth of values in memory, the checkpoint is written at full speed.

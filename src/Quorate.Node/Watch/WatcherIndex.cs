@@ -181,7 +181,7 @@ internal sealed class WatcherIndex
 
         public List<Watcher> Watchers { get; } = new(capacity: 1);
 
-        /// <summary>None of the watchers wants an earlier revision than this.</summary>
+        /// <summary>No watcher in this tree node needs events from before this revision.</summary>
         public long IdleBefore { get; set; }
 
         public void AddStarted(long revision, List<Watcher> found)

@@ -6,7 +6,7 @@ namespace Quorate.Server;
 public sealed record ClientLimits
 {
     /// <summary>
-    /// The largest <see cref="RequestBytes"/> that members of every release support. The upper limit of this release is
+    /// The largest <see cref="RequestBytes"/> that older releases also support: 4 MiB. This release supports up to
     /// <see cref="RequestBytesUpperLimit"/>.
     /// </summary>
     public const int RequestBytesMost = 4 * 1024 * 1024;

@@ -15,7 +15,8 @@ internal readonly struct Deadline
     }
 
     /// <summary>
-    /// The remaining time. It is at least 1 ms, so that the member always decides a request's outcome.
+    /// The remaining time, but at least 1 ms even after the deadline. An overdue request thus still reaches the member,
+    /// which determines its outcome.
     /// </summary>
     public TimeSpan Left
     {

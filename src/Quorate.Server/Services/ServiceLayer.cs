@@ -124,7 +124,7 @@ internal sealed class ServiceLayer : IDisposable
     /// <summary>Changes, differences and earlier states of keys.</summary>
     public HistoryCalls History { get; }
 
-    /// <summary>Reverts, copies and moves.</summary>
+    /// <summary>Operations that revert, copy and move keys.</summary>
     public EditCalls Edits { get; }
 
     /// <summary>Optimistic transactions.</summary>

@@ -6,7 +6,9 @@ namespace Quorate.Server.Services;
 /// <param name="OnBehalf">The original requester, for the log; null if that is the caller.</param>
 internal sealed record StopOrder(string? ClusterId, string? MemberId, string? OnBehalf)
 {
-    /// <summary>The request with which the coordinator of a cluster shutdown stops itself, after all others.</summary>
+    /// <summary>
+    /// The stop request that the node coordinating a cluster shutdown uses for itself, after the other nodes.
+    /// </summary>
     public static StopOrder OfAll { get; } = new(ClusterId: null, MemberId: null, "a cluster shutdown");
 
     /// <summary>Describes the requester, for the log.</summary>

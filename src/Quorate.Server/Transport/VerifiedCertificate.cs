@@ -8,13 +8,16 @@ namespace Quorate.Server;
 internal sealed record VerifiedCertificate(string? CommonName, bool IsPeer)
 {
     /// <summary>
-    /// Whether this is a peer certificate that no client can have, so that its holder may act for other users.
+    /// Whether the certificate can only belong to a cluster member, never to a client. Its holder may then make
+    /// requests on behalf of other users.
     /// </summary>
     public bool IsMember { get; init; }
 
     /// <summary>The common name of a peer certificate, for the audit log.</summary>
     public string? PeerName { get; init; }
 
-    /// <summary>Checks through DNS whether the certificate belongs to a peer; null if that is already known.</summary>
+    /// <summary>
+    /// A deferred DNS lookup that decides whether the certificate belongs to a peer; null if no lookup is needed.
+    /// </summary>
     public Lazy<Task<VerifiedCertificate>>? PeerLookup { get; init; }
 }

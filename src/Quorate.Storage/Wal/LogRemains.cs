@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// What is still known for certain about a group that has lost its log, or the state before it; see
-/// docs/raft/lost-log.md.
+/// The Raft state that is still known for certain after a member has lost its log, or the snapshot that the log starts
+/// from; see docs/raft/lost-log.md.
 /// </summary>
 /// <param name="HardState">The newest term and vote that the member ever relied on.</param>
 /// <param name="LastHeld">No entry that it has acknowledged is more up to date than this.</param>

@@ -187,7 +187,7 @@ public sealed class RecoverCommandTests : IDisposable
 
         Assert.Equal($"error: {own} is given twice: list each directory once\n", twice.Error);
 
-        // All locks are free again.
+        // Both directories can be opened, so the failed commands have released their directory locks.
         MadeDirectory.IdentityOf(own);
         MadeDirectory.IdentityOf(other);
     }

@@ -55,7 +55,8 @@ internal sealed partial class AuthComparison(Side etcd, Side quorate, Findings f
 
     private static Metadata? HeadersOf(string? token) => token is null ? null : new() { { "token", token } };
 
-    // Tokens are random or signed, but a JWT's header and claims can be compared, including the auth revision.
+    // Extracts the token from a login response, and replaces it with text that both servers should agree on: "simple"
+    // for a random token, or a JWT's header and claims, including the auth revision but not the expiry time.
     private static (string Text, string? Token) SplitToken(string response)
     {
         if (!response.StartsWith('{'))
@@ -110,7 +111,8 @@ internal sealed partial class AuthComparison(Side etcd, Side quorate, Findings f
 
     private async Task<Session?> LogInAsync(string user, string password)
     {
-        // A client that logs in again often still sends its old token. Later versions ignore it, unlike 3.4.23.
+        // A client that logs in again often still sends its old token. Send one only to Quorate, which must ignore it
+        // as newer etcd versions do. etcd 3.4.23 does not ignore it.
         var (request, old) = (new AuthenticateRequest { Name = user, Password = password }, _random.OneOf(_sessions));
         var theirs = SplitToken(await etcd.AskAsync(request));
         var ours = SplitToken(await quorate.AskAsync(request, HeadersOf(old.Quorate)));
@@ -152,11 +154,12 @@ internal sealed partial class AuthComparison(Side etcd, Side quorate, Findings f
         }
     }
 
-    // Later versions ignore a token while authentication is off, and 3.4.23 rejects it.
+    // Omits the token while authentication is off: etcd 3.4.23 would reject it, whereas newer etcd versions ignore it.
     private Task<string> AskEtcdAsync(IMessage request, Session session) =>
         etcd.AskAsync(request, HeadersOf(_isEnabled ? session.Etcd : null));
 
-    // etcd 3.4.23 lists the keys of a lease without checking permissions.
+    // Returns the keys of one lease, or of all leases for null. It sends no token, because etcd 3.4.23 lists the keys
+    // of a lease without checking permissions.
     private async Task<ByteString[]> KeysOfAsync(long? lease)
     {
         var keys = new List<ByteString>();

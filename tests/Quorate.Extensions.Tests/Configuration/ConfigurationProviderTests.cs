@@ -199,7 +199,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
     }
 
     [Fact]
-    public async Task File_that_cannot_be_written_is_reported_and_does_not_stop_startup()
+    public async Task Failure_to_save_the_last_known_good_file_is_reported_and_does_not_stop_startup()
     {
         await PutAsync(_kv, "unsaved/A=1");
         Directory.CreateDirectory(FilePath);

@@ -3,8 +3,8 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 namespace Quorate.Mvcc.Tests;
 
 /// <summary>
-/// Prefix limits against a model: a store without policies applies each write, its keys are counted before and after,
-/// and the write is undone if a measure grew beyond its limit.
+/// Compares the enforcement of prefix limits with a model. The model applies each write to a store without limits, and
+/// undoes the write if it made a prefix's key count or size grow beyond the limit.
 /// </summary>
 public sealed class LimitModelTests
 {
@@ -153,7 +153,7 @@ public sealed class LimitModelTests
             }
         }
 
-        // Limits are set close to the usage, on either side of it.
+        // Sets a random prefix's limits slightly above or below its current usage, or removes them.
         private void ChangePolicy()
         {
             var prefix = Prefixes[_random.Next(Prefixes.Length)];
@@ -184,7 +184,8 @@ public sealed class LimitModelTests
             _store = new StoreDriver(Checkpoints.Load(root, _options));
         }
 
-        // A view of uncommitted entries copies only some keys, and must still predict the outcome.
+        // Applies a command, and checks that a TailView (a preview of uncommitted entries) predicts the resulting
+        // revision, even though that view copies only some of the keys.
         private ApplyResult Apply(CommandHead head, Command command)
         {
             var payload = CommandCodec.ToBytes(command, head);

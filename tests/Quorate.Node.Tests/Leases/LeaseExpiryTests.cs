@@ -77,7 +77,7 @@ public sealed class LeaseExpiryTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Lease_gets_its_full_ttl_after_an_outage_longer_than_that(bool restarts)
+    public void Lease_gets_its_full_ttl_again_after_all_members_were_down_longer_than_the_ttl(bool restarts)
     {
         using var cluster = new LeaseCluster();
         cluster.Grant(1, seconds: 4);

@@ -33,7 +33,7 @@ public sealed class HandshakeTests
     [Theory]
     [InlineData("")]
     [InlineData("a\nb")]
-    public void Name_that_does_not_fit_a_log_line_is_rejected(string name)
+    public void Hello_with_an_empty_or_multiline_member_name_is_rejected(string name)
     {
         var body = Samples.BodyOf(Samples.Written((Good with { Name = name }).Write));
 
@@ -143,7 +143,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Node_of_an_older_build_declines_an_invitation_and_keeps_its_identity()
+    public void Node_declines_an_invitation_to_a_cluster_whose_feature_level_it_does_not_support()
     {
         var invitation = Invitation() with { FeatureLevel = 3, LevelInForce = 3 };
 
@@ -174,7 +174,7 @@ public sealed class HandshakeTests
 
     [Theory]
     [MemberData(nameof(Invited))]
-    public void Invitation_applies_only_to_a_node_that_is_empty_or_still_starting(
+    public void Only_an_empty_or_bootstrapping_node_accepts_an_invitation_to_join(
         NodeState state, RefusedBecause because)
     {
         var refusal = HandshakeValidator.Check(Newcomer(state), Invitation(), knownDirectory: null);
@@ -182,7 +182,8 @@ public sealed class HandshakeTests
         Assert.Equal(because, refusal?.Because);
     }
 
-    // A node that lost its directory claims its old id, but its cluster invites it as a new member.
+    // A node that lost its data directory bootstraps with its old member id, while its cluster invites it to join under
+    // a new one.
     [Fact]
     public void Bootstrapping_node_rejoins_its_own_cluster_only_under_a_new_id()
     {
@@ -219,7 +220,7 @@ public sealed class HandshakeTests
 
     [Theory]
     [MemberData(nameof(InvitedElsewhere))]
-    public void Invitation_for_another_directory_is_not_accepted(NodeState state, RefusedBecause because)
+    public void Invitation_addressed_to_another_data_directory_id_is_rejected(NodeState state, RefusedBecause because)
     {
         var invitation = Invitation() with { ExpectedDirectory = 0xBAD };
 
@@ -232,7 +233,7 @@ public sealed class HandshakeTests
     [InlineData(NodeState.Unconfigured, RefusedBecause.Unconfigured)]
     [InlineData(NodeState.Alone, RefusedBecause.Unconfigured)]
     [InlineData(NodeState.AloneWithData, RefusedBecause.ForeignCluster)]
-    public void Hello_without_an_invitation_makes_no_node_join(NodeState state, RefusedBecause because)
+    public void Node_does_not_join_a_cluster_whose_hello_is_not_an_invitation(NodeState state, RefusedBecause because)
     {
         var caller = Invitation() with { IsInvitation = false };
 

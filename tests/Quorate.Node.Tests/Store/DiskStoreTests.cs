@@ -82,7 +82,7 @@ public sealed class DiskStoreTests
             cluster.Tick();
         }
 
-        // Apply pauses after 16 puts, which fill four segments.
+        // With no checkpoint running, the node stops applying after 16 puts: four segments' worth of unsaved values.
         Assert.Equal(16, puts.Count(put => put.IsTold));
         node.IsBackgroundPaused = false;
         cluster.Until(() => puts.TrueForAll(put => put.IsTold));

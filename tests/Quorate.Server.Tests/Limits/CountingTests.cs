@@ -26,7 +26,7 @@ public sealed class CountingTests
     }
 
     [Fact]
-    public void Throttle_staggers_its_delays_and_limits_their_length_and_number()
+    public void Throttle_staggers_delays_and_caps_both_their_duration_and_the_number_of_delayed_calls()
     {
         var throttle = new Throttle(_clock);
 
@@ -63,8 +63,8 @@ public sealed class CountingTests
                 var (isApplied, isUnknown) = (random.Next(4) > 0, random.Next(4) == 0);
                 if (isUnknown)
                 {
-                    // Simulates a grant with an unknown outcome, which is applied (if at all) only after its call has
-                    // ended and SweepAll has run.
+                    // Simulates a lease grant whose call ends with an unknown outcome. If the grant is applied at all,
+                    // that happens below, after SweepAll has already run.
                     counts.SweepAll();
                     counts.End(user, id, TimeSpan.FromMilliseconds(5));
                     _clock.Ms++;
@@ -78,7 +78,7 @@ public sealed class CountingTests
     }
 
     [Fact]
-    public void Ended_leases_of_a_user_without_a_limit_are_forgotten()
+    public void Ended_leases_do_not_accumulate_in_the_count_of_a_user_without_a_lease_limit()
     {
         var counts = new LeaseCounts(() => LeaseTable.Empty, _clock);
 
@@ -149,7 +149,7 @@ public sealed class CountingTests
     }
 
     [Fact]
-    public void Recording_allocates_nothing()
+    public void Recording_load_allocates_nothing_after_initialization()
     {
         var tracker = new LoadTracker(_clock);
         var callers = Enumerable.Range(0, 2000).Select(at => CallerOf($"/a/{at}/{new string('k', 100)}")).ToList();

@@ -6,8 +6,8 @@ using Quorate.Server.Tests.Nodes;
 namespace Quorate.Server.Tests.OddRequests;
 
 /// <summary>
-/// Odd addresses for fields that a node may dial. Each is a loopback port that the test owns, or cannot be passed to a
-/// resolver at all, so a node reaches nothing else even if its validation is broken.
+/// Unusual and malformed addresses for request fields that a node may dial. Each is either a loopback port that the
+/// test owns, or too malformed to pass to a resolver. So a node reaches nothing else even if its validation is broken.
 /// </summary>
 internal sealed class OddAddresses : IDisposable
 {

@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests.Service;
 public sealed class RestartingMemberTests
 {
     [Fact]
-    public async Task Read_is_rejected_as_retryable()
+    public async Task Read_fails_with_a_retryable_error_while_the_member_restarts()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.IsRestarting = true;
@@ -31,7 +31,7 @@ public sealed class RestartingMemberTests
     }
 
     [Fact]
-    public async Task Health_check_reports_the_cause()
+    public async Task Liveness_check_fails_with_the_reason_while_the_member_restarts()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.IsRestarting = true;

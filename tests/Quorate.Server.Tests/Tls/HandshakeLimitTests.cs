@@ -7,7 +7,7 @@ namespace Quorate.Server.Tests.Tls;
 /// <summary>Where handshakes run, and what happens to those that stall.</summary>
 public sealed class HandshakeLimitTests : IDisposable
 {
-    // The beginning of a record that never arrives in full.
+    // The first bytes of a TLS ClientHello. The rest is never sent, so the handshake stalls.
     private static readonly byte[] PartialHello = [22, 3, 1, 2, 0, 1];
 
     private readonly TestCertificates _ca = new();

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Quorate.Simulator;
 
-/// <summary>The model of <see cref="AuthChecker"/> at one log index.</summary>
+/// <summary>The auth settings and values that <see cref="AuthChecker"/> expects at one log index.</summary>
 /// <param name="IsEnabled">Whether authentication is enabled.</param>
 /// <param name="ChangedAt">The log index of the last change to the enabled flag, a user or a role.</param>
 /// <param name="Users">The revision of each user's password, and its key prefixes. Root has the empty prefix.</param>

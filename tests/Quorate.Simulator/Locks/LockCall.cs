@@ -4,8 +4,8 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One Lock call at one member, with the server's steps and commands. It stops with the member's process, and is
-/// delayed while the member is paused.
+/// Simulates one Lock RPC on one member, using the same steps and commands as the real server. The call ends when the
+/// member's process stops, and is delayed while the member is paused.
 /// </summary>
 internal sealed class LockCall(
     SimCluster cluster, SimNode node, SimRandom random, int client, Action<LockTicket?> respond)
@@ -18,7 +18,10 @@ internal sealed class LockCall(
 
     private int DeadlineTicks => 4 * cluster.Plan.ElectionTicks;
 
-    /// <summary>Proposes at a running member. The result is null unless the command was applied.</summary>
+    /// <summary>
+    /// Proposes a command on a running member. The callback gets the result, or null unless the command is known to
+    /// have been applied.
+    /// </summary>
     public static void Propose(SimNode node, Command command, int deadlineTicks, Action<ApplyResult?> then) =>
         node.Member!.Propose(CommandCodec.ToBytes(command), deadlineTicks, new Waiter(node, outcome => then(outcome)));
 

@@ -5,8 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A machine without faults, on which a real host runs at its default settings. Syncs, sending and applying take as
-/// long as its <see cref="Site"/> specifies. Everything else takes no time.
+/// A simulated machine without faults that runs the real node code with default settings. Disk syncs, network sends and
+/// applying entries take as long as its <see cref="Site"/> specifies. Everything else takes no time.
 /// </summary>
 internal sealed class TimedMachine : ISimHost, ILogDisk
 {

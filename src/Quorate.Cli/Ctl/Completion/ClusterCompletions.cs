@@ -15,7 +15,10 @@ internal sealed class ClusterCompletions(string[] words, CliContext context)
     private const int PagesMax = 50;
     private static readonly GetOptions Page = new() { Limit = 100, KeysOnly = true, IsStaleAllowed = true };
 
-    /// <summary>The keys with a prefix, up to their next slash, as a shell completes paths.</summary>
+    /// <summary>
+    /// Lists the keys that start with the typed text. Each is cut off at its next slash, just as a shell completes a
+    /// path one directory at a time.
+    /// </summary>
     public Task<List<string>> KeysAsync(Bytes typed) => AskAsync(async (client, found, limit) =>
     {
         var rest = KeyRange.Prefix(typed);
@@ -35,7 +38,9 @@ internal sealed class ClusterCompletions(string[] words, CliContext context)
         }
     });
 
-    /// <summary>The members' names, or their ids if the name does not match the typed prefix.</summary>
+    /// <summary>
+    /// Lists one completion per member: its name if that starts with the typed text, and otherwise its id.
+    /// </summary>
     public Task<List<string>> MembersAsync(string typed) => AskAsync(async (client, found, limit) =>
     {
         var (_, members) = await client.Cluster.GetMembersAsync(isStaleAllowed: true, limit);

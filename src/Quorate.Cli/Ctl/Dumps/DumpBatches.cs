@@ -56,8 +56,9 @@ internal sealed class DumpBatches(TransactionLimits limits, long count, long byt
         var (removes, puts, size) = (new List<KeyRange>(), new List<(Bytes, Bytes)>(), 0L);
         foreach (var write in writes)
         {
-            // A batch without puts may grow to the commit limit. This keeps a delete of all keys in the same batch as
-            // the first put, so the store is not wiped if the cluster rejects puts.
+            // Until a batch has a put, it may grow to the full commit limit. A delete of all keys therefore commits
+            // together with the first put. If the cluster rejects puts, the delete fails too, and the store is not
+            // wiped.
             if (size > 0 && size + write.SizeIn(limits) > (puts.Count == 0 ? limits.CommitBytes : bytesMax))
             {
                 yield return new WriteBatch { Removes = removes, Puts = puts };

@@ -30,11 +30,14 @@ internal static partial class DumpFormats
     public static DumpFormat? Parse(string? option) =>
         option is null ? null : Enum.Parse<DumpFormat>(option, ignoreCase: true);
 
-    /// <summary>Whether the format holds setting names, which are relative to a prefix, instead of keys.</summary>
+    /// <summary>Whether this is a format for application settings. Such a file omits the keys' common prefix.</summary>
     public static bool HoldsSettings(this DumpFormat format) =>
         format is DumpFormat.Nested or DumpFormat.Yaml or DumpFormat.Env;
 
-    /// <summary>Adds a slash to the prefix of settings, as the configuration provider does.</summary>
+    /// <summary>
+    /// For a settings format, appends a slash to the key prefix, as the configuration provider does. A prefix that is
+    /// empty or ends in a slash or colon is unchanged.
+    /// </summary>
     public static byte[] CompletePrefix(this DumpFormat format, byte[] prefix) =>
         !format.HoldsSettings() || prefix is [] or [.., (byte)'/' or (byte)':'] ? prefix : [.. prefix, (byte)'/'];
 

@@ -32,7 +32,7 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
 
     public bool ShowsProgress { get; init; } = true;
 
-    /// <summary>The length of the prefix that the names of settings omit.</summary>
+    /// <summary>The length of the prefix to strip from each key when it is written as a setting name.</summary>
     public int PrefixLength { get; init; }
 
     /// <summary>The number of keys written so far.</summary>

@@ -56,7 +56,7 @@ internal sealed class ConfigFile
         return file;
     }
 
-    /// <summary>Reads the text of a file.</summary>
+    /// <summary>Parses the text of a config file that has already been read.</summary>
     public static ConfigFile Of(string text, string path, IReadOnlyList<string> known)
     {
         var file = new ConfigFile(path, known);

@@ -47,7 +47,7 @@ internal sealed class RaftNarrator(string name)
     /// </summary>
     public bool HasCommits(LogIndex commit) => _unexplained is { } first && commit >= first;
 
-    /// <summary>Explains all new commits at once.</summary>
+    /// <summary>Returns one event that explains all committed entries that have not been explained yet.</summary>
     public TracedEvent ExplainCommits(LogIndex commit, ClusterConfig config)
     {
         var first = _unexplained!.Value;

@@ -2,8 +2,9 @@ namespace Quorate.Server.Services;
 
 /// <summary>
 /// Finds the keys with the most load in fixed memory, by the Space-Saving algorithm of Metwally, Agrawal and El Abbadi.
-/// It runs separately in small sets, so that an update takes constant time. A key with more than an eighth of its set's
-/// weight is always present. Its load is counted from when it entered, and so is never too high. Not thread-safe.
+/// Keys are hashed into sets of eight slots, and the algorithm runs per set, so an update takes constant time. A key
+/// that causes more than an eighth of its set's load always has a slot. A key's reported load covers only the time
+/// since it got its slot, so it is never an overestimate. Not thread-safe.
 /// </summary>
 internal sealed class HeavyHitters<TKey>
     where TKey : notnull

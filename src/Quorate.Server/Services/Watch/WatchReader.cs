@@ -4,7 +4,10 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Reads changes, one by one or in whole revisions, for one caller that awaits them. Dispose it.</summary>
+/// <summary>
+/// Lets a single caller await the events of a watch, one at a time or in batches of whole revisions. The caller must
+/// dispose the reader.
+/// </summary>
 internal sealed class WatchReader : IWatchConsumer, IDisposable
 {
     private const int WaitingBytesMax = 256 << 10;
@@ -17,7 +20,10 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     private Queue<WatchEvent> _unread = new();
     private long _lastCharged;
 
-    /// <summary>Starts a watch that lasts until the member ends or the node stops. It owns the session.</summary>
+    /// <summary>
+    /// Starts a watch that lasts until the local member stops or is replaced, or the node shuts down. The reader takes
+    /// ownership of the session.
+    /// </summary>
     public WatchReader(
         WatchSession session, WatchQuery query, CancellationToken stopping, MemoryReservation? reservation = null)
     {

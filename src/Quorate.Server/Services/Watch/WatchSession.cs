@@ -13,15 +13,15 @@ internal interface IWatchConsumer : IWatchOwner
     void Denied(Watcher watcher, Failure reason);
 
     /// <summary>
-    /// A watcher's next change is unreadable. Nothing more is offered for it, and the client must not be led to resume
-    /// after that change.
+    /// Called when a watcher's next event cannot be read from the store. The watcher gets no more events. The consumer
+    /// must send nothing that would make the client resume at a later revision and so miss the event.
     /// </summary>
     void Unreadable(Failure reason);
 }
 
 /// <summary>
-/// One caller's access to the watch hub. Every delivery is authorized, so no event that follows the loss of a
-/// permission is delivered. Dispose it.
+/// Connects one caller's watchers to the <c>WatchHub</c>, which distributes the member's events. Permissions are
+/// checked on every delivery, so the caller gets no event that follows the loss of a permission. Must be disposed.
 /// </summary>
 internal sealed class WatchSession(
     WatchHub hub, Authorizer auth, UserLimits limits, ValueReads values, Caller caller, Action<WatchSession> closed)
@@ -30,13 +30,15 @@ internal sealed class WatchSession(
     private volatile Caller _caller = caller;
     private volatile IWatchConsumer? _consumer;
 
-    /// <summary>Cancelled when the member ends, and with it all watchers.</summary>
+    /// <summary>Cancelled when the local member stops or is replaced, which ends all of its watchers.</summary>
     public CancellationToken Ended => hub.Ended;
 
     /// <summary>Completes when the next snapshot is installed.</summary>
     public Task NextSnapshot => hub.NextSnapshot;
 
-    /// <summary>Authorizes a new watcher. As in etcd, the stream's token must still be valid for that.</summary>
+    /// <summary>
+    /// Authorizes a new watcher. As in etcd, this fails if the stream's auth token is no longer valid.
+    /// </summary>
     public async ValueTask<Failure?> AuthorizeAsync(WatchQuery query, CancellationToken callerGone)
     {
         var (current, denial) = await auth.AdmitAsync(_caller.Credentials, Access.Scoped, callerGone);
@@ -73,7 +75,10 @@ internal sealed class WatchSession(
     /// <summary>Resumes delivery when the consumer can accept events again.</summary>
     public void Resume() => hub.Resume(this);
 
-    /// <summary>Requests a progress notification for some watchers.</summary>
+    /// <summary>
+    /// Requests a progress notification for the given watchers. <paramref name="about"/> is the single watcher that the
+    /// notification is for, or null if it is for all of them.
+    /// </summary>
     public void RequestProgress(IReadOnlyList<Watcher> watchers, Watcher? about) => hub.Ask(this, watchers, about);
 
     /// <summary>Ends the watchers whose permission has been lost, even if no event is due for them.</summary>

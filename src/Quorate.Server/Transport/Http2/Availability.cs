@@ -1,8 +1,9 @@
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// What a member signals to gRPC load balancers, which send calls to every endpoint whose server preface they have
-/// received. A client that sends a request without waiting for the preface always gets a response.
+/// Whether gRPC load balancers should send calls to this member. They use an endpoint once they have received its
+/// HTTP/2 server preface, so a member keeps them away by withholding the preface. A client that sends a request without
+/// waiting for the preface always gets a response.
 /// </summary>
 internal enum Availability
 {

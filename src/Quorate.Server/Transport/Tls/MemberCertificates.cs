@@ -11,7 +11,7 @@ internal sealed class MemberCertificates
     private readonly Lock _gate = new();
     private readonly List<(string, string)> _identities = [];
 
-    /// <summary>Whether two certificates name the same holder.</summary>
+    /// <summary>Whether two certificates have the same subject and SANs.</summary>
     public static bool HaveSameIdentity(PresentedCertificate one, PresentedCertificate other) =>
         IdentityOf(one) == IdentityOf(other);
 
