@@ -51,7 +51,8 @@ public sealed class StateMachine : IDisposable
     public Revision CompactRevision => _board.Current.CompactRevision;
 
     /// <summary>
-    /// The rolling hash, chained per entry over what it changed: equal on all replicas at an equal index.
+    /// The rolling hash, which is updated with the changes of each applied entry. Replicas at the same applied index
+    /// have the same hash.
     /// </summary>
     public ulong Hash => _board.Current.Hash;
 
@@ -142,8 +143,9 @@ public sealed class StateMachine : IDisposable
             hasPendingReads |= result.Pending is not null;
             if (_batch.HasRaisedFloors)
             {
-                // Earlier entries in this batch may have deferred reads that need the history just compacted. In that
-                // case the compactor must treat views of this batch like views from before the compaction.
+                // Earlier entries in this batch may have deferred reads that need the history just compacted. If so,
+                // record the compaction as part of the following batch, so that the compactor keeps that history while
+                // a view of this batch is open.
                 _compactor.Note(_batch.Floors, hasPendingReads ? NextBatch + 1 : NextBatch);
             }
 
@@ -209,9 +211,10 @@ public sealed class StateMachine : IDisposable
     public ReadView OpenView() => new(_board);
 
     /// <summary>
-    /// Rewrites up to about <paramref name="bytesMax"/> bytes of records that compaction has made sparse. Called by the
-    /// writer between batches; it affects no response, hash or snapshot. Records visible to a view from before the
-    /// compaction stay until it is closed, so call this again after later batches even if it returned false.
+    /// Reclaims the memory of compacted history by rewriting up to about <paramref name="bytesMax"/> bytes of records.
+    /// The writer calls this between batches; it affects no response, hash or snapshot. A view opened before the
+    /// compaction keeps its records in memory until it is closed, so call this again after later batches even if it
+    /// returned false.
     /// </summary>
     /// <returns>Whether there is more to do now.</returns>
     public bool CompactStep(int bytesMax)

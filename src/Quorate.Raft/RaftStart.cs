@@ -10,8 +10,8 @@ public sealed class RaftStart
     public SnapshotMetadata? Snapshot { get; init; }
 
     /// <summary>
-    /// The entry before the first one in <see cref="Entries"/>: at or below the snapshot, since some entries are
-    /// kept for slow followers. <see cref="EntryId.Zero"/> for a log that starts at 1.
+    /// The entry before the first one in <see cref="Entries"/>, or <see cref="EntryId.Zero"/> if the log starts at 1.
+    /// It is the snapshot's last entry or an earlier one, because the log keeps some older entries for slow followers.
     /// </summary>
     public EntryId Before { get; init; }
 
@@ -41,8 +41,8 @@ public sealed class RaftStart
 }
 
 /// <summary>
-/// Indicates that the recovered term, vote and entries become durable only with the core's first write. The core issues
-/// that write at once, and holds every message that depends on durable state until it completes.
+/// Indicates that the recovered term, vote and entries may not be durable yet. The Raft core issues a write at once to
+/// make them durable. Until that write completes, the core holds back every message that depends on them.
 /// </summary>
 /// <param name="DurableUpTo">The last entry known to be on the disk; null if the whole log is.</param>
 internal readonly record struct PendingSync(LogIndex? DurableUpTo);

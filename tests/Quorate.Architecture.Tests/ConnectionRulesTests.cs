@@ -24,7 +24,7 @@ public sealed partial class ConnectionRulesTests
         OtherFiles, line => Connection().IsMatch(line) ? "creates a connection outside the transport" : null));
 
     [Fact]
-    public void Only_the_transport_and_the_url_types_check_schemes() => Finding.AssertNone(Finding.InLines(
+    public void Url_schemes_appear_only_in_the_transport_and_the_url_types() => Finding.AssertNone(Finding.InLines(
         OtherFiles, line => Scheme().IsMatch(line) ? "names a URL scheme; use the URL type" : null));
 
     [Theory]

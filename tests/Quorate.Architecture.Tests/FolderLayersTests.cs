@@ -31,14 +31,14 @@ public sealed class FolderLayersTests
         Assert.Empty(Check("Low", member));
 
     [Fact]
-    public void A_folder_may_use_itself_but_not_another_folder_of_its_layer()
+    public void A_folder_may_reference_its_own_types_but_not_those_of_another_folder_in_the_same_layer()
     {
         Assert.Empty(Check("High/Inner", "Engine Field;"));
         Assert.Single(Check("Beside", "Engine Field;"));
     }
 
     [Fact]
-    public void A_folder_without_an_assigned_layer_is_reported() =>
+    public void A_folder_without_an_assigned_layer_is_a_violation() =>
         Assert.Equal("the folder Other has no layer", Assert.Single(Check("Other", "")).What);
 
     private static IEnumerable<Finding> Check(string folder, string member) => FolderLayers.Violations(

@@ -91,7 +91,7 @@ public sealed class SourceRulesTests
     [Fact]
     public void Namespaces_start_with_the_project()
     {
-        // The compiler recognizes the Lock type by its full name.
+        // This file is exempt: the compiler recognizes a Lock type only in the System.Threading namespace.
         const string lockOfTests = "tests/Quorate.Threads.Tests/Lock.cs";
 
         Finding.AssertNone(

@@ -4,7 +4,7 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests;
 
-/// <summary>What is tried again at another endpoint, and what is not.</summary>
+/// <summary>Tests which failed calls the client retries at another endpoint.</summary>
 [Collection("real nodes")]
 public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
 {

@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace Quorate.Load.Tests;
 
-/// <summary>Tests the frames of renewals over open streams, without a server.</summary>
+/// <summary>
+/// Tests the HTTP/2 frames that the load generator sends to renew leases over long-lived streams. No server runs.
+/// </summary>
 public sealed class KeepAliveStreamTests
 {
     private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, WindowUpdate = 8;
@@ -71,7 +73,7 @@ public sealed class KeepAliveStreamTests
     }
 
     [Fact]
-    public void Open_streams_cannot_be_mixed_with_other_operations()
+    public void Keeping_streams_open_is_valid_only_for_a_workload_of_lease_renewals_alone()
     {
         Assert.Empty(Options.Validate());
         Assert.Single((Options with { Mix = MixOf("renew=50,put=50") }).Validate());

@@ -142,7 +142,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Member_table_limit_comes_from_the_snapshot_and_not_the_build()
+    public void A_loaded_state_enforces_the_member_limit_in_its_snapshot_instead_of_the_default()
     {
         using var store = Filled(1);
         var bytes = StoreDriver.SnapshotOf(store.State);
@@ -176,7 +176,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void An_oversized_row_is_rejected_before_its_bytes_arrive()
+    public void An_oversized_table_row_is_rejected_as_soon_as_its_length_is_read()
     {
         using var loader = new StateLoader(StoreDriver.Tiny);
         byte[] bytes = [.. "QRMSTATE"u8, 2, 0, 4, .. "meta"u8, 1, 0, 255, 255, 255, 127];

@@ -142,7 +142,7 @@ internal sealed class SecurityOptions
         }
     }
 
-    // An empty flag is probably an unset shell variable, and ignoring it could turn TLS off.
+    // Rejects an empty path. It probably comes from an unset shell variable, and ignoring it could turn TLS off.
     private string? ReadPath(ParseResult parsed, Option<string?> option) => Find(parsed, option) switch
     {
         null => null,

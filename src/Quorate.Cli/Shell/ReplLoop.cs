@@ -29,16 +29,16 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
     /// <exception cref="CommandException">The syntax is invalid.</exception>
     public static ParseResult Parse(ReplCommand command, IReadOnlyList<ReplWord> words)
     {
-        // The parser drops a first word that equals the command's name. The name is therefore prepended again below, so
-        // that a key with the same name is not dropped instead.
+        // The first word is the command's name; the rest are its arguments.
         string[] args = [.. command.ArgumentsOf([.. words.Skip(1)])];
         if (args.Length > 0 && command.Syntax.Subcommands.Count > 0 && !args[0].StartsWith('-'))
         {
             args[0] = args[0].ToLowerInvariant();
         }
 
-        // The parser drops the name only if it is a plain file name, so prepend it only then. On Windows, \timing
-        // counts as a path.
+        // The parser drops a first argument that equals the command's name, such as the key in "get get". Prepend the
+        // name, so that the parser drops that instead. The exception is a name that looks like a path (\timing on
+        // Windows), which the parser never drops.
         string[] typed = Path.GetFileName(command.Syntax.Name) == command.Syntax.Name
             ? [command.Syntax.Name, .. args]
             : args;
@@ -105,8 +105,8 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         }
     }
 
-    // Stops a script after a command failed to read its password from the next line. That line would otherwise run as a
-    // command, and the error would show it.
+    // Stops a script if a command failed before it read its password from the next line. The password would otherwise
+    // run as a command, and appear in the resulting error message.
     private void StopBeforeUnreadPassword(string line, bool hasReadMore)
     {
         if (!hasReadMore && !session.Lines.EndAtFailure && PasswordLines.AsksForPassword(line))
@@ -138,7 +138,8 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         return calls;
     }
 
-    // Skips the lines of a txn that did not start. They would otherwise run as commands, without their conditions.
+    // Skips the compare, success and failure lines of a txn command that did not start. The shell would otherwise run
+    // those lines as separate, unconditional commands.
     private async Task SkipTxnPartsAsync(IEnumerable<List<string>> notStarted, CancellationToken cancellationToken)
     {
         foreach (var words in notStarted)
@@ -160,8 +161,9 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         _ => new CommandError("internal", $"{fault.Message} (unexpected error; --verbose prints a stack trace)"),
     };
 
-    // A script continues unattended after a failure. Its later lines must still run inside or outside a transaction as
-    // intended, and a transaction with a failed command must not commit.
+    // Fixes the transaction state after a failure, because a script continues unattended. A transaction with a failed
+    // command is marked so that it cannot commit. A skipped begin or commit is accounted for, so that later lines still
+    // run inside or outside a transaction as intended.
     private async Task GuardTransactionAsync(IEnumerable<string> notDone)
     {
         var left = notDone.Select(commands.TryFind).ToList();

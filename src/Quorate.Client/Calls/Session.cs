@@ -111,7 +111,7 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         var token = limit.Token;
         try
         {
-            // A callback that hangs must not block all later logins.
+            // Stop waiting at the timeout even if the credentials callback hangs, or it would block all later logins.
             var actual = await Task.Run(() => callback(token).AsTask(), token).WaitAsync(token).ConfigureAwait(false);
             return actual is { Callback: null }
                 ? actual

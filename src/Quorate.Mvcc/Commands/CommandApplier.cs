@@ -73,9 +73,11 @@ internal sealed class CommandApplier(WriteBatch batch)
                 : new ApplyResult { Error = ApplyError.RequestIdReused };
         }
 
-        // Reject a write that may have been applied and then forgotten. head.Floor is a log index from before the first
-        // attempt. If results above that index were evicted, a missing result does not prove that the write is new. If
-        // head.Floor is not below this entry's index, it is from another log, such as the one before a restore.
+        // Reject a write that may already have been applied, but whose result is no longer stored. head.Floor is a log
+        // index from before the write's first attempt. There are three cases:
+        // - head.Floor is not below this entry's index, so it is from another log, such as the one before a restore.
+        // - No result is stored, but results above head.Floor were evicted, and this write's may be among them.
+        // - The stored result belongs to a write with a later sequence number.
         if (head.Floor >= write.Index
             || (latest is null ? head.Floor < slots.EvictedUpTo : latest.Sequence > write.Sequence))
         {
@@ -102,7 +104,8 @@ internal sealed class CommandApplier(WriteBatch batch)
             return ApplyCommand(entry);
         }
 
-        // Retries of a commit may differ only in the first field, FirstTriedAfter, so the fingerprint omits it.
+        // The fingerprint must be the same for all retries of a request. It therefore omits a commit's first field,
+        // FirstTriedAfter, which is the only one that a retry may change.
         var body = entry.Payload.Span[headBytes..];
         var triedAfter = 0L;
         if (kind == CommandFormat.Commit && BinaryPrimitives.TryReadInt64LittleEndian(body, out triedAfter))
@@ -130,8 +133,9 @@ internal sealed class CommandApplier(WriteBatch batch)
             return answer;
         }
 
-        // Rejections are remembered too, or a delayed duplicate could succeed after the client was told that it failed.
-        // The exceptions: a conflict recurs anyway, and a write blocked by a reservation is meant to be retried.
+        // Store errors too, or a delayed duplicate could succeed after the client was told that the request failed. A
+        // conflict need not be stored, because the duplicate would conflict as well. A write blocked by a key
+        // reservation must not be stored, because it is meant to be retried.
         var result = ApplyCommand(entry);
         if (result.Error is not (ApplyError.Conflict or ApplyError.BaseCompacted or ApplyError.Reserved))
         {
@@ -174,8 +178,8 @@ internal sealed class CommandApplier(WriteBatch batch)
             return ApplyTxn(entry.Payload[headBytes..], hasPuts, entry.WantsResult);
         }
 
-        // Well-formed transactions were handled above. For any other, the decoder returns false if it is malformed, and
-        // throws if it is from a newer version.
+        // The decoder returns false for a malformed command, and throws for one from a newer version. A transaction
+        // gets here only in those two cases, because well-formed ones were applied above.
         if (!CommandCodec.TryRead(entry.Payload, out var command, out _))
         {
             return new ApplyResult { Error = ApplyError.Malformed };
@@ -267,9 +271,9 @@ internal sealed class CommandApplier(WriteBatch batch)
         return ApplyError.None;
     }
 
-    // Applies a command that was added after feature level 1. Such a command is proposed only once the cluster has
-    // reached its level. If it is unknown here, or seems to need a higher level, this build is older than the
-    // proposer's.
+    // Applies a command that was added after feature level 1. It is proposed only once the cluster's level allows it.
+    // So if this build does not know the command, or expects a higher level for it, this build must be older than the
+    // proposer's, and the method throws.
     private ApplyResult ApplyToTable(byte kind, ReadOnlyMemory<byte> bytes, ulong index, ReadOnlySpan<byte> principal)
     {
         var body = bytes.Span;

@@ -15,7 +15,7 @@ internal sealed class LeaseChanges
     /// <summary>The number of leases that expired.</summary>
     public int Expired { get; set; }
 
-    /// <summary>Begins the next batch.</summary>
+    /// <summary>Resets the recorded changes for the next batch.</summary>
     public void Clear()
     {
         Granted.Clear();

@@ -2,7 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Mvcc;
 
-/// <summary>A growing buffer outside the managed heap, where a few megabytes would cause a full collection.</summary>
+/// <summary>
+/// A growable buffer in native memory. Allocating a few megabytes on the managed heap instead would cause a full
+/// garbage collection.
+/// </summary>
 internal sealed unsafe class NativeBuffer<T> : IDisposable
     where T : unmanaged
 {

@@ -12,12 +12,15 @@ internal sealed class ColdProbe : IRangeSink
 
     private int _keys;
 
-    /// <summary>Whether a query that was probed may wait for the disk.</summary>
+    /// <summary>Whether any query probed so far may have to wait for the disk.</summary>
     public bool IsCold { get; private set; }
 
     ValueUse IRangeSink.Values => ValueUse.Prefetch;
 
-    /// <summary>Probes one query. It walks the index as the query does, so rule out expensive ones first.</summary>
+    /// <summary>
+    /// Checks whether one query may need the disk, and sets <c>IsCold</c> if so. The check walks the index as the query
+    /// itself would, so do not call it for expensive queries.
+    /// </summary>
     public void Probe(in KvReader reader, in RangeQuery query, Revision current, Revision compact)
     {
         if (IsCold || query.CountOnly || reader.Segments is not { Files.Length: > 0 })

@@ -14,7 +14,7 @@ internal sealed record StoreRoot
     /// <summary>All records in revision order.</summary>
     public required RecordSequence Records { get; init; }
 
-    /// <summary>Where the values of those records are; null if they are in the records.</summary>
+    /// <summary>The segment files that hold the records' values; null if the records hold their own values.</summary>
     public required SegmentSet? Segments { get; init; }
 
     /// <summary>The keys of each lease.</summary>
@@ -29,7 +29,9 @@ internal sealed record StoreRoot
     /// <summary>The replicated compact revision.</summary>
     public required Revision CompactRevision { get; init; }
 
-    /// <summary>Which versions the store still holds below the compact revision.</summary>
+    /// <summary>
+    /// How far back the history of each key range is retained, which may be below the compact revision.
+    /// </summary>
     public HistoryFloors Floors => new(Tables.Floors.Ranges, CompactRevision.Value);
 
     /// <inheritdoc cref="FloorTable.LastCompaction"/>
@@ -46,21 +48,21 @@ internal sealed record StoreRoot
     }
 
     /// <summary>
-    /// The revision from which <see cref="Records"/> is complete. It is below <see cref="CompactRevision"/> until the
-    /// compactor or a checkpoint begins to reclaim that compaction's space.
+    /// The oldest revision from which <see cref="Records"/> has no gaps. After a compaction, it stays below
+    /// <see cref="CompactRevision"/> until the compactor or a checkpoint begins to remove the compacted records.
     /// </summary>
     public long HistoryStart { get; init; }
 
     /// <summary>The rolling hash.</summary>
     public required ulong Hash { get; init; }
 
-    /// <summary>The rolling hash at this entry and at some before it.</summary>
+    /// <summary>The rolling hashes recorded at the last applied entry and at some earlier entries.</summary>
     public HashMarks Marks { get; init; } = HashMarks.None;
 
     /// <summary>The current feature level.</summary>
     public required uint FeatureLevel { get; init; }
 
-    /// <summary>The limits that apply enforces.</summary>
+    /// <summary>The limits that are enforced when entries are applied.</summary>
     public required StateLimits Limits { get; init; }
 
     /// <inheritdoc cref="StateImport.BumpMarker"/>

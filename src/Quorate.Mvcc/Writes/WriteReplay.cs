@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Rebuilds the result of a write for a retry, and changes nothing. The table keeps no key-values: they are read from
-/// the history, at the positions that the original operations saw.
+/// Rebuilds the result of an already applied write for a retry, without changing the store. The stored result has no
+/// key-values, so they are read from the history, as the original operations saw them.
 /// </summary>
 /// <param name="first">The write that was applied.</param>
 /// <param name="compact">The store's current compact revision.</param>
@@ -14,8 +14,7 @@ internal sealed class WriteReplay(WriteSlots.Row first, Revision compact)
     private bool _isLost;
 
     /// <summary>
-    /// Rebuilds the original result. The error is the same on all members, whether or not a caller waits for the result
-    /// there.
+    /// Rebuilds the original result. <c>wantsResult</c> does not affect the error, so all members return the same one.
     /// </summary>
     public ApplyResult Run(Command? command, bool wantsResult)
     {

@@ -58,8 +58,8 @@ public abstract record IdentityStep
     }
 
     /// <summary>
-    /// Keeps the identity, but sets aside the corrupt state and the log. A quorum of other members has already applied
-    /// that whole log; see docs/raft/corruption.md.
+    /// Repairs a corrupt member: keeps its identity, but sets aside its state and its log. No entry is lost, because a
+    /// quorum of other members has already applied that whole log; see docs/raft/corruption.md.
     /// </summary>
     public sealed record Repair(string Finding) : IdentityStep
     {

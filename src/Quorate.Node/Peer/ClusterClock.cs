@@ -16,13 +16,13 @@ namespace Quorate.Node;
 /// <param name="logger">Gets a warning when the local clock is wrong.</param>
 internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logger)
 {
-    /// <summary>How long a peer's clock report stays valid. It equals the timeout of a silent link.</summary>
+    /// <summary>How long a peer's clock report stays valid. It equals the idle timeout of a peer connection.</summary>
     public const int ReportTicks = 200;
 
     private const int AgreementMs = 1000;
 
-    // The local clock is used if it is within this distance of the median. Such a clock is more accurate than the
-    // peers' reports, which are late by the network delay.
+    // The allowance for network delay, which makes the peers' clock reports late. A local clock within this distance of
+    // the median is more accurate than those reports, so it is used instead of the median.
     private const int DelayMs = 250;
 
     // How long a clock difference must last before it is logged. This exceeds a report's lifetime, so stale reports

@@ -12,7 +12,10 @@ public sealed class MemberSeams
     /// <summary>Files and directories.</summary>
     public required IFileSystem Files { get; init; }
 
-    /// <summary>Creates the WAL's disk, given the listener for its writes. It is disposed with the member.</summary>
+    /// <summary>
+    /// Creates the disk that the WAL writes to, given the listener for those writes. The disk is disposed with the
+    /// member.
+    /// </summary>
     public required Func<ILogDiskListener, ILogDisk> LogDisk { get; init; }
 
     /// <summary>Measures the data directory's disk; null if there is no disk.</summary>
@@ -44,7 +47,7 @@ public sealed class MemberSeams
     /// <summary>Creates the meters; null if no metrics are collected through a factory.</summary>
     public IMeterFactory? Meters { get; init; }
 
-    /// <summary>Measures syncs and applies, for metrics and the log; null measures nothing.</summary>
+    /// <summary>The clock that times fsyncs and applies for metrics and logging; null disables the timing.</summary>
     public TimeProvider? Stopwatch { get; init; }
 
     /// <summary>
@@ -53,10 +56,12 @@ public sealed class MemberSeams
     /// </summary>
     internal TimeProvider? Clock { get; init; }
 
-    /// <summary>Called while startup loads the state, with the bytes that it has read and their total.</summary>
+    /// <summary>Reports progress while startup loads the state: the bytes read so far, and the total to read.</summary>
     internal Action<long, long>? LoadProgress { get; init; }
 
-    /// <summary>Returns freed memory to the system. Called when an idle member has freed much.</summary>
+    /// <summary>
+    /// Returns freed memory to the operating system. Called when a member is idle and has freed a lot of memory.
+    /// </summary>
     internal Action? TrimMemory { get; init; }
 
     /// <summary>Memory settings of the state machine.</summary>

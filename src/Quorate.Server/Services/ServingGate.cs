@@ -9,11 +9,14 @@ namespace Quorate.Server.Services;
 internal static class ServingGate
 {
     /// <summary>
-    /// How long a call waits by default for the member to catch up. A member of a new cluster needs much less.
+    /// How long a call waits by default for the member to catch up. This is ample for a newly bootstrapped cluster.
     /// </summary>
     public static readonly TimeSpan UsualWait = TimeSpan.FromSeconds(3);
 
-    /// <summary>Null if clients can rely on this member's keys, users and roles, else the error.</summary>
+    /// <summary>
+    /// Returns null if this member has caught up and is still in the cluster, so that clients can rely on its keys,
+    /// users and roles. Otherwise returns the error for the client.
+    /// </summary>
     public static Failure? CheckServing(this IHostedMember member)
     {
         var catchUp = member.CatchUp;
@@ -60,7 +63,7 @@ internal static class ServingGate
         var asked = options.Wait - options.Deadline.Elapsed;
         var wait = Math.Max(asked.Ticks, member.Raft.Leader == NodeId.None ? 0 : UsualWait.Ticks);
 
-        // A caller that accepts stale data is better served by another member than by a long wait.
+        // Cap the wait for a stale read: its caller would rather try another member than wait long for this one.
         wait = options.Level == ReadLevel.Stale ? Math.Min(wait, UsualWait.Ticks) : wait;
         return new TimeSpan(Math.Min(wait, options.Deadline.Left.Ticks));
     }

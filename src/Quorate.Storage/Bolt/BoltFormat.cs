@@ -19,10 +19,13 @@ internal static class BoltFormat
     public const int ElementBytes = 16;
     public const int MetaBytes = 64;
 
-    /// <summary>The value of a bucket: its root page and a counter. With root 0 its only leaf follows inline.</summary>
+    /// <summary>
+    /// The size of a bucket's header: its root page id and a counter. If the id is 0, the bucket's only leaf page
+    /// follows the header inline.
+    /// </summary>
     public const int BucketBytes = 16;
 
-    /// <summary>In a leaf element: the value is a bucket.</summary>
+    /// <summary>The flag that marks a leaf element whose value is a bucket.</summary>
     public const uint BucketFlag = 1;
 
     public enum PageKind : ushort

@@ -37,7 +37,7 @@ internal sealed class Format1Migration : IDisposable
     /// <exception cref="DamageException">No intact snapshot covers the entries before the log.</exception>
     public DirectoryStart Plan(WalOptions options)
     {
-        // A snapshot that ends before the log begins can never be loaded again.
+        // Skip snapshots that end before the log begins. They are unusable, because the entries in between are gone.
         var log = _log.Recovered;
         var needed = LogIndex.Max(log.Before.Index, log.Install?.Last.Index ?? LogIndex.Zero);
         var usable = _snapshots.List().Where(snapshot => snapshot.Last.Index >= needed && IsIntact(snapshot)).ToList();
@@ -80,7 +80,10 @@ internal sealed class Format1Migration : IDisposable
         writer.Complete();
     }
 
-    /// <summary>The frames of a log that begins after <paramref name="first"/>, or at entry 1 without one.</summary>
+    /// <summary>
+    /// Converts the log to frames of the current format. The new log begins after the snapshot
+    /// <paramref name="first"/>, or at entry 1 if that is null.
+    /// </summary>
     private IEnumerable<WalBatch> Frames(WalRecovered log, SnapshotMetadata? first, WalOptions options)
     {
         var written = 0UL;
@@ -88,7 +91,8 @@ internal sealed class Format1Migration : IDisposable
         var entries = log.Entries.AsEnumerable();
         if (first is not null)
         {
-            // As at startup, a received snapshot that the log does not contain replaces the log.
+            // Keep the entries after the snapshot only if the old log contains the snapshot's last entry. Otherwise the
+            // snapshot replaces the whole log, as it would at startup.
             batch.AddInstall(first, keepSuffix: false);
             entries = _log.Contains(first.Last) ? entries.Where(entry => entry.Id.Index > first.Last.Index) : [];
         }

@@ -5,9 +5,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Writes whole pages of an open file bypassing the page cache (Linux, <c>O_DIRECT</c>), so that a sync has no pages to
-/// look for and write back; docs/adr/0025-direct-io.md. It makes nothing durable: the sync follows as after any write.
-/// Linux drops what it had cached of those pages, so reads of the file see the new bytes.
+/// Writes whole pages of an open file with <c>O_DIRECT</c> on Linux. This bypasses the page cache, so that fsync has no
+/// dirty pages to find and write back; see docs/adr/0025-direct-io.md. The writes still need an fsync to be durable.
+/// Ordinary reads see the new bytes, because Linux drops its cached copies of the written pages.
 /// </summary>
 /// <param name="file">Opened for writing.</param>
 internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
@@ -24,7 +24,7 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
     private SafeFileHandle? _direct;
     private bool _isRefused;
 
-    /// <summary>Why writes go through the page cache although Linux has direct I/O; otherwise null.</summary>
+    /// <summary>Why writes fell back to the page cache on Linux; null if they did not, or on other systems.</summary>
     public string? FallbackReason { get; private set; }
 
     private static int? DirectFlag => (OperatingSystem.IsLinux(), RuntimeInformation.ProcessArchitecture) switch

@@ -17,7 +17,7 @@ internal sealed class FrameBuilder(uint crcStart)
     private readonly List<ReadOnlyMemory<byte>> _buffers = [];
     private uint _checksum;
 
-    /// <summary>Bytes of the records taken so far.</summary>
+    /// <summary>The total size of the records added to this frame so far.</summary>
     public int RecordBytes { get; private set; }
 
     public int Records { get; private set; }

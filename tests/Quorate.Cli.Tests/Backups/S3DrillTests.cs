@@ -131,7 +131,8 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
         }
     }
 
-    // A kill rarely happens during a real upload, so the test leaves an unfinished upload named like a real backup.
+    // Killing the leader rarely interrupts a real upload. The test simulates that by starting a multipart upload under
+    // a backup's name, and never finishing it.
     private async Task KillLeaderDuringUploadAsync()
     {
         await AwaitWritesAsync();

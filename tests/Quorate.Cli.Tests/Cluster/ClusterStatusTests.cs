@@ -9,7 +9,7 @@ namespace Quorate.Cli.Tests.Cluster;
 /// </summary>
 public sealed class ClusterStatusTests : IAsyncLifetime
 {
-    // The age of a contact that never counts as recent: it is longer than any test runs.
+    // A time since last contact that makes a member count as down. It is longer than any test runs.
     private const long LongAgoMs = 3_600_000;
 
     private readonly FakeNode[] _nodes = new FakeNode[3];
@@ -112,7 +112,8 @@ public sealed class ClusterStatusTests : IAsyncLifetime
         Assert.EndsWith(" up=2 down=n3\n", run.Out);
     }
 
-    // A client URL is unusable if a container advertises internal URLs, or if every host advertises "localhost".
+    // The CLI cannot always reach a member at its advertised client URL: a container may advertise an internal URL, or
+    // every host may advertise "localhost".
     [Theory]
     [InlineData("closed")]
     [InlineData("another member")]

@@ -3,7 +3,10 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Input;
 
-/// <summary>Scripts and <c>txn</c> input give the same result as clean input, or an error and no change.</summary>
+/// <summary>
+/// Unusually formatted scripts and <c>txn</c> input must either work like their clean form, or fail without changing
+/// anything.
+/// </summary>
 public sealed class ScriptInputTests(RealNode node) : InputFixture(node)
 {
     [Fact]

@@ -72,7 +72,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Renewed_certificate_keeps_its_hosts_and_key_even_if_the_key_file_is_missing()
+    public async Task Renewal_keeps_the_hosts_and_public_key_and_does_not_need_the_private_key_file()
     {
         await CertAsync("--node", "n1=10.0.0.1", "--client", "app", "--valid-for", "1h");
         var moved = Path.Combine(_parent, "n1.key");

@@ -5,8 +5,8 @@ using Filter = Quorate.Protocol.WatchCreateRequest.Types.FilterType;
 namespace Quorate.Compat.Tests.Alike;
 
 /// <summary>
-/// Watchers on one stream per server. The first watches all keys, which shows how many events each of the others must
-/// receive.
+/// Opens the same watchers on etcd and on Quorate, over one stream each, and compares their events. The first watcher
+/// covers all keys; its events determine how many events each other watcher must receive.
 /// </summary>
 internal sealed class Watchers(WatchLog etcd, WatchLog quorate, Seen seen, Findings findings) : IDisposable
 {
@@ -115,7 +115,7 @@ internal sealed class Watchers(WatchLog etcd, WatchLog quorate, Seen seen, Findi
 
     private Task SendAsync(WatchRequest request) => Task.WhenAll(etcd.SendAsync(request), quorate.SendAsync(request));
 
-    // Compares the next response of both servers, and returns etcd's unchanged.
+    // Compares the next response from etcd with the next one from Quorate, and returns etcd's response.
     private async Task<WatchResponse?> HearAsync(WatchRequest request)
     {
         var (theirs, ours) = (etcd.NextWordAsync(), quorate.NextWordAsync());

@@ -32,7 +32,8 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         Assert.Equal(await HashAsync(quorate), await HashAsync(back));
         Assert.Equal(original.Compacted, (await HashAsync(back)).Compacted);
 
-        // Both behave the same under further writes, and bbolt can delete from the tree that Quorate wrote.
+        // Quorate and the etcd restored from its snapshot must still agree after further writes. The deletes also check
+        // that etcd can modify the bbolt tree that Quorate wrote.
         foreach (var client in new[] { quorate, back })
         {
             await client.Lease.RevokeAsync(lease);
@@ -56,8 +57,8 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         await using var destination = Script.ClientOf(to);
         var prefix = $"{tool}-{toEtcd}/";
 
-        // Give Quorate's mirror several pages and more keys than fit in a transaction. etcdctl 3.4 gets fewer keys,
-        // because it fails at the transaction limit.
+        // For Quorate's make-mirror, write enough keys to need several range requests and more than one transaction.
+        // Write fewer for etcdctl 3.4, which fails if it exceeds the transaction limit.
         await FillAsync(source, prefix, hundreds: tool == "quorate" ? 6 : 1, valueBytesMax: 100);
         await using var script = new Script($"{tool} make-mirror {to} --endpoints {from} --prefix {prefix} &");
         await script.AwaitAsync(IsMirroredAsync);

@@ -60,7 +60,7 @@ public sealed class RestrictedViewTests : IDisposable
     }
 
     [Fact]
-    public void Uncommitted_transaction_can_compare_a_key_that_stays_hidden_from_the_reader()
+    public void Uncommitted_txn_by_root_can_compare_a_hidden_key_without_exposing_it_to_the_view()
     {
         var head = new CommandHead("root", _view.Auth.Revision);
         var txn = new TxnCommand(

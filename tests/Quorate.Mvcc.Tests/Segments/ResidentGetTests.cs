@@ -1,6 +1,9 @@
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>The fast path for gets agrees with the general one, and declines what would wait for the disk.</summary>
+/// <summary>
+/// The fast path for gets must return the same results as a range read, and fall back to the slow path instead of
+/// waiting for the disk.
+/// </summary>
 public sealed class ResidentGetTests : IDisposable
 {
     private readonly MemoryRecordStore _files = new();

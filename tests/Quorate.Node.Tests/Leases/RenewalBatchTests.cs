@@ -9,7 +9,7 @@ public sealed class RenewalBatchTests
     [Theory]
     [InlineData(0, 1)]
     [InlineData(1, 4)]
-    public void Renewals_share_an_entry_once_every_member_can_apply_it(int oldMembers, int entries)
+    public void Renewals_share_one_log_entry_only_if_all_members_support_batching(int oldMembers, int entries)
     {
         using var cluster = new LeaseCluster(oldMembers: oldMembers);
         cluster.Grant(1, seconds: 10);

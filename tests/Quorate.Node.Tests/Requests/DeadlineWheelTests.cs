@@ -61,7 +61,7 @@ public sealed class DeadlineWheelTests
     }
 
     [Fact]
-    public void Removing_keeps_the_order_of_the_others()
+    public void Removing_an_item_keeps_the_remaining_items_in_order()
     {
         Item[] items = [new() { DeadlineTick = 9 }, new() { DeadlineTick = 9 }, new() { DeadlineTick = 9 }];
         foreach (var item in items)

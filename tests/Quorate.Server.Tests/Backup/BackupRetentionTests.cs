@@ -7,7 +7,7 @@ using Quorate.Storage;
 
 namespace Quorate.Server.Tests.Backup;
 
-/// <summary>Which backups are deleted, on a destination and a disk in memory.</summary>
+/// <summary>Tests which backups are deleted. The backup destination and the disk are simulated in memory.</summary>
 public sealed class BackupRetentionTests : IAsyncLifetime
 {
     private const long MiB = 1 << 20;
@@ -31,8 +31,8 @@ public sealed class BackupRetentionTests : IAsyncLifetime
 
     public Task DisposeAsync() => Task.CompletedTask;
 
-    // The model records which writes each backup holds. Member and cluster ids never change, as when the same restore
-    // is run several times.
+    // The test tracks which writes each backup holds. Its restores keep the same member and cluster ids, as happens
+    // when an operator runs the same restore command several times.
     [Fact]
     public void No_backed_up_write_is_lost_through_elections_failures_restores_and_rollbacks()
     {
@@ -100,7 +100,7 @@ public sealed class BackupRetentionTests : IAsyncLifetime
         Assert.Equal(spared.Append($"{catalog.Latest!.Name}").Order(), _destination.Files.Keys.Order());
     }
 
-    // The disk has 100 MiB, of which 5 are the reserve and 25 the headroom for the data.
+    // Backups must leave 30 MiB of the 100 MiB disk free: a reserve of 5 MiB, and 25 MiB for the data to grow.
     [Fact]
     public void Old_backups_are_deleted_when_the_data_needs_their_space_but_the_newest_stays()
     {
@@ -177,7 +177,7 @@ public sealed class BackupRetentionTests : IAsyncLifetime
             return [.. Files.Select(static file => new StoredFile(file.Key, file.Value, default))];
         }
 
-        // A save that fails leaves a file, which the model counts as holding nothing.
+        // A failed save still leaves its file behind. The test treats that file as holding no writes.
         public long Save(string name, Action<Stream> write, CancellationToken cancellationToken)
         {
             write(Stream.Null);

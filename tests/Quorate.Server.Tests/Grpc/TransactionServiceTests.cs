@@ -6,7 +6,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>The service Transactions on a real node.</summary>
+/// <summary>Tests the <c>Transactions</c> gRPC service on a real node.</summary>
 [Collection("real nodes")]
 public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {

@@ -6,11 +6,11 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>Backpressure from a slow watch client, step by step.</summary>
+/// <summary>Tests a watch stream with a fake client that reads each response only when the test allows it.</summary>
 public sealed class WatchStreamTests
 {
     [Fact]
-    public async Task Requests_wait_while_the_client_reads_no_responses()
+    public async Task Stream_stops_accepting_requests_until_the_client_reads_its_responses()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var client = new Client();
@@ -35,7 +35,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public async Task Installing_a_snapshot_cancels_watchers_if_their_stream_enabled_that_option()
+    public async Task Stream_set_to_cancel_at_snapshots_cancels_its_watchers_at_each_snapshot_install()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var (client, hub) = (new Client(), api.Member.Watches);

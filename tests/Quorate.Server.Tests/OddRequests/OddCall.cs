@@ -2,13 +2,13 @@ using Grpc.Core;
 
 namespace Quorate.Server.Tests.OddRequests;
 
-/// <summary>An RPC, or one method of an HTTP route.</summary>
+/// <summary>A target for generated edge-case requests: an RPC, or one method of an HTTP route.</summary>
 /// <param name="Name">Its name in reports.</param>
 /// <param name="Weight">How many requests it gets in a round.</param>
 /// <param name="Draw">Makes a request.</param>
 internal sealed record OddTarget(string Name, int Weight, Func<OddValues, OddCall> Draw);
 
-/// <summary>One request.</summary>
+/// <summary>One generated edge-case request.</summary>
 /// <param name="Describe">Prints it for a report.</param>
 /// <param name="SendAsync">Sends it to a node and waits for its end.</param>
 internal sealed record OddCall(Func<string> Describe, Func<OddNode, Task<OddResult>> SendAsync)
@@ -22,7 +22,7 @@ internal sealed record OddCall(Func<string> Describe, Func<OddNode, Task<OddResu
 /// <param name="Fault">Describes why the result indicates a bug; null if it is acceptable.</param>
 internal readonly record struct OddResult(bool Succeeded, string? Fault = null)
 {
-    // etcd returns these with the code UNKNOWN, and its clients match the text.
+    // The error messages for which UNKNOWN is the expected code: etcd uses that code, and its clients match the text.
     private static readonly string[] UnknownInEtcd =
     [
         "\"leader\" field must be provided", "election: not leader", "election: no leader", "mutex: session is expired",

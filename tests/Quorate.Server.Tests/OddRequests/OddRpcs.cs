@@ -16,7 +16,7 @@ namespace Quorate.Server.Tests.OddRequests;
 /// </summary>
 internal static class OddRpcs
 {
-    // These end only when the client closes them, or when another client releases the lock.
+    // The RPCs that may block until the client closes them, or until another client releases the lock.
     private static readonly string[] OpenEnded = ["Watch", "Observe", "Lock", "Campaign"];
 
     public static readonly Dictionary<string, MethodDescriptor> Descriptors = typeof(KV).Assembly.GetTypes()
@@ -39,7 +39,8 @@ internal static class OddRpcs
                $"/v3/{path}", (WeightOf(descriptor) + 3) / 4, values => DrawJson($"/v3/{path}", descriptor, values)),
     ];
 
-    // The Auth service has many methods with few fields, which would crowd out the others.
+    // A method with more request fields gets more requests. Auth methods get the minimum, because there are so many of
+    // them that they would crowd out the other services.
     private static int WeightOf(MethodDescriptor method) =>
         method.Service == Auth.Descriptor ? 1 : 1 + (2 * OddMessages.CountFields(method.InputType));
 

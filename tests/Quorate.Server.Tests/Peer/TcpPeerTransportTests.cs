@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests.Peer;
 public sealed class TcpPeerTransportTests
 {
     [Fact]
-    public async Task Bytes_go_both_ways_in_order_and_whole()
+    public async Task All_bytes_arrive_in_order_in_both_directions()
     {
         await using var transport = TcpParts.Bind();
         var (near, far, nearEnd, farEnd) = await PairAsync(transport);
@@ -171,7 +171,7 @@ public sealed class TcpPeerTransportTests
     [InlineData("not a url")]
     [InlineData("https://CLOSED")]
     [InlineData("http://no-such-host.invalid:2380")]
-    public async Task Invalid_dial_is_reported_as_closed_and_not_as_refused(string url)
+    public async Task Dial_to_an_invalid_url_closes_the_handler_without_the_refused_flag(string url)
     {
         await using var transport = TcpParts.Bind();
         var handler = new Recorder();
@@ -218,7 +218,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public void Invalid_setting_is_reported()
+    public void Bind_throws_an_error_that_names_each_invalid_setting()
     {
         var exception = Assert.Throws<ArgumentException>(() => TcpParts.Bind("here", outputBytesMax: 0));
 
@@ -227,7 +227,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Connections_beyond_the_bound_are_closed_at_once()
+    public async Task Incoming_connections_over_the_limit_are_closed_immediately()
     {
         await using var transport = TcpParts.Bind(acceptedMax: 2);
         transport.Listen(static _ => new Recorder());
@@ -260,7 +260,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Invariant_violation_in_a_handler_is_reported()
+    public async Task Invariant_violation_in_a_handler_fails_the_transport()
     {
         var transport = TcpParts.Bind();
         transport.Listen(static _ => new Recorder { Uses = static count => count + 1 });

@@ -54,7 +54,7 @@ public sealed class JwtTests : IDisposable
     }
 
     [Fact]
-    public void Unusable_keys_are_explained()
+    public void Loading_an_unusable_key_fails_with_the_reason()
     {
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var (pem, encryption) = (_ec.ExportECPrivateKeyPem(), new PbeParameters(

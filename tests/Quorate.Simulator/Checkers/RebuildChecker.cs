@@ -5,9 +5,9 @@ using Shared;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A state that is loaded from a snapshot equals the live state that the snapshot was taken of, derived indexes
-/// included. The rolling hash cannot show this: it is copied into the snapshot, and differs only when a later entry
-/// depends on what was lost.
+/// Checks that a state loaded from a snapshot equals the live state that was saved, including derived indexes.
+/// Comparing rolling hashes is not enough: the hash is copied through the snapshot, so it would diverge only once a
+/// later entry depends on the data that the snapshot lost.
 /// </summary>
 internal sealed class RebuildChecker(SimCluster cluster, SimRandom random)
 {

@@ -21,7 +21,7 @@ internal sealed class WatchChecker(ModelStore model, string low, string high)
     /// <summary>Whether deletes are filtered out.</summary>
     public bool NoDeletes { get; init; }
 
-    /// <summary>Whether events include the previous version.</summary>
+    /// <summary>Whether events include the key's previous version, like etcd's <c>prev_kv</c>.</summary>
     public bool WithBefore { get; init; }
 
     /// <summary>The query that resumes the watch.</summary>

@@ -89,8 +89,9 @@ internal sealed class SimInode
     }
 
     /// <summary>
-    /// A sync that fails, as on Linux: the pages are marked clean whatever reached the disk, so that the next sync
-    /// "succeeds" and the old bytes come back after a power failure (fsync, ATC'20).
+    /// Simulates a failed fsync on Linux, which marks the pages clean even if they did not reach the disk. The next
+    /// fsync then succeeds without writing them, and the old bytes come back after a power failure (see the ATC'20
+    /// paper on fsync failures).
     /// </summary>
     public void FailSync(SimRandom random)
     {

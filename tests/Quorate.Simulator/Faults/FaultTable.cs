@@ -12,7 +12,9 @@ internal sealed class FaultTable
 
     public IEnumerable<FaultKind> NeverFired => Kinds.Where(kind => _counts[(int)kind] == 0);
 
-    /// <summary>Whether a fault dominates a run, and so occurs only in workloads that request it.</summary>
+    /// <summary>
+    /// Whether a fault is injected only in workloads that request it, because it would dominate any other run.
+    /// </summary>
     public static bool IsAskedFor(FaultKind kind) => kind >= FaultKind.MachineUpgraded;
 
     public void Count(FaultKind kind) => _counts[(int)kind]++;

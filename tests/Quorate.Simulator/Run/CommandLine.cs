@@ -39,7 +39,7 @@ internal sealed class CommandLine
 
     public bool ShowsScale { get; private set; }
 
-    /// <summary>Seconds to explore the abstract model for; null when not asked.</summary>
+    /// <summary>How many seconds to spend exploring the abstract model; null if that option was not given.</summary>
     public int? ModelSeconds { get; private set; }
 
     public string WorkloadName { get; private set; } = "";

@@ -31,7 +31,9 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
         }
     }
 
-    /// <summary>A member has started, in a new process or in place of another member.</summary>
+    /// <summary>
+    /// Called when a member starts, either in a new process or in place of a process's previous member.
+    /// </summary>
     public void OnStarted(SimNode node, NodeHost host)
     {
         Checker.OnStarted(node, host.Member);
@@ -41,14 +43,15 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
             _servers[node.Number] = new SimServer(node, host, cluster.OptionsOf(node.Number), threads);
         }
 
-        // Send extra requests, because the regular ones rarely hit the short catch-up after startup.
+        // Send extra requests now, because the regular ones rarely arrive in the short time that a member spends
+        // catching up after startup.
         for (var request = 0; request < RequestsAtStartup; request++)
         {
             cluster.Events.After(random.Below(100 << request), () => Send(node));
         }
     }
 
-    /// <summary>Every member of a healed cluster must serve again.</summary>
+    /// <summary>Checks that every member serves a read again after the faults have ended.</summary>
     public void RequireService(IReadOnlyList<SimNode> members)
     {
         var served = 0;
@@ -137,7 +140,8 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
         var error = await WriteAsync(server, login, Access.Admin, DrawChange());
         if (error is null && cluster.Plan.Has(FaultKind.Kill) && random.Chance(0.03))
         {
-            // The member has applied the change, but its log does not record the commit yet.
+            // Cut the power now: the member has applied the auth change, but its log does not yet record that the
+            // change is committed.
             cluster.Events.After(0, () =>
             {
                 if (cluster.IsFaulty)
@@ -151,7 +155,8 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
         return error;
     }
 
-    // A real login would hash the password on another thread, and draw a secret that the seed does not determine.
+    // Issues a token directly. A real login is not deterministic: it hashes the password on another thread, and
+    // generates a secret that does not depend on the seed.
     private async Task<Failure?> LogInAsync(SimServer server, string user)
     {
         var (secret, password) = ($"{++_secrets:D16}", server.Host.Member.Auth.Users.Find(user)?.PasswordRevision ?? 0);

@@ -6,9 +6,9 @@ using static Quorate.Simulator.OperationBook;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Runs one transaction after another, each step at another machine. A commit is retried under its request id until its
-/// outcome is known. If any other step fails, the client abandons the transaction, along with any compaction pin or
-/// range reservation.
+/// Runs transactions one after another, and sends each step to a random machine. A commit is retried with the same
+/// request id until its outcome is known. If any other step fails, the client abandons the transaction, along with any
+/// compaction pin or range reservation that it holds.
 /// </summary>
 internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random)
 {
@@ -31,7 +31,7 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
         Think();
     }
 
-    /// <summary>Finishes the current transaction at healed machines, and then stops.</summary>
+    /// <summary>Finishes the current transaction using only the given healthy machines, and then stops.</summary>
     public void Rest(IReadOnlyList<SimNode> core) => _core = core;
 
     /// <summary>Reads all keys once more, after the client has stopped.</summary>
@@ -78,7 +78,8 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
             Begun(result is { Error: ApplyError.None } granted ? granted.Revision : null, isFresh: true));
     }
 
-    // A read of unapplied entries counts only once they are known to be committed.
+    // Begins a transaction whose reads include log entries that are not yet applied. Those reads are valid only if a
+    // later step confirms that the entries were committed.
     private void BeginAtEndOfLog(Member member) => member.ReadTail(
         new LogIndex(member.Machine.Applied.Index), new LogIndex(ulong.MaxValue), Heard<CommittedEntry[]?>(entries =>
     {
@@ -126,7 +127,7 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
             _program.Decide(_txn);
             if (_txn.Writes)
             {
-                // A few transactions stay open for a long time before they commit, like detached transactions.
+                // Delay a few commits much longer, to simulate long-lived (detached) transactions.
                 After(random.Exponential(random.Chance(0.03) ? 1_500_000 : 50_000), Commit);
                 return;
             }
@@ -217,7 +218,8 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
     private void Propose(Member member, byte[] command, Action<ApplyResult?> told) =>
         member.Propose(command, DeadlineTicks, new ProposalWaiter(Heard(told)));
 
-    // A step fails unless it schedules the next one before the timeout.
+    // Runs a step on a random machine. Calls "failed" if the machine is down, or if the step does not schedule the next
+    // step before the timeout.
     private void Ask(Action<Member> step, Action failed)
     {
         var node = random.Pick(_core ?? cluster.Nodes);

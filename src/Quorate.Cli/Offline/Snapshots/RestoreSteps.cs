@@ -19,8 +19,8 @@ internal static class RestoreSteps
                 $"If the node does not run as root, first run: {ShellLine.Of("chown", ["-R", "USER:", directory])}");
         }
 
-        // The user may copy this command into a service file. Without "existing", the node would bootstrap a second,
-        // empty cluster if its data directory were ever lost.
+        // The user may copy this command into a service file. Without "--initial-cluster-state existing", the node
+        // would bootstrap a second, empty cluster if its data directory were ever lost.
         string[] start =
         [
             "serve", "--name", member.Name, "--data-dir", directory,

@@ -33,8 +33,8 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
             failure = await ProbeAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        // Keep the original fault for an HTTP/1.1 write if the TLS failure is only inferred: the write may have been
-        // applied. That cannot happen with HTTP/2, where a server sends its settings before it handles any request.
+        // If the probe only suggests a TLS failure, an HTTP/1.1 write may still have been applied, so keep its original
+        // fault. HTTP/2 has no such doubt, because a server sends its SETTINGS frame before it handles any request.
         return failure is null || (failure.IsInferred && fault is HttpFault { IsWrite: true })
             ? fault
             : new TlsFault(failure, IsHttp: fault is HttpFault);

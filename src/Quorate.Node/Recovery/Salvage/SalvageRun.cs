@@ -2,7 +2,9 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>A data directory that has been verified, and stays locked while its values are read.</summary>
+/// <summary>
+/// One salvage of a data directory. It verifies the directory, and keeps it locked while its values are read.
+/// </summary>
 internal sealed class SalvageRun : IDisposable
 {
     private readonly List<string> _notes = [];

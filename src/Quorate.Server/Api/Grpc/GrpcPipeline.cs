@@ -11,7 +11,9 @@ using Quorate.Server.Api.Grpc.Marshalling;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>The gRPC package's own pipeline, without a host. Unknown methods get UNIMPLEMENTED.</summary>
+/// <summary>
+/// Runs the ASP.NET Core gRPC request pipeline without a web host. Unknown methods get UNIMPLEMENTED.
+/// </summary>
 internal sealed class GrpcPipeline : IAsyncDisposable
 {
     private readonly ServiceProvider _container;

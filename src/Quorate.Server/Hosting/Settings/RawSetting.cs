@@ -1,6 +1,9 @@
 namespace Quorate.Server;
 
-/// <summary>A value as it was written, and its source: a flag, a variable, a line of a file or a key.</summary>
+/// <summary>
+/// A setting's unparsed value and its source: a flag, an environment variable, a line of a file or a .NET configuration
+/// key.
+/// </summary>
 internal readonly record struct RawSetting(string Written, string Source)
 {
     /// <summary>The value without surrounding whitespace, such as the CR that a Windows env file leaves.</summary>

@@ -85,7 +85,7 @@ internal sealed partial class BackupCatalog(
             && (other.Member == status.Raft.Self || IsOwn(other, status) || now - other.TakenAt > AbandonedAfter);
     }
 
-    /// <summary>Deletes old backups if the data on the same disk needs the space.</summary>
+    /// <summary>Deletes old backups if they share a disk with the data directory and it needs the space.</summary>
     public void YieldSpace(CancellationToken cancellationToken) =>
         Evict(space?.PlanForData(_history) ?? [], cancellationToken);
 
@@ -101,8 +101,8 @@ internal sealed partial class BackupCatalog(
         {
             if (space is not null && (unmeasured += bytes.Length) >= MeasureEveryBytes)
             {
-                // With gzip, require space only until the next check, because the compressed size is not known in
-                // advance.
+                // The size of a gzip backup is not known in advance, so require only enough free space for the bytes
+                // that will be written before the next check.
                 var needed = bytes.Length + (options.Gzip ? Math.Min(remaining, MeasureEveryBytes) : remaining);
                 Evict(space.PlanFor(needed, _history), cancellationToken);
                 unmeasured = 0;

@@ -22,8 +22,8 @@ internal sealed record SetupPlan(SetupNode Leader, IReadOnlyList<SetupNode> Othe
         : DoubleOf(All.Select(node => node.ClientUrl)) is { } client ? $"duplicate address {client}"
         : All.Select(FindFault).FirstOrDefault(static fault => fault is not null);
 
-    // The rules for the leader are looser: its client address is never dialed, and like any single node it may start
-    // with a wildcard peer address.
+    // Validates one node. The leader's client URL is not checked, because it is never dialed. The leader may also have
+    // a wildcard peer address, because it starts as a single-node cluster.
     private string? FindFault(SetupNode node) =>
         MemberRules.FindNameFault(node.Name) ?? MemberRules.FindUrlFault(node.PeerUrl, isAlone: node == Leader)
         ?? (node != Leader && !OutgoingConnections.IsValid(node.ClientUrl)

@@ -53,7 +53,7 @@ internal sealed class RevocationList
     /// <summary>The encoded list.</summary>
     public byte[] Der { get; }
 
-    /// <summary>The name of the CA, as the list spells it.</summary>
+    /// <summary>The name of the issuing CA, as written in the CRL.</summary>
     public string Issuer { get; }
 
     /// <summary>Loads one DER list, or any number of PEM lists.</summary>
@@ -84,8 +84,8 @@ internal sealed class RevocationList
     public bool Contains(ReadOnlySpan<byte> serial) => _serials.Contains(NumberOf(serial));
 
     /// <summary>
-    /// Whether the list revokes a certificate. Some tools spell the issuer's name differently in a list, so as in etcd
-    /// the serial number is enough, unless the list is known to come from another CA.
+    /// Whether this CRL revokes a certificate. As in etcd, a matching serial number is enough, unless the CRL is known
+    /// to come from another CA. The issuer names need not match, because some tools write them differently in a CRL.
     /// </summary>
     public bool Revokes(X509Certificate2 certificate, X509Certificate2Collection trusted)
     {
