@@ -174,7 +174,7 @@ public sealed class HandshakeTests
 
     [Theory]
     [MemberData(nameof(Invited))]
-    public void Only_an_empty_or_bootstrapping_node_accepts_an_invitation_to_join(
+    public void Only_a_node_that_is_empty_or_still_starting_accepts_an_invitation_to_join(
         NodeState state, RefusedBecause because)
     {
         var refusal = HandshakeValidator.Check(Newcomer(state), Invitation(), knownDirectory: null);
