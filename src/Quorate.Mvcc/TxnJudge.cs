@@ -1,11 +1,12 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Checks a transaction's compares and read revisions against the state before it.</summary>
+/// <summary>Checks a transaction's compares and read revisions against the state before the transaction.</summary>
 /// <param name="reader">Reads the state before the transaction.</param>
 /// <param name="current">Its revision.</param>
 /// <param name="compact">Its compact revision.</param>
 /// <param name="usesChecksums">
-/// Whether checksums may decide a test for equality. Apply needs this, because it cannot fail on a damaged value.
+/// Whether an equality compare may be decided from the stored value's length and checksum. Applying a log entry needs
+/// this, because it must not fail on a damaged value.
 /// </param>
 internal readonly unsafe struct TxnJudge(
     KvReader reader, Revision current, Revision compact, bool usesChecksums = false)
@@ -71,8 +72,8 @@ internal readonly unsafe struct TxnJudge(
                 return 1;
             }
 
-            // If the value is lost on all members, treat the operand as equal, since its length and checksum match.
-            // Repair uses the same test to accept a copy from a peer.
+            // If every member has lost the stored value, it cannot be read. Treat it as equal to the compare's value,
+            // since length and checksum match. Repair uses the same test to accept a copy from a peer.
             var (segment, offset) = reader.Segments!.Locate(record->Row);
             if (segment.File.IsLost(offset, stored))
             {

@@ -17,13 +17,19 @@ public sealed record DirectoryStart
     /// <summary>Writes the snapshot that precedes the log; null for a log that starts at index 1.</summary>
     public Action<SnapshotDirectory>? WriteSnapshot { get; init; }
 
-    /// <summary>The note of a quorum recovery. If set, the directory's previous contents are retained.</summary>
+    /// <summary>
+    /// The record of the quorum recovery that creates this identity, if any. If set, the directory's previous contents
+    /// are retained.
+    /// </summary>
     public RecoveryNote? Recovery { get; init; }
 
-    /// <summary>A whole log to begin with, instead of <see cref="FirstFrame"/>; at least one frame.</summary>
+    /// <summary>The frames of the initial log, at least one. Overrides <see cref="FirstFrame"/> if set.</summary>
     internal IEnumerable<WalBatch>? Frames { get; init; }
 
-    /// <summary>Durably creates a generation's log and snapshots. Their folders must be empty or missing.</summary>
+    /// <summary>
+    /// Durably creates the log and snapshots of a new identity, in the folders that <paramref name="life"/> names.
+    /// Those folders must be empty or missing.
+    /// </summary>
     internal void Make(IFileSystem files, string path, DirectoryLife life, LogIdentity identity)
     {
         WriteLog(files, Path.Join(path, life.Wal), identity);

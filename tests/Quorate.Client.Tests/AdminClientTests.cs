@@ -3,11 +3,11 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests;
 
-/// <summary><see cref="IAdminClient"/> on real nodes. The command line's tests cover odd responses.</summary>
+/// <summary>Tests <see cref="IAdminClient"/> against real nodes. The CLI tests cover unexpected responses.</summary>
 public sealed class AdminClientTests(OneNode node) : IClassFixture<OneNode>
 {
     [Fact]
-    public async Task Status_has_typed_fields_and_the_whole_document()
+    public async Task Status_includes_both_typed_fields_and_the_raw_json()
     {
         var status = await node.OverSocket.Admin.GetStatusAsync();
 
@@ -67,7 +67,7 @@ public sealed class AdminClientTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Replacement_takes_the_place_of_a_member()
+    public async Task Replacing_a_member_adds_the_new_voter_and_removes_the_old_one()
     {
         await using var nodes = new CalmNodes();
         var (first, url) = (await nodes.StartFirstAsync(), CalmNodes.NewPeerUrl());

@@ -4,7 +4,7 @@ namespace Quorate.Simulator.Tests;
 public sealed class HistorySeedTests
 {
     [Fact]
-    public void History_edits_and_limits_match_the_model_and_every_case_occurs()
+    public void History_workload_matches_the_model_and_triggers_every_history_fault_kind()
     {
         Assert.True(Workload.TryLoad("history", out var workload, out var error), error);
         var runner = new SeedRunner(new RunOptions { Workload = workload }, from: 1, count: 20);

@@ -6,8 +6,8 @@ using Quorate.Cli.Serve.Supervised;
 namespace Quorate.Cli.Dev;
 
 /// <summary>
-/// Receives the output of one node process. Its trace goes to the dashboard. Everything else goes to the terminal and
-/// to a file beside its data directory.
+/// Receives the output of one node process. JSON trace lines go to the dashboard. All other lines go to the terminal
+/// and to a file beside the node's data directory.
 /// </summary>
 internal sealed class NodeOutput
 {

@@ -8,8 +8,8 @@ namespace Quorate.Cli.Offline;
 internal static class RecoverReport
 {
     /// <summary>
-    /// The caveat that is printed with "nothing is lost". A data directory does not record that it was restored from an
-    /// older copy.
+    /// The caveat that is printed with "nothing is lost". It is needed because a data directory does not record that it
+    /// was restored from an older copy.
     /// </summary>
     public const string MajorityAssumption =
         "no surveyed directory is an older copy or a restored disk image, which cannot always be detected";

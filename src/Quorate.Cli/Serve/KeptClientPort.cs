@@ -26,7 +26,9 @@ internal sealed class KeptClientPort
 
     public int Port { get; }
 
-    /// <summary>Why the port has changed since the last startup, as a clause; null if it has not.</summary>
+    /// <summary>
+    /// Why the port has changed since the last startup, worded as part of a sentence; null if it has not changed.
+    /// </summary>
     public string? WhyMoved { get; }
 
     /// <summary>Chooses the port without saving it.</summary>

@@ -56,7 +56,9 @@ internal static class ReplParser
         }
     }
 
-    /// <summary>The start of the word at the end of the line; the line's length if it does not end in a word.</summary>
+    /// <summary>
+    /// Returns the index at which the last word starts, or the line's length if the line does not end in a word.
+    /// </summary>
     public static int LastWordStart(string line) =>
         Tokens(line).LastOrDefault() is var last && last.End.Value == line.Length && line[last] != ";"
             ? last.Start.Value

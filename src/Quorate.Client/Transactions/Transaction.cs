@@ -206,7 +206,8 @@ internal sealed class Transaction : ITransaction
         await _basis.ReleaseAsync().ConfigureAwait(false);
     }
 
-    // Requests the snapshot in the background. If that fails, the first read retries and reports the error.
+    // Requests the transaction's read revision in the background. If that fails, the first read retries and reports the
+    // error.
     private async Task OpenEarlyAsync() =>
         await ((Task)OpenAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 

@@ -33,7 +33,10 @@ internal readonly record struct TokenUse(TokenHash Hash, long UsedAt)
 }
 
 /// <summary>The replicated simple tokens. Immutable.</summary>
-/// <remarks>Each node checks their expiry by its own clock, so an expired token stays until it is evicted.</remarks>
+/// <remarks>
+/// Expiry does not remove a token from this set, because each node checks expiry by its own clock. An expired token
+/// stays until it is evicted.
+/// </remarks>
 internal sealed class SimpleTokens
 {
     public static readonly SimpleTokens Empty = new(

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>One step of a transaction. The set is closed.</summary>
+/// <summary>One operation of a transaction. The nested records are its only subtypes.</summary>
 public abstract record TxnOperation
 {
     private TxnOperation()

@@ -18,13 +18,16 @@ internal sealed unsafe class UsageCounter
     /// <summary>An immutable copy, in the order of <see cref="PolicyTable.Prefixes"/>.</summary>
     public ImmutableArray<PrefixUsage> Freeze() => _frozen.IsDefault ? _frozen = [.. _usage] : _frozen;
 
-    /// <summary>Switches to other policies, and scans the keys of each new prefix. No values are read.</summary>
+    /// <summary>
+    /// Replaces the tracked policies. The usage of each new prefix is measured by scanning its keys, without reading
+    /// values.
+    /// </summary>
     public void Track(PolicyTable policies, KvReader keys) => Track(
         policies,
         policies.Prefixes.Select(policy =>
             _policies.SearchPrefix(policy.Prefix) is >= 0 and var at ? _usage[at] : Measure(policy.Prefix, keys)));
 
-    /// <summary>Switches to other policies, whose usage is known.</summary>
+    /// <summary>Replaces the tracked policies, and takes their usage from the caller instead of measuring it.</summary>
     public void Track(PolicyTable policies, IEnumerable<PrefixUsage> usage)
     {
         _usage = [.. usage];
@@ -32,7 +35,9 @@ internal sealed unsafe class UsageCounter
         HasLimits = policies.Prefixes.Any(static policy => policy.MaxBytes > 0 || policy.MaxKeys > 0);
     }
 
-    /// <summary>Counts a new version of a key, and discounts the previous one, if any.</summary>
+    /// <summary>
+    /// Adds a key's new version to the usage of its prefixes, and subtracts the previous version, if any.
+    /// </summary>
     public void OnWritten(Record* record, Record* before)
     {
         if (_usage.Length == 0)

@@ -9,7 +9,10 @@ internal unsafe interface IRecordChunks : IDisposable
     /// <summary>Memory held, in bytes.</summary>
     long BytesAllocated { get; }
 
-    /// <summary>A new, empty chunk of exactly that capacity; see <see cref="RecordChunk.BornIn"/>.</summary>
+    /// <summary>
+    /// Creates an empty chunk of exactly the given capacity. <paramref name="bornIn"/> is the earliest write batch
+    /// whose readers can reach its records; see <see cref="RecordChunk.BornIn"/>.
+    /// </summary>
     RecordChunk Open(int capacity, long bornIn);
 
     /// <summary>The record at a position.</summary>

@@ -44,7 +44,7 @@ internal struct MetaRow
     /// <summary>Whether all required fields were read.</summary>
     public readonly bool IsWhole => _seen >= LimitsTag;
 
-    /// <summary>The fields of a published state.</summary>
+    /// <summary>Copies the metadata fields from a published version of the store.</summary>
     public static MetaRow Of(StoreRoot root) => new()
     {
         Applied = root.Applied,

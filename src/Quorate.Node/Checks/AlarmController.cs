@@ -17,7 +17,10 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
     private int _deadlockRounds;
     private int _underWay;
 
-    /// <summary>Tracks the size of the state. Every member does this, so that a new leader is up to date.</summary>
+    /// <summary>
+    /// Records the store's size and whether puts have increased it. Followers do this too, so that a newly elected
+    /// leader already has both values.
+    /// </summary>
     public void Note(ReadView view)
     {
         var now = view.Stats;
@@ -31,7 +34,8 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
     }
 
     /// <summary>
-    /// Returns the alarm commands to propose in this round of health checks. Use this object as their waiter.
+    /// Returns the alarm commands to propose in this round of health checks. The caller must pass this object as the
+    /// <c>IProposalWaiter</c> of each proposal.
     /// </summary>
     public IReadOnlyList<AlarmCommand> Next(ClusterVitals cluster, Vitals own, ReadView view, bool isExtraRound)
     {

@@ -211,8 +211,8 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
 
     private int Pump(Lock pump, Func<Member, int, int> turns, int max)
     {
-        // An identity change holds this lock, and wakes all loops when it is done. Do not block here, because the
-        // caller may hold another loop's lock.
+        // Skip the work if the lock is taken: the caller may hold another loop's lock, so it must not block. An
+        // identity change that holds the lock wakes all loops when it is done.
         if (!pump.TryEnter())
         {
             return 0;

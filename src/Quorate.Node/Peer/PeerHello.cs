@@ -9,7 +9,9 @@ namespace Quorate.Node;
 /// <param name="FeatureLevel">The highest feature level that it supports.</param>
 /// <param name="ClusterId">Its cluster.</param>
 /// <param name="Member">Its member id.</param>
-/// <param name="DirectoryId">Its directory id. A member whose id has changed has lost its log and its votes.</param>
+/// <param name="DirectoryId">
+/// The id of its data directory. If this id has changed, the member has lost its log and its votes.
+/// </param>
 /// <param name="Expected">The member that it expects to reach; <c>None</c> for any.</param>
 /// <param name="Damaged">Its log lost acknowledged entries to damage. Reserved.</param>
 /// <param name="HeartbeatMs">Its heartbeat interval.</param>
@@ -39,8 +41,8 @@ public sealed record PeerHello(
     public bool IsInquiry { get; init; }
 
     /// <summary>
-    /// Whether the sender's committed configuration includes the expected member. The node with
-    /// <see cref="ExpectedDirectory"/> should then join the sender's cluster.
+    /// Whether the sender's committed configuration includes the member that it expects to reach. If so, a receiver
+    /// whose directory id is <see cref="ExpectedDirectory"/> should join the sender's cluster.
     /// </summary>
     public bool IsInvitation { get; init; }
 

@@ -30,16 +30,16 @@ public enum RefusedBecause : byte
     /// <summary>The dialed node is still joining the dialer's cluster; retry.</summary>
     Joining = 9,
 
-    /// <summary>The dialed node belongs to no cluster, and was not invited.</summary>
+    /// <summary>The dialed node belongs to no cluster, and the dialer did not invite it to join one.</summary>
     Unconfigured = 10,
 
     /// <summary>This member id was removed from the cluster.</summary>
     Removed = 11,
 
-    /// <summary>The dialed node was invited, but holds data of its own.</summary>
+    /// <summary>The dialed node was invited to join the dialer's cluster, but holds data of its own.</summary>
     HasData = 12,
 
-    /// <summary>The cluster uses a feature level that one of the two does not know.</summary>
+    /// <summary>The cluster uses a feature level that the dialer or the dialed node does not support.</summary>
     OlderFeatures = 13,
 
     /// <summary>The dialed port is a client port, not a peer port.</summary>
@@ -51,7 +51,7 @@ public enum RefusedBecause : byte
     /// <summary>Another process runs as this member, on a copy of its data directory, and has run longer.</summary>
     Twin = 16,
 
-    /// <summary>A link with an earlier process of this member still seems to be up: dial again.</summary>
+    /// <summary>The rejecting node is still connected to an earlier process of the same member; retry.</summary>
     EarlierProcess = 17,
 
     /// <summary>The dialed port requires TLS, and the dialer sent plaintext.</summary>

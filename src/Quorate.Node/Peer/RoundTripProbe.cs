@@ -3,8 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// A KeepAlive frame with a timestamp that the peer echoes. Unlike TCP's own estimate, this round trip includes
-/// proxies, send queues and pauses of the peer's process. A release without probes ignores the fields.
+/// A KeepAlive frame with a timestamp that the peer echoes, to measure the round-trip time. Unlike TCP's own estimate,
+/// the result includes proxies, send queues and pauses of the peer's process. Versions that do not support probes
+/// ignore the extra fields.
 /// </summary>
 internal readonly record struct RoundTripProbe(bool IsEcho, long Timestamp)
 {

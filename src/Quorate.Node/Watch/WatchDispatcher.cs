@@ -3,31 +3,31 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Tracks each watcher's position and delivers its events. Only the hub's delivery loop uses it, without the hub's
-/// lock.
+/// Tracks each watcher's position and delivers its events. Only the delivery loop of <c>WatchHub</c> uses this class,
+/// and it does not hold the hub's lock meanwhile.
 /// </summary>
 /// <remarks>
 /// A watcher is in one of three places, and each step does a bounded amount of work for all three:
 /// <list type="number">
-/// <item>The synced group, for which new changes are read once.</item>
-/// <item>The catch-up queue. There it reads alone: from the log while that is dense with its own events, then through
-/// the key index.</item>
-/// <item>The shared scan, if its range has too many keys for that. One pass over the log serves all such watchers, and
-/// those that arrive behind the pass wait for the next one.</item>
+/// <item>The synced group, if it is up to date. New changes are read once for the whole group.</item>
+/// <item>The catch-up queue. Its events are read separately: from the log while many of the log's changes match the
+/// watcher, and then through the key index.</item>
+/// <item>The shared scan, if its range has too many keys to read through the key index. One pass over the log serves
+/// all such watchers. A watcher that needs a revision which the pass has already read waits for the next pass.</item>
 /// </list>
-/// A step never waits for the disk. Events that need it become a <see cref="PendingBatch"/>. Their watcher counts as
-/// behind until that is delivered, but it stays in its group unless too much is pending.
+/// A step never waits for the disk. Events that need a disk read become a <see cref="PendingBatch"/>. Their watcher
+/// counts as unsynced until the batch is delivered, but it stays in its group unless too much is pending.
 /// </remarks>
 /// <param name="batchBytesMax">The largest batch of events, unless a single revision is larger.</param>
-/// <param name="remove">Removes a watcher that the dispatcher has cancelled from the hub.</param>
+/// <param name="remove">Removes a watcher from the hub after the dispatcher has cancelled it.</param>
 /// <param name="loader">Reads values from disk.</param>
 internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove, BatchLoader loader)
 {
     // The most revisions in one batch, as in etcd.
     private const int BatchRevisionsMax = 1000;
 
-    // Above this many retained views, the oldest is released even if a lagging watcher needs it. It stays open only if
-    // the synced watchers need it.
+    // If more views of compacted history than this are retained, the oldest is released even if a lagging watcher needs
+    // it. A view that the synced watchers need is never released.
     private const int RetainedViewsMax = 64;
 
     // The number of pending batches is limited, because each may keep a read view open.
@@ -110,7 +110,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         }
     }
 
-    /// <summary>Resumes delivery to an owner that accepts events again.</summary>
+    /// <summary>Resumes delivery to a watch stream that was blocked and now accepts events again.</summary>
     public void Resume(OwnerState owner) => _queue.Unblock(owner);
 
     /// <summary>Does one bounded step, and returns whether there was anything to do.</summary>
@@ -143,8 +143,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
 
         if (!TryAdvance(_synced, latest, last))
         {
-            // An installed snapshot has compacted the group's next revision. Watchers that start at a future revision
-            // are not affected.
+            // A snapshot was installed in which the group's next revision is already compacted, so disband the group.
+            // Watchers that start at a future revision have missed nothing.
             var missed = _synced.Next;
             _synced.Next = last + 1;
             Disband(_synced, missed);
@@ -308,8 +308,9 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         _nextScan.Watchers.Add(watcher);
     }
 
-    // Offers the collected events, which cover everything before the given revision. If this returns false, the
-    // watcher's position is the first revision that its owner did not accept.
+    // Offers the watcher's stream the collected events, which cover all revisions before "next". If the stream rejects
+    // a batch, sets the watcher's position to that batch's first revision and returns false. Also returns false if the
+    // watcher has failed or exceeded its size limit for events.
     private bool TryDeliver(Watcher watcher, List<WatchEvent>? events, long next)
     {
         if (watcher.Failure is not null)
@@ -338,8 +339,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     {
         lock (watcher.Gate)
         {
-            // Offer an overflowed watcher's events even if the owner's buffer is full, so that the owner can cancel
-            // that watcher.
+            // A watcher that has exceeded its size limit for events must be cancelled by its stream. Offer its events
+            // even if the stream's buffer is full, so that the stream can do so.
             return !watcher.IsActive
                 || ((!watcher.OwnerState.IsBlocked || watcher.HasOverflowed)
                     && watcher.Owner.TryTake(watcher, batch, upTo));

@@ -2,10 +2,13 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Server;
 
-/// <summary>Recognizes URLs, so that none is ever used as a relative path.</summary>
+/// <summary>Detects backup locations that are URLs, so that they are not mistaken for relative file paths.</summary>
 internal static partial class BackupUrl
 {
-    /// <summary>Also true for misspellings such as <c>s3:/bucket</c>. A drive letter is not a scheme.</summary>
+    /// <summary>
+    /// Whether a location looks like a URL, even a misspelled one such as <c>s3:/bucket</c>. False for a path that
+    /// starts with a drive letter.
+    /// </summary>
     public static bool IsUrl(string? location) => location is not null && Scheme().IsMatch(location);
 
     [GeneratedRegex(@"^\s*([a-z][a-z0-9+.-]+:/|s3:)", RegexOptions.IgnoreCase)]

@@ -29,7 +29,9 @@ internal sealed class SocketThreadQueue : IDisposable
             ? new()
             : null;
 
-    /// <summary>Queues work, which will run in a <see cref="Burst"/>. Thread-safe.</summary>
+    /// <summary>
+    /// Queues work for the I/O thread, which runs all queued items as one batch (a <see cref="Burst"/>). Thread-safe.
+    /// </summary>
     public void Enqueue(IThreadPoolWorkItem work)
     {
         _work.Enqueue(work);
@@ -53,7 +55,7 @@ internal sealed class SocketThreadQueue : IDisposable
             return;
         }
 
-        // The next wait starts first, so that an exception in this work cannot stop the queue.
+        // Start waiting for the next signal before running the work, so that an exception cannot stop the queue.
         _ = WaitAsync();
         Interlocked.Exchange(ref _isSignalled, false);
         using var burst = Burst.Begin();

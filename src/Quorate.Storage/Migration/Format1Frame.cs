@@ -20,16 +20,18 @@ internal readonly record struct Format1Frame
 
     public ulong PreviousHash { get; private init; }
 
-    /// <summary>The hash that the next frame is chained to; the same for both copies.</summary>
+    /// <summary>
+    /// The hash that the next frame is chained to. If this frame is stored twice, both copies have the same hash.
+    /// </summary>
     public ulong Hash { get; private init; }
 
     /// <summary>The frame's changes to the log of the only Raft group that format 1 supports.</summary>
     public FramePart Part { get; private init; }
 
-    /// <summary>Where the first copy begins.</summary>
+    /// <summary>The offset at which the frame begins; that of the first copy if it is stored twice.</summary>
     public int Start => Copy == FrameCopy.SecondOfTwo ? Offset - Size : Offset;
 
-    /// <summary>Where the last copy ends.</summary>
+    /// <summary>The offset at which the frame ends; that of the second copy if it is stored twice.</summary>
     public int End => Start + (Copy == FrameCopy.Only ? Size : 2 * Size);
 
     private int Records { get; init; }

@@ -11,7 +11,9 @@ internal sealed class RecoveryWrites
 
     public void Add(SyncedWrite write) => _writes.Enqueue(write);
 
-    /// <summary>Runs the remaining writes in order. Returns null when all are done.</summary>
+    /// <summary>
+    /// Runs the remaining writes in order. Returns null when all are done, or the exception if the disk is full.
+    /// </summary>
     public DiskFullException? TryRun()
     {
         try

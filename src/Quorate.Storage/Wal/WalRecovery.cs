@@ -79,8 +79,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     }
 
     /// <summary>
-    /// Reads the state that can still be trusted of a group whose log is unusable. Changes no file. Returns null if the
-    /// group's latest term and vote may have been lost.
+    /// For a Raft group whose log is unusable, reads the state that can still be trusted. Changes no file. Returns null
+    /// if the group's latest term and vote may have been lost.
     /// </summary>
     public LogRemains? ReadRemains(GroupId group)
     {
@@ -94,7 +94,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         var isWhole = TryReadAll(slots.Newest);
         var config = _replay.Groups.FirstOrDefault(replay => replay.Id == group)?.ToRecovered().Configs.LastOrDefault();
 
-        // Entries may have been written since the slots file was updated, but not in a higher term than it records.
+        // A damaged log may have held entries after the last one that the slots file records, but none in a higher term
+        // than the recorded one. So the start of the next term is an upper bound for its last entry.
         return new LogRemains(
             newest.HardState,
             isWhole ? newest.Last : new EntryId(newest.HardState.Term.Next, LogIndex.Zero),
@@ -215,8 +216,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             return false;
         }
 
-        // The log's very first frame may have been too large for the first segment. But if the second segment starts
-        // with a later number, the first segment's frames are missing.
+        // Continue in the next segment. If no frame has been read yet, accept only frame 1 there, which may have been
+        // too large for the first segment. A higher number means that the first segment has lost its frames.
         var next = Load(_current + 1);
         if (!next.TryContinue(next.Segment.FirstFrame, _end, out found)
             || (_end.Number == 0 && found.Header.Number != 1))
@@ -385,7 +386,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             writes.Add(new SyncedWrite(image.Segment.File, frame.At(copy).Offset, image.CopyOf(frame, copy)));
     }
 
-    // Only a segment of format 2 has no space for a second copy.
+    // Whether the segment has space for a second copy of the frame. This can be false only in a format 2 segment.
     private static bool FitsTwice(SegmentImage image, in FrameHeader frame) =>
         2 * frame.Size <= image.Segment.Length - frame.Start;
 

@@ -57,7 +57,8 @@ internal static class HandshakeProbe
             return count;
         }
 
-        // Runs one side of the handshake. Returns null if it gets as far as waiting for a response, or else the error.
+        // Runs one side of the handshake. Returns the error if that side fails before it waits for the other side's
+        // response, and null otherwise.
         public string? Run(Action<SslStream> authenticate)
         {
             try

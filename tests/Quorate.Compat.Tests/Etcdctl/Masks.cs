@@ -12,7 +12,7 @@ internal sealed partial class Masks
 {
     private readonly List<(string Text, string Instead)> _known = [];
 
-    /// <summary>Masks these members too from now on.</summary>
+    /// <summary>Adds the cluster id and these members' ids and addresses to the values that are masked.</summary>
     public void Learn(MemberListResponse members)
     {
         Add(members.Header.ClusterId, "CLUSTER");
@@ -58,13 +58,14 @@ internal sealed partial class Masks
             "lease" when call.Until is not null => string.Join('\n', masked.Split('\n').Distinct()),
             "snapshot" => HashAndSize().Replace(masked, "N"),
 
-            // Members are ordered by their ids, even within a line, so split the output and sort it.
+            // etcdctl orders members by their ids, which differ between clusters. One line may list several members, so
+            // split the output at punctuation before sorting it.
             "member" => InOrder(Punctuation().Replace(masked, "\n")),
             _ => masked,
         };
     }
 
-    // Sorts the lines, because any of them may be the leader's.
+    // Sorts the lines, so that the result does not depend on which member is the leader.
     private static string InOrder(string lines) =>
         string.Join('\n', lines.Split('\n').Order(StringComparer.Ordinal));
 
@@ -94,7 +95,7 @@ internal sealed partial class Masks
     [GeneratedRegex("""("?(?:raft_?term|lease|ttl)"? ?: ?|remaining\()\d+""", RegexOptions.IgnoreCase)]
     private static partial Regex Changing();
 
-    // Column widths depend on the content.
+    // Matches table padding and borders, whose widths depend on the content.
     [GeneratedRegex("[ -]{2,}")]
     private static partial Regex Blanks();
 

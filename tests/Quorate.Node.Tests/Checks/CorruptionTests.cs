@@ -149,7 +149,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Member_that_is_corrupt_again_and_again_stays_out_of_service()
+    public void Member_stays_out_of_service_if_it_is_corrupt_again_after_three_repairs()
     {
         using var cluster = WithKeys(3);
         var victim = cluster.Follower;
@@ -204,7 +204,8 @@ public sealed class CorruptionTests
         }
     }
 
-    // No periodic hash check has seen the intact record yet, so only a comparison with peers can detect the change.
+    // Writes a key and immediately corrupts it in the victim's memory. No periodic hash check has seen the intact
+    // record, so only a comparison with peers can detect the change.
     private static void Spoil(TestCluster cluster, TestNode victim, string key)
     {
         cluster.Write(victim, key);

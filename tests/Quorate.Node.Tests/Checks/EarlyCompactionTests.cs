@@ -4,7 +4,7 @@ using Quorate.Node.Tests.Store;
 
 namespace Quorate.Node.Tests.Checks;
 
-/// <summary>Overwrites fill the memory of one follower with history.</summary>
+/// <summary>Tests compaction when old versions of overwritten keys fill a member's memory.</summary>
 public sealed class EarlyCompactionTests
 {
     [Fact]

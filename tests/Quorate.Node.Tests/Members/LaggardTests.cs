@@ -139,7 +139,7 @@ public sealed class LaggardTests
         laggard.Member.PumpBackground(100);
         RunNode(cluster, laggard, until: () => laggard.Member.BackgroundHasWork);
 
-        // The leader's log starts after the snapshot that has just arrived.
+        // Write until the leader trims its log past the snapshot that has just arrived, so that it must send another.
         WriteSome(cluster, "third");
         WriteSome(cluster, "fourth");
         UntilSnapshotIsInstalled(cluster, laggard);

@@ -1,6 +1,8 @@
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Names and URLs from the options end up in handshakes and in the log, and must fit both.</summary>
+/// <summary>
+/// Configured names and URLs are validated, because peer handshakes and log entries limit what they may contain.
+/// </summary>
 public sealed class StartAddressTests
 {
     private const string Url = "http://n1:2380";
@@ -16,7 +18,8 @@ public sealed class StartAddressTests
 
     [Theory]
     [MemberData(nameof(Peers))]
-    public void Initial_cluster_must_fit_a_handshake(string name, string[] urls, string fault)
+    public void Initial_cluster_with_an_invalid_or_oversized_name_or_url_is_rejected(
+        string name, string[] urls, string fault)
     {
         var options = new MemberOptions
         {
@@ -29,7 +32,7 @@ public sealed class StartAddressTests
     }
 
     [Fact]
-    public void Advertised_urls_must_fit_a_handshake_and_a_log_entry()
+    public void Invalid_or_oversized_advertised_urls_are_rejected()
     {
         var options = new MemberOptions
         {

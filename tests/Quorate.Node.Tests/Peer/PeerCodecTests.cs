@@ -6,7 +6,7 @@ namespace Quorate.Node.Tests.Peer;
 public sealed class PeerCodecTests
 {
     [Fact]
-    public void Every_plain_message_round_trips()
+    public void Every_message_without_a_payload_round_trips()
     {
         foreach (var message in Samples.Plain)
         {
@@ -49,7 +49,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Forward_carries_ids_and_payloads()
+    public void Forwarded_proposals_round_trip_with_their_ids_and_payloads()
     {
         var body = Samples.BodyOf(Samples.Written(
             buffer => PeerCodec.TryWriteForward(buffer, Samples.Forward, Samples.Payloads)));
@@ -106,7 +106,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Chunk_and_acknowledgement_round_trip()
+    public void Snapshot_chunk_and_its_acknowledgement_round_trip()
     {
         var chunkBody = Samples.BodyOf(Samples.Written(
             buffer => PeerCodec.TryWriteChunk(buffer, Samples.Other, Samples.Self, Samples.Chunk())));
@@ -153,7 +153,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Every_flipped_bit_is_noticed()
+    public void Frame_with_any_bit_flipped_is_not_accepted()
     {
         foreach (var frame in Samples.Frames())
         {
@@ -163,7 +163,8 @@ public sealed class PeerCodecTests
 
                 var fault = PeerFrame.Read(frame, PeerFrame.BodyBytesMax, out _, out var used);
 
-                // A larger length makes the reader wait for more bytes. The checksum then detects the damage.
+                // A flip that increases the length field makes the frame look incomplete (used == 0). The checksum
+                // would detect it once more bytes arrived.
                 Assert.True(fault is not null || used == 0, $"bit {bit}");
                 frame[bit / 8] ^= (byte)(1 << (bit % 8));
             }

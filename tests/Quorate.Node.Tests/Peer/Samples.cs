@@ -3,7 +3,10 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>A sample of every peer message type. The numbers in its fields differ from each other.</summary>
+/// <summary>
+/// A sample of every peer message type. The numeric fields of a sample have distinct values, so that tests detect
+/// swapped fields.
+/// </summary>
 internal static class Samples
 {
     public static readonly NodeId Self = new(1);

@@ -78,7 +78,8 @@ public sealed class BackupAuthTests : IDisposable
     [InlineData("authUsers", "\u00ff", "", "name 0xFF is not valid UTF-8")]
     [InlineData("authUsers", "\0system", "", "do not start with a zero byte")]
     [InlineData("authRoles", "app", "ff", "is damaged")]
-    public void Damaged_or_reserved_entry_fails_the_restore(string bucket, string key, string value, string message)
+    public void Restore_fails_on_damaged_auth_data_or_a_reserved_user_name(
+        string bucket, string key, string value, string message)
     {
         BoltEntry entry = new(System.Text.Encoding.Latin1.GetBytes(key), Convert.FromHexString(value));
 

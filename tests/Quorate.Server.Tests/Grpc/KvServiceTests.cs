@@ -62,7 +62,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Range_stream_sends_pieces_with_the_header_in_the_last()
+    public async Task Range_stream_sends_several_responses_and_only_the_last_has_a_header()
     {
         var value = ByteString.CopyFrom(new byte[700_000]);
         for (var i = 0; i < 4; i++)
@@ -252,7 +252,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         }
     }
 
-    // The first line may arrive byte by byte, and both HTTP/1 and HTTP/2 can start with "P".
+    // The first byte does not identify the protocol: an HTTP/1 "PUT" and the HTTP/2 preface both start with "P".
     [Theory]
     [InlineData("PUT /key/slow HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nConnection: close\r\n\r\nx", "HTTP/1.1 200")]
     [InlineData("PRI * HTTP/1", "invalid HTTP/2 connection preface")]
@@ -267,7 +267,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
             await stream.WriteAsync(new[] { letter });
         }
 
-        // The connection closes after any response.
+        // In both cases the server closes the connection after responding, so reading to the end does not hang.
         using var reader = new StreamReader(stream, Encoding.Latin1);
         Assert.Contains(answer, await reader.ReadToEndAsync(), StringComparison.Ordinal);
     }

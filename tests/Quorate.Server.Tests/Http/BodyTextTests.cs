@@ -21,7 +21,7 @@ public sealed class BodyTextTests
 
     [Theory]
     [MemberData(nameof(Marked))]
-    public async Task Keys_are_accepted_after_a_byte_order_mark(string form, byte[] body)
+    public async Task Post_to_the_key_route_accepts_a_body_with_a_byte_order_mark(string form, byte[] body)
     {
         await using var api = await ApiUnderTest.StartAsync();
 

@@ -18,7 +18,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
     private const string Watch = """grpc_method="Watch",grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream"}""";
 
     [Fact]
-    public async Task Writes_are_counted_through_every_api()
+    public async Task Metrics_count_the_writes_of_every_api()
     {
         await node.PutAsync("first", "");
         var before = await ScrapeAsync();
@@ -157,7 +157,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Counting_allocates_nothing()
+    public async Task Recording_request_metrics_allocates_no_memory()
     {
         await using var api = await ApiUnderTest.StartAsync(
             new ServerOptions { ListenClientUrls = ["http://127.0.0.1:0"], SlowRequest = TimeSpan.FromHours(1) });

@@ -24,7 +24,7 @@ internal sealed class OddNode : ILoggerFactory, ILogger, IAsyncDisposable
         running.Loggers = this;
         running.SnapshotCount = 100;
 
-        // Many odd requests wait for a revision that never comes.
+        // Use a short timeout, because many fuzzed requests wait for a revision that is never reached.
         running.RequestTimeout = TimeSpan.FromMilliseconds(200);
     }
 
@@ -32,7 +32,7 @@ internal sealed class OddNode : ILoggerFactory, ILogger, IAsyncDisposable
 
     public CallInvoker Channel { get; private set; } = null!;
 
-    /// <summary>The last log index in its newest snapshot.</summary>
+    /// <summary>The last log index in the node's newest snapshot.</summary>
     public ulong SnapshotIndex => Volatile.Read(ref _snapshotIndex);
 
     /// <summary>Starts the node, or restarts it.</summary>

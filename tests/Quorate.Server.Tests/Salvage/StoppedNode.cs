@@ -62,7 +62,7 @@ internal sealed class StoppedNode : IApplySink
     /// <param name="isOnlyCopy">Whether to delete all checkpoints and log segments older than this checkpoint.</param>
     public StoppedNode Checkpoint(bool isOnlyCopy = true)
     {
-        // The log is trimmed by whole segments.
+        // Only whole log segments can be deleted, so write filler entries until a new segment starts.
         for (var frame = 0; isOnlyCopy && frame < Log.SegmentBytes / 4096; frame++)
         {
             Write(new FeatureLevelCommand(1));

@@ -4,7 +4,7 @@ using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.Tls;
 
-/// <summary>One end of peer connections: a context and its log.</summary>
+/// <summary>One peer in a TLS handshake test: its <c>TlsContext</c> and its log output.</summary>
 internal sealed class TlsEnd
 {
     /// <summary>Limits with a long timeout, so that handshakes do not time out on a slow machine.</summary>
@@ -59,7 +59,8 @@ internal sealed class TlsEnd
         }
         catch (TlsException failed)
         {
-            // Closing would reset the connection, and the other side could miss what was sent before.
+            // Shut down only the sending side. Closing the socket would reset the connection, and the other side could
+            // miss data that was already sent.
             stream.Socket.Shutdown(SocketShutdown.Send);
             return failed.Failure;
         }

@@ -34,7 +34,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     private long _pausedUs;
     private string? _segmentInUse;
 
-    // The segment of the newest durable frame. It lags while the first frame of a new segment is being written.
+    // The path of the WAL segment that holds the newest durable frame. While the first frame of a new segment is being
+    // written, this is still the previous segment.
     private string? _segmentOfNewest;
     private long _failedReadsBefore;
 
@@ -111,7 +112,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         IsDark = false;
         if (IsReplaced)
         {
-            // A peer that sends nothing learns late that its connection to the old process is dead.
+            // Notify peers after a random delay: an idle peer is slow to notice that its connection to the old process
+            // is dead.
             _cluster.Events.After(_random.Below(3_000_000), _cluster.Network.PowerIsBack);
         }
         else
@@ -435,7 +437,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
                 hasMore = host.Member.NodeHasWork;
                 break;
             case Pump.Apply:
-                // As in production, a short batch is applied inline first, and then the rest.
+                // As in production, try a small batch first, and run the full apply loop if work remains.
                 if (max == 1 || host.PumpBriefApply())
                 {
                     host.PumpApply(max);
@@ -445,7 +447,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
                 hasMore = host.Member.ApplyHasWork;
                 break;
             case Pump.Background:
-                // Each step reads or writes files, and takes the time of a disk.
+                // Each background step reads or writes files, so add simulated disk latency per step.
                 _backgroundUs = host.PumpBackground(max) * _pumpRandom.Below(500);
                 hasMore = host.Member.BackgroundHasWork;
                 break;
@@ -511,7 +513,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     {
         _cluster.Trace(this, fault.Message);
 
-        // Startup skips an unreadable snapshot, and then reports damage if it needed that one.
+        // An injected read error can show up as damage: startup skips a snapshot that it cannot read, and throws
+        // DamageException if it needed that snapshot.
         var isPassedOver = fault is DamageException && Member is null && DiskFaults.FailedReads > _failedReadsBefore;
         if (!isPassedOver && !IsForDamage(fault) && !DiskFaults.HasCaused(fault))
         {
@@ -558,7 +561,7 @@ internal enum Pump
     Background,
     Host,
 
-    /// <summary>Idle until the first watcher signals it.</summary>
+    /// <summary>The watch delivery loop. It is idle until the first watcher wakes it.</summary>
     Watch,
     WatchReads,
 }

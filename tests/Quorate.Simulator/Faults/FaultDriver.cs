@@ -1,6 +1,8 @@
 namespace Quorate.Simulator;
 
-/// <summary>Injects the seed's faults, and heals a quorum at the end.</summary>
+/// <summary>
+/// Injects the faults that the seed selects. At the end of the run, it ends all faults for at least a quorum of nodes.
+/// </summary>
 internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload workload)
 {
     private readonly List<FaultKind> _strikes = [];
@@ -35,7 +37,10 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         }
     }
 
-    /// <summary>Ends every fault for a connected quorum, which it returns; the rest stays cut off.</summary>
+    /// <summary>
+    /// Chooses at least a quorum of nodes, reconnects them, ends all their faults and returns them. The other nodes
+    /// stay partitioned.
+    /// </summary>
     public IReadOnlyList<SimNode> Heal()
     {
         var nodes = cluster.Nodes.ToArray();
@@ -80,13 +85,13 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
             isBeside[machine] = random.Chance(0.3) || machine == leader.Number;
         }
 
-        // Cut the links right after the leader's current iteration, so that the messages it has just sent are held
-        // back.
+        // Partition the network right after the leader's current loop iteration, so that the messages it has just sent
+        // across the partition are held back.
         After(0, () => cluster.Network.SetCuts((from, to) => isBeside[from] != isBeside[to]));
         After((long)((1 + (random.Fraction() * 5)) * Plan.ElectionTimeoutUs), Mend);
     }
 
-    /// <summary>Restarts a stopped process after a delay, unless it is outside the healed quorum.</summary>
+    /// <summary>Restarts a stopped process after a delay, unless <c>Heal</c> has left its node partitioned.</summary>
     public void NodeEnded(SimNode node)
     {
         if (_core is not null && !_core.Contains(node))
@@ -124,7 +129,8 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         faults.QueueBytesMax = Plan.Has(FaultKind.SendQueueFull) ? random.Between(500, 20_000) : faults.QueueBytesMax;
         if (Plan.Has(FaultKind.MessageDelayed))
         {
-            // The mean delay is at most a third of an election timeout. Longer delays would prevent any election.
+            // The average delay is the sum of these two values, and at most a third of an election timeout. Longer
+            // delays would prevent any election.
             faults.DelayMeanUs = random.Between(1000L, Math.Max(1100L, Math.Min(100_000L, Plan.ElectionTimeoutUs / 6)));
             faults.DelayMinUs = random.Below((int)Math.Min(30_000L, Plan.ElectionTimeoutUs / 10));
         }

@@ -15,10 +15,10 @@ internal sealed class SimConnection
         Accepted.Other = Dialed;
     }
 
-    /// <summary>The end of the process that dialed.</summary>
+    /// <summary>The side of the connection that belongs to the dialing process.</summary>
     public SimConnectionEnd Dialed { get; }
 
-    /// <summary>The end of the process that listened.</summary>
+    /// <summary>The side of the connection that belongs to the listening process.</summary>
     public SimConnectionEnd Accepted { get; }
 
     /// <summary>Closes both ends at once and drops the data in flight.</summary>

@@ -15,7 +15,9 @@ internal static partial class CsvDump
 {
     private const string Base64Name = "base64";
 
-    /// <summary>Writes pairs as they come. Excel needs the byte order mark to recognize UTF-8.</summary>
+    /// <summary>
+    /// Streams key-value pairs to a file. It starts with a byte order mark, which Excel needs to recognize UTF-8.
+    /// </summary>
     public static async Task WriteAsync(IAsyncEnumerable<KeyValue> pairs, Stream file)
     {
         await using var text = new StreamWriter(file, new UTF8Encoding(), leaveOpen: true) { NewLine = "\r\n" };
@@ -74,8 +76,8 @@ internal static partial class CsvDump
         }
     }
 
-    // Returns null if the bytes need base64. That includes carriage returns, which editors convert, and text that a
-    // spreadsheet with another separator would split into a formula.
+    // Returns the bytes as text, or null if they need base64. Text needs base64 too if it has carriage returns, which
+    // editors convert, or if a spreadsheet that uses another separator would split it and run one part as a formula.
     private static string? TextOf(Bytes bytes) =>
         PlainText.Of(bytes.Span) is { } text && !text.Contains('\r') && !EmbeddedFormula().IsMatch(text) ? text : null;
 

@@ -3,10 +3,13 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.History;
 
-/// <summary>Prints changed keys in the notation of <c>import --dry-run</c>, always with escapes.</summary>
+/// <summary>
+/// Prints changed keys like <c>import --dry-run</c>: + for added, - for deleted and ~ for modified. Special characters
+/// are always escaped.
+/// </summary>
 internal sealed class DiffPrinter(ClientCall call)
 {
-    /// <summary>How many keys a shortened list has.</summary>
+    /// <summary>The maximum number of keys to print when the output is shortened.</summary>
     public const int KeysMax = 10;
 
     private const int ValueBytesMax = 60;

@@ -71,7 +71,9 @@ internal static class EtcdOthers
         "memory-mlock",
     ];
 
-    /// <summary>All such settings by flag name. Those in a config file section are prefixed with its name.</summary>
+    /// <summary>
+    /// All unimplemented etcd settings, by flag name. A setting in a config file section is named <c>section.key</c>.
+    /// </summary>
     public static IReadOnlyList<ForeignSetting> All { get; } =
     [
         new("wal-dir") { Warning = WalWarning },

@@ -6,7 +6,8 @@ using Quorate.Server.Api.Http;
 namespace Quorate.Server.Api.Dashboard;
 
 /// <summary>
-/// The server-sent events of one page. It has no queue: a source waits until the transport has accepted its event.
+/// The stream of server-sent events to one open dashboard. It has no queue: each sender waits until the transport has
+/// accepted its event.
 /// </summary>
 /// <param name="http">The request.</param>
 /// <param name="closing">Cancelled when the stream ends, which releases the sources that are waiting.</param>
@@ -19,7 +20,7 @@ internal sealed class EventStream(HttpContext http, CancellationToken closing) :
     /// <summary>The request.</summary>
     public HttpContext Http => http;
 
-    /// <summary>The user of the page.</summary>
+    /// <summary>The user who opened the stream.</summary>
     public Caller Caller { get; } = HttpCallers.CallerOf(http);
 
     /// <summary>Sends one event.</summary>
@@ -39,8 +40,8 @@ internal sealed class EventStream(HttpContext http, CancellationToken closing) :
 
             Encoding.UTF8.GetBytes("\n\n", body);
 
-            // Cancel the flush only after a grace period, because that resets the connection. Only a client that has
-            // stopped reading is then cut off.
+            // Cancelling a flush resets the connection. So when the stream closes, give the flush a grace period first:
+            // only a client that has stopped reading then gets a reset.
             using var stalled = new CancellationTokenSource();
             using var grace = closing.Register(() => stalled.CancelAfter(ClosingGrace));
             await body.FlushAsync(stalled.Token);

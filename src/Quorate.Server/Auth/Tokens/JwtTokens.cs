@@ -41,7 +41,7 @@ internal sealed class JwtTokens(JwtKeys keys, TimeSpan ttl, TimeProvider time)
         return _verified[token] = claims;
     }
 
-    /// <summary>Whether the present is within the token's lifetime.</summary>
+    /// <summary>Whether the token is already valid and has not expired yet.</summary>
     public bool IsCurrent(JwtClaims claims) =>
         time.GetUtcNow().ToUnixTimeSeconds() is var now && now >= claims.NotBefore && now < claims.Expires;
 }

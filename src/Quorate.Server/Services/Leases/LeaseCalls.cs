@@ -4,7 +4,7 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>The lease calls. Any member accepts all of them.</summary>
+/// <summary>Implements the lease operations. Any member accepts them, not only the leader.</summary>
 /// <param name="member">Reports the remaining time to live.</param>
 /// <param name="kv">Reads and writes the replicated state.</param>
 /// <param name="proposer">Proposes renewals, which bypass the quota and reservations.</param>

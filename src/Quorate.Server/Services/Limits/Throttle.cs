@@ -37,9 +37,9 @@ internal sealed class Throttle(TimeProvider time)
         }
     }
 
-    /// <summary>Delays a request, and returns for how long.</summary>
+    /// <summary>Delays a request, and returns the length of the delay.</summary>
     /// <param name="bytes">The size of the request.</param>
-    /// <param name="timeLeft">How long its client still waits. The response must arrive well before that.</param>
+    /// <param name="timeLeft">The time until the client's deadline. The delay is at most half of it.</param>
     public async ValueTask<TimeSpan> DelayAsync(long bytes, TimeSpan timeLeft)
     {
         var began = time.GetTimestamp();

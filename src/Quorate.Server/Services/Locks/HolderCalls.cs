@@ -70,7 +70,8 @@ internal sealed class HolderCalls(
         {
             if (!isHeld)
             {
-                // The caller gets its error without waiting for a leader, but shutdown must wait for the cleanup.
+                // Removing the caller's key needs a leader, so do it in the background and return the error at once.
+                // During shutdown, wait briefly so that the removal can finish before the node stops.
                 var cleanup = queue.AbandonAsync(ticket);
                 if (watches.Stopping.IsCancellationRequested)
                 {
@@ -82,8 +83,8 @@ internal sealed class HolderCalls(
 
     /// <summary>Deletes a lock's key, and returns the store's revision.</summary>
     /// <remarks>
-    /// The request names only the key, which the same lease may create again. Reading it first keeps a delayed delete
-    /// from releasing a lock that was acquired later.
+    /// The request names only the key, which the same lease may create again. So the key is read first, and deleted
+    /// only if its create revision is unchanged. A delayed delete then cannot release a lock that was acquired later.
     /// </remarks>
     public async ValueTask<Outcome<Revision>> UnlockAsync(ReadOnlyMemory<byte> key, CallOptions options)
     {
@@ -146,9 +147,9 @@ internal sealed class HolderCalls(
     }
 
     /// <summary>
-    /// Reports every value of every holder, starting with the current one, until the caller has gone or this member
-    /// cannot serve the call. The last item is an error if the caller may not read the election, or a value is
-    /// unreadable.
+    /// Streams the election leader's key and value: first the current ones, then each change of value or leader. Ends
+    /// when the caller disconnects or this member cannot serve the call. The last item is an error if the caller may
+    /// not read the election, or a value is unreadable.
     /// </summary>
     public async IAsyncEnumerable<Outcome<(KeyValue Kv, Revision At)>> ObserveAsync(
         ReadOnlyMemory<byte> name, Func<CallOptions> newCall)

@@ -13,7 +13,8 @@ internal sealed class Freshness(IHostedMember member)
     private ulong _provedFor = NodeId.None.Value;
 
     /// <summary>
-    /// Records a confirmed read or an applied write. In a race the older time may win, which is safe.
+    /// Records the start time of a confirmed read or an applied write. If two calls race, the older time may be kept.
+    /// That is safe, because the local state then only appears staler than it is.
     /// </summary>
     public void OnProved(in Deadline call)
     {

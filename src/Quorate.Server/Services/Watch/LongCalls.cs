@@ -4,7 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Ends streams and waits that this member can no longer serve, for every API; see docs/operations/streams.md.
+/// Ends long-running calls (streams and blocking requests) on every API when this member can no longer serve them; see
+/// docs/operations/streams.md.
 /// </summary>
 internal sealed class LongCalls : IDisposable
 {
@@ -12,7 +13,7 @@ internal sealed class LongCalls : IDisposable
     private readonly ITimer _timer;
 
     /// <param name="monitor">Decides when calls end.</param>
-    /// <param name="time">The clock that drives it.</param>
+    /// <param name="time">The clock for the monitor's timer.</param>
     /// <param name="stopping">Cancelled when the node stops or fails.</param>
     public LongCalls(StreamMonitor monitor, TimeProvider time, CancellationToken stopping)
     {
@@ -32,7 +33,7 @@ internal sealed class LongCalls : IDisposable
     public void Dispose() => _timer.Dispose();
 }
 
-/// <summary>A stream or wait in progress.</summary>
+/// <summary>An open stream or a blocking request in progress.</summary>
 internal sealed class LongCall(List<StreamSignal> signals, CancellationToken stopping, CancellationToken callerGone)
     : IDisposable
 {

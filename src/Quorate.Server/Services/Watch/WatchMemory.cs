@@ -20,7 +20,10 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
     private bool _isWaiting;
     private bool _isDisposed;
 
-    /// <summary>Bytes charged for each byte of events: the queued event, and the response made from it.</summary>
+    /// <summary>
+    /// How many bytes are charged to the budget per byte of event data. This covers both the queued event and the
+    /// response built from it.
+    /// </summary>
     public int Weight { get; } = response.Weight + 1;
 
     /// <summary>The most bytes of events that a watcher can be sent for one revision.</summary>
@@ -55,7 +58,8 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
     }
 
     /// <summary>
-    /// Charges events to the memory budget. If they do not fit, returns false and resumes the stream when they do.
+    /// Charges events to the memory budget. If they do not fit, returns false, and calls the <c>resume</c> callback
+    /// later, when enough memory is free.
     /// </summary>
     public bool TryQueue(long bytes)
     {
@@ -83,7 +87,10 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
         }
     }
 
-    /// <summary>Charges a response that cannot wait, or releases queued bytes if negative.</summary>
+    /// <summary>
+    /// Charges bytes without checking the limit, for a response that cannot wait for memory. A negative count releases
+    /// bytes.
+    /// </summary>
     public void Add(long bytes)
     {
         lock (_gate)

@@ -55,7 +55,8 @@ internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.Fir
         }
     }
 
-    // Moves the unfinished frame to the front; memory grows only when it fills more than half.
+    // Moves the unparsed bytes to the front. If they fill more than half of the buffer, also doubles the buffer, up to
+    // its limit.
     private void MakeRoom()
     {
         var filled = _end - _start;

@@ -4,7 +4,8 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Http.Metrics;
 
 /// <summary>
-/// The metrics of each prefix's usage and limits. Bytes and keys are reported only if they have a limit.
+/// The usage and limit metrics of each key prefix that has a policy. A prefix's byte count or key count is reported
+/// only if the policy limits that count.
 /// </summary>
 internal static class PolicySeries
 {
