@@ -8,7 +8,8 @@ using Cluster = Quorate.Eng.Cluster;
 namespace Quorate.Compare;
 
 /// <summary>
-/// A fresh cluster of one contender. Only etcd's API is used, so all contenders get the same requests.
+/// A fresh cluster of one of the servers being compared (a contender). Only etcd's API is used, so all contenders get
+/// the same requests.
 /// </summary>
 internal sealed class Side : IAsyncDisposable
 {

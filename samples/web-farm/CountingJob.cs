@@ -3,7 +3,10 @@ using Quorate.Extensions;
 
 namespace WebFarm;
 
-/// <summary>Records a tick every second. A new object runs each time this instance is elected.</summary>
+/// <summary>
+/// Writes a counter to the store every second. A new job is created each time this application instance becomes the
+/// leader.
+/// </summary>
 internal sealed partial class CountingJob(
     LeaderContext leader, IQuorateClient client, IConfiguration configuration, ILogger<CountingJob> logger)
     : BackgroundService

@@ -5,7 +5,8 @@ using Quorate.Extensions;
 namespace Quorate.DistributedLock;
 
 /// <summary>
-/// A fair, non-reentrant lock. It also excludes <see cref="ILockClient"/> and etcd clients that use the same name.
+/// A fair, non-reentrant lock. It is mutually exclusive with locks of the same name that are acquired through
+/// <see cref="ILockClient"/> or an etcd client.
 /// </summary>
 /// <param name="name">The name, which may be any string. The lock uses keys under <c>name/</c>.</param>
 /// <param name="client">The client. It must outlive the handles.</param>

@@ -6,7 +6,7 @@ public static class ErrorTexts
     /// <summary>The message for an exceeded quota.</summary>
     public const string NoSpace = "etcdserver: mvcc: database space exceeded";
 
-    /// <summary>The beginning of the message for any limit of a policy.</summary>
+    /// <summary>The prefix of every error message about an exceeded policy limit.</summary>
     internal const string LimitExceeded = "quorate: limit exceeded: ";
 
     /// <summary>The message for an apply error.</summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>The rules of (key, range end) pairs, the same for reads, deletes and compares.</summary>
+/// <summary>Interprets etcd's (key, range end) notation for key ranges in reads, deletes and compares.</summary>
 public static class KeyRange
 {
     private static readonly byte[] FromKeyEnd = [0];
@@ -28,10 +28,10 @@ public static class KeyRange
         return [0];
     }
 
-    /// <summary>Whether the pair means one key.</summary>
+    /// <summary>Whether the range end is empty, which selects only the start key.</summary>
     public static bool IsSingle(ReadOnlySpan<byte> rangeEnd) => rangeEnd.IsEmpty;
 
-    /// <summary>Whether the pair means all keys from the key on.</summary>
+    /// <summary>Whether the range end is one zero byte, which selects all keys from the start key on.</summary>
     public static bool IsFromKey(ReadOnlySpan<byte> rangeEnd) => rangeEnd.Length == 1 && rangeEnd[0] == 0;
 
     /// <summary>Whether <paramref name="candidate"/> lies in the range.</summary>

@@ -58,7 +58,7 @@ public sealed partial class WalksTests
     }
 
     [Fact]
-    public void A_name_that_was_renamed_in_the_code_is_reported()
+    public void Walkthrough_check_reports_an_identifier_that_was_renamed_in_the_code()
     {
         var walk = Walk("| 1 | pool | `src/A.cs` | `Turn` calls `Loop.Pump` and answers `404` |");
 
@@ -78,7 +78,7 @@ public sealed partial class WalksTests
     }
 
     [Fact]
-    public void A_thread_that_was_renamed_in_the_code_is_reported()
+    public void Walkthrough_check_reports_a_thread_that_was_renamed_in_the_code()
     {
         var walk = Walk("| 1 | `quorate-log` | `src/A.cs` | writes |")("");
 

@@ -45,7 +45,8 @@ public class TermGateTests
         Assert.Equal(NodeId.None, solo.Status.Leader);
     }
 
-    // The snapshot's sender may lead the current term by the time the response arrives, and would then trust it.
+    // By the time the response arrives, the snapshot's sender may have become leader of the current term. It would then
+    // accept an acknowledgement in the response as valid.
     [Fact]
     public void The_response_to_a_stale_snapshot_offer_acknowledges_no_entries()
     {
@@ -135,7 +136,7 @@ public class TermGateTests
     }
 
     [Fact]
-    public void Commit_notification_is_valid_only_in_its_own_term()
+    public void Commit_notification_is_ignored_unless_it_is_from_the_current_term_and_leader()
     {
         var solo = new Solo([1]).Step(Beat(N2, 2));
 

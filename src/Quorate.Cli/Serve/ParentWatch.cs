@@ -10,8 +10,8 @@ namespace Quorate.Cli.Serve;
 internal static class ParentWatch
 {
     /// <summary>
-    /// Completes when the parent has exited. Linux tracks the parent thread that started this process, so that thread
-    /// must live as long as the parent process.
+    /// Completes when the parent has exited. On Linux, this process is killed as soon as the thread that started it
+    /// exits, so the parent must keep that thread alive.
     /// </summary>
     public static async Task WaitForEndAsync(int parentPid, CancellationToken cancellationToken)
     {

@@ -56,7 +56,10 @@ internal sealed class KeptLease : IKeptLease
 
     private TimeSpan Interval => TimeToLive / 3 < RenewalIntervalMax ? TimeToLive / 3 : RenewalIntervalMax;
 
-    /// <summary>Returns the signal for a lease's <see cref="Lost"/> token, even for a custom implementation.</summary>
+    /// <summary>
+    /// Returns a signal that is set when the lease is <see cref="Lost"/>. For another implementation of
+    /// <c>IKeptLease</c>, it wraps the lease's token.
+    /// </summary>
     public static CancellationSignal SignalOf(IKeptLease lease) =>
         (lease as KeptLease)?._lost ?? CancellationSignal.Adapt(lease, lease.Lost);
 

@@ -9,7 +9,8 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class TransactionBasis(TransactionCalls calls, TransactionOptions options, ulong id)
 {
-    // Makes concurrent reads agree on one snapshot. Its wait handle is never used, so it needs no disposal.
+    // Serializes the choice of the snapshot, so that concurrent reads all use the same one. The semaphore needs no
+    // disposal, because its wait handle is never used.
     private readonly SemaphoreSlim _turn = new(1);
     private IntervalSet _reserved = IntervalSet.Empty;
     private (long At, TimeSpan Time)? _pin;
@@ -85,7 +86,8 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
 
     private async Task PinAsync(BasisAnswer basis, TransactionLimits limits, CancellationToken cancellationToken)
     {
-        // Pin for no longer than the time limit, so that an abandoned transaction's pin expires with it.
+        // Cap the compaction pin's TTL at the transaction's time limit, so that an abandoned transaction does not keep
+        // blocking compaction.
         TimeSpan[] bounds = [options.PinTime, limits.PinTime, options.TimeLimit];
         var time = bounds.Where(static bound => bound != Timeout.InfiniteTimeSpan).Min();
         var asked = Stopwatch.GetTimestamp();
@@ -94,9 +96,9 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
         _pin = (asked, time);
     }
 
-    // Reserves more keys. They are protected only from the reservation's revision onward, so the transaction advances
-    // to that revision. This is correct only if the keys reserved earlier have not changed, which must be checked
-    // because reservations and leases can expire.
+    // Reserves more keys, which makes other writers of those keys wait. A reservation protects keys only from its own
+    // revision onward, so the transaction moves its snapshot to that revision. The move is safe only if the keys
+    // reserved earlier are unchanged. They are checked, because their reservation or their leases may have expired.
     private async Task<BasisAnswer> ReserveAsync(
         BasisAnswer basis, Interval keys, TransactionLimits limits, CancellationToken cancellationToken)
     {

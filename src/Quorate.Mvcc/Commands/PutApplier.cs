@@ -20,7 +20,10 @@ internal static unsafe class PutApplier
         return values.Read(batch.Find(key)).ToArray();
     }
 
-    /// <summary>Applies a put that has passed its checks, with the result of <see cref="ReadStored"/> if any.</summary>
+    /// <summary>
+    /// Applies a put that has passed its checks. For a put with ignore_value, the caller may pass the key's value in
+    /// <c>stored</c> if it has already called <see cref="ReadStored"/>.
+    /// </summary>
     /// <returns>
     /// The read of the previous key-value, if the put asks for it and a caller on this node is waiting.
     /// </returns>

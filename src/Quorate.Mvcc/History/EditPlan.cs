@@ -1,20 +1,21 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The writes that perform a <see cref="KeyEdit"/> on one view, which must stay open. The commit lists every key that
-/// the plan depends on as read, so apply rejects it if one has changed.
+/// The writes that perform a <see cref="KeyEdit"/> (a revert, undo, copy or move). They are planned on a read view,
+/// which must stay open. The commit's read set holds every key that the plan depends on, so the commit is rejected if
+/// any of them has changed.
 /// </summary>
 /// <remarks>
-/// This class checks whether a preview is still valid. Committing at the preview's revision would also check that, but
-/// would fail after a compaction. The preview's digest detects changes that leave no newer version: a delete that was
-/// compacted, and the end of a lease.
+/// An edit may carry the token of an earlier dry run (a preview). This class checks that the preview is still valid.
+/// Using the preview's revision as the commit's base would check that too, but would fail after a compaction. A digest
+/// in the token detects changes that leave no newer version: a delete that was compacted, and the end of a lease.
 /// </remarks>
 internal sealed class EditPlan
 {
     /// <summary>The maximum number of keys that one edit may change. A moved key counts twice.</summary>
     public const int KeysMax = 20_000;
 
-    /// <summary>The limit of <see cref="Bytes"/>.</summary>
+    /// <summary>The maximum size of one edit, as measured by <see cref="Bytes"/>.</summary>
     public const int BytesMax = 32 << 20;
 
     private readonly ReadView _view;
@@ -43,10 +44,12 @@ internal sealed class EditPlan
     /// </summary>
     public byte[] Preview { get; private set; } = [];
 
-    /// <summary>The commit's <see cref="TransactionLimits.SizeOf"/>, plus the skipped keys.</summary>
+    /// <summary>
+    /// The size of the commit (see <see cref="TransactionLimits.SizeOf"/>), plus that of the keys in <c>Skipped</c>.
+    /// </summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Plans a valid edit. It may wait for the disk to compare values.</summary>
+    /// <summary>Plans an edit that has already been validated. Comparing values may block on the disk.</summary>
     public static EditPlan Create(ReadView view, KeyEdit edit, long nowMs, ReadOnlyMemory<byte> preview = default)
     {
         var request = edit.Identify();

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Memory for records. A position is the chunk's number times 2^20 plus the offset in it, so that a record larger than
-/// a common chunk gets one of its own, at offset 0.
+/// A block of memory that holds records. A record's position is its chunk's number times 2^20, plus its offset in the
+/// chunk. A record that is too large for a normal chunk gets its own chunk, where its offset is 0.
 /// </summary>
 /// <param name="number">
 /// The chunk's number. Numbers start at 1, since position 0 means none, and are reused after a chunk is dropped.
@@ -10,11 +10,11 @@ namespace Quorate.Mvcc;
 /// <param name="address">The address of its memory.</param>
 /// <param name="capacity">The capacity in bytes.</param>
 /// <param name="bornIn">
-/// The earliest write batch whose readers can reach any of its records, even in the chunks they were moved from.
+/// The oldest write batch whose readers may use these records. Records moved here keep their old chunk's batch.
 /// </param>
 internal sealed class RecordChunk(int number, nint address, int capacity, long bornIn)
 {
-    /// <summary>Bits of a position that are the offset.</summary>
+    /// <summary>The number of low bits in a record's position that hold its offset within the chunk.</summary>
     public const int OffsetBits = 20;
 
     private const int MarkCount = 64;
@@ -30,7 +30,7 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
     /// <summary>The capacity in bytes.</summary>
     public int Capacity { get; } = capacity;
 
-    /// <summary>The earliest batch whose readers can reach any record in this chunk.</summary>
+    /// <summary>The number of the oldest write batch whose readers may use a record in this chunk.</summary>
     public long BornIn { get; } = bornIn;
 
     /// <summary>The number of bytes in use.</summary>
@@ -39,7 +39,7 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
     /// <summary>Bytes of tombstones and superseded versions: the most that compaction can free.</summary>
     public long DoubtfulBytes { get; set; }
 
-    /// <summary>The position of its first byte.</summary>
+    /// <summary>The position (chunk number and offset combined) of the chunk's first byte.</summary>
     public ulong Position => (ulong)Number << OffsetBits;
 
     /// <summary>

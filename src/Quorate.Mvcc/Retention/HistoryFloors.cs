@@ -3,15 +3,14 @@ namespace Quorate.Mvcc;
 /// <summary>A key range that ends where the next one starts, and the revision that it is compacted to.</summary>
 /// <param name="Start">The first key.</param>
 /// <param name="Floor">The revision that these keys are compacted to.</param>
-/// <param name="UnixMs">A time at which that revision had been written; 0 if it is unknown.</param>
+/// <param name="UnixMs">A time by which revision <c>Floor</c> had been written; 0 if unknown.</param>
 internal sealed record FloorRange(byte[] Start, long Floor, long UnixMs);
 
 /// <summary>
-/// Decides which versions a state holds. Each key is compacted to its own revision, called its floor, which is at most
-/// the store's compact revision and never falls. etcd's API reads only from the compact revision on, so it cannot
-/// observe a floor.
+/// Records how far the history of each key is compacted. That revision, the key's floor, never decreases and is at most
+/// the store's compact revision. etcd's API cannot read below the compact revision, so floors do not affect it.
 /// </summary>
-/// <param name="Ranges">All keys in order, from the empty one. Empty if every floor is the compact revision.</param>
+/// <param name="Ranges">Sorted ranges that cover all keys. Empty if every floor is the compact revision.</param>
 /// <param name="Compact">The compact revision.</param>
 internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
 {

@@ -3,14 +3,14 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The most common read, a get of the current value of one key, in one lookup. It never waits for the disk, so it needs
-/// no <see cref="ColdProbe"/> first.
+/// The fast path for the most common read: it gets the current value of one key in a single lookup. It gives up rather
+/// than wait for the disk, so the caller need not check for uncached values with <see cref="ColdProbe"/> first.
 /// </summary>
 internal static unsafe class ResidentGet
 {
     private const int ValueBytesMax = 8 << 10;
 
-    /// <summary>Why a read was not served.</summary>
+    /// <summary>Why a read could not take the fast path.</summary>
     public enum Miss
     {
         /// <summary>The query is not a get of one key's current value.</summary>
@@ -19,7 +19,7 @@ internal static unsafe class ResidentGet
         /// <summary>The value is in a file, and larger than 8 KiB.</summary>
         Large,
 
-        /// <summary>The value is in no cache.</summary>
+        /// <summary>The value is not cached, so it must be read from disk.</summary>
         Cold,
     }
 

@@ -32,7 +32,10 @@ internal sealed class LogRanges(LogStore store)
         return true;
     }
 
-    /// <summary>Reads the first entries that follow an applied one, committed or not.</summary>
+    /// <summary>
+    /// Reads one batch of entries after the given applied entry, including uncommitted ones. Returns none if the log
+    /// does not match that entry's index and term.
+    /// </summary>
     public CommittedEntry[] ReadAfter(AppliedId applied, int bytesMax)
     {
         var (index, last, records) = (new LogIndex(applied.Index), store.Last.Index, new List<ReadOnlyMemory<byte>>());

@@ -2,7 +2,9 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>Notifies the sink of link changes in order, one at a time, without holding a lock.</summary>
+/// <summary>
+/// Notifies an <c>IPeerSink</c> when peers connect or disconnect: in order, one at a time, and without holding a lock.
+/// </summary>
 /// <remarks>No lock is held because the sink may run the node loop inline, which may send messages.</remarks>
 internal sealed class LinkNotifier
 {

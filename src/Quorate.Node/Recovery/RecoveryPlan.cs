@@ -42,8 +42,8 @@ public sealed class RecoveryPlan
     public IReadOnlyList<MemberInfo> NotSurveyed { get; }
 
     /// <summary>
-    /// Whether the directories of a majority of the voters were surveyed and can be trusted to hold all that they
-    /// acknowledged. Then nothing acknowledged is lost, unless one of them is an older copy that was not detected.
+    /// Whether a majority of the voters have an inspected directory that can be trusted to hold every entry that the
+    /// voter acknowledged. If so, no acknowledged write is lost, unless a directory is an undetected old copy.
     /// </summary>
     public bool HasMajority { get; }
 
@@ -77,7 +77,8 @@ public sealed class RecoveryPlan
     internal void AddDoubts(IEnumerable<string> doubts) => Doubts = [.. Doubts, .. doubts];
 
     /// <summary>
-    /// Whether the log of <see cref="Own"/> is at least as up to date as everything this directory acknowledged.
+    /// Whether the given directory counts toward the majority: the log being recovered is known to be at least as up to
+    /// date as every entry that the directory's member acknowledged.
     /// </summary>
     internal bool IsTrusted(DirectorySurvey survey) => FindDistrust(survey) is null;
 
@@ -179,9 +180,9 @@ public sealed class RecoveryPlan
         return reason is null ? null : $"{reason}; it does not count towards the majority";
     }
 
-    // Whether this directory may have been wiped and then bootstrapped or restored again, which yields the same cluster
-    // and member ids. Only a directory that took part in the cluster can rule that out, by having recorded this one's
-    // id.
+    // Whether the directory may have been wiped and then bootstrapped or restored again. Its cluster and member ids
+    // would be unchanged, so only its directory id can rule that out: another directory that took part in the cluster
+    // must have recorded the same id for this member.
     private bool IsUnconfirmedBootstrap(DirectorySurvey survey)
     {
         var self = new PeerNote(survey.Identity.Member, survey.Identity.Directory);

@@ -45,7 +45,7 @@ internal sealed class StateRecovery(CheckpointStore store, int stepBytes, Action
     }
 
     /// <summary>Loads the newest snapshot that is intact, or returns an empty state if there is none.</summary>
-    /// <exception cref="StateFormatException">It is intact, but from a later version.</exception>
+    /// <exception cref="StateFormatException">The snapshot is intact, but was written by a newer version.</exception>
     public (StateMachine Machine, SnapshotMetadata? Metadata) Load()
     {
         SnapshotInstaller? installer = null;

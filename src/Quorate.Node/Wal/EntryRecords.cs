@@ -41,7 +41,9 @@ internal sealed class EntryRecords
     /// <summary>Called when all batches up to this number are applied.</summary>
     public void AppliedBatch(ulong number) => _arena.AppliedBatch(number);
 
-    /// <summary>Frees the cached records once the log has stopped growing. Slow peers then use the WAL.</summary>
+    /// <summary>
+    /// Frees the cached records once the log has stopped growing. Entries for lagging peers are then read from the WAL.
+    /// </summary>
     public void Tick(long now)
     {
         _unchanged = _unchanged.Last == _last ? _unchanged : (_last, now);

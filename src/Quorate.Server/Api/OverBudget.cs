@@ -52,10 +52,13 @@ internal static class OverBudget
             : ApiError.Of(rejection).ToJson();
 }
 
-/// <summary>A request body does not fit in the memory budget. gRPC and the gateway send it as their status.</summary>
+/// <summary>
+/// Thrown when a request body does not fit in the memory budget. The gRPC API and the JSON gateway return the
+/// exception's status to the client.
+/// </summary>
 internal sealed class OverBudgetException(Failure rejection)
     : RpcException(GrpcErrors.Of(rejection).Status, GrpcErrors.Of(rejection).Trailers)
 {
-    /// <summary>The same error for the HTTP API.</summary>
+    /// <summary>The error in the form that the HTTP API sends.</summary>
     public Failure Rejection => rejection;
 }

@@ -40,8 +40,8 @@ public sealed class BackupFile
 
         Hash = _bolt.ComputeChecksum();
 
-        // A scheduled compaction counts even if it did not finish. The compact revision is also a lower bound of the
-        // store's revision, because compaction drops the newest change if that was a delete.
+        // Treat a scheduled compaction as done, even if it did not finish. The store's revision, computed below, must
+        // be at least the compact revision: if the newest change was a delete, compaction may have dropped it.
         CompactRevision = new[] { BackupSchema.FinishedCompaction, BackupSchema.ScheduledCompaction }
             .Max(name => RevisionOf(Find(BackupSchema.Meta, name)));
         var newest = ReadOnlyMemory<byte>.Empty;
@@ -156,8 +156,8 @@ public sealed class BackupFile
             .Select(static version => version.Fact).Distinct().Order()
             .Select(static id => new Lease(id, RecreatedLeaseSeconds, RenewedAt: 1));
 
-        // Mix the revision into the hash, so that members restored at different revisions reject each other, even after
-        // --bump-revision.
+        // Mix the chosen revision into the hash, so that members restored to different revisions reject each other,
+        // even if --bump-revision later makes their revisions equal.
         return state with
         {
             Leases = [.. ReadLeases(at), .. recreated],

@@ -25,7 +25,10 @@ internal sealed class WorkerPool(string name, int threadsMax)
     /// <summary>The pool that the calling thread belongs to, if any.</summary>
     public static WorkerPool? Current => _current;
 
-    /// <summary>Whether work on this pool pauses for lease renewals in <see cref="ReadPacing.Yield"/>.</summary>
+    /// <summary>
+    /// Whether work on this pool pauses when it calls <see cref="ReadPacing.Yield"/>, to leave the CPU to lease
+    /// renewals.
+    /// </summary>
     public bool IsPaced { get; init; }
 
     /// <summary>Queues work, which must not throw, and returns its place in the queue.</summary>
@@ -55,7 +58,7 @@ internal sealed class WorkerPool(string name, int threadsMax)
         }
     }
 
-    /// <summary>Removes the first occurrence of work that may be queued several times.</summary>
+    /// <summary>Removes work from the queue. If it is queued several times, only the first is removed.</summary>
     public void RemoveOne(Action work)
     {
         lock (_queue)

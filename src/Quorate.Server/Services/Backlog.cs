@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Backpressure for entries that are committed but not yet applied. As in etcd, a long backlog rejects writes
-/// immediately, before later queues fill up. Commands that free space are rejected last.
+/// Backpressure for entries that are committed but not yet applied. As in etcd, writes are rejected immediately while
+/// this backlog is too long, before downstream queues fill up. Lease revocations free space, so their limit is doubled.
 /// </summary>
 internal sealed class Backlog(IHostedMember member, int entriesMax)
 {
@@ -19,8 +19,8 @@ internal sealed class Backlog(IHostedMember member, int entriesMax)
     /// <summary>Whether the backlog is too long to accept a command.</summary>
     public bool IsTooLongFor(Command command)
     {
-        // Skip the backlog limit if this member's disk is full, even though it keeps falling behind. The write then
-        // fails with the disk-full error instead, which leads to a retry at the leader.
+        // A member with a full disk keeps falling behind, but is exempt from the limit. That lets the write fail with
+        // the disk-full error instead, which leads to a retry at the leader.
         var raft = member.Raft;
         if (raft.Commit.Value <= raft.Applied.Value + (ulong)entriesMax || member.Status.NoSpace)
         {
@@ -29,7 +29,8 @@ internal sealed class Backlog(IHostedMember member, int entriesMax)
 
         return command switch
         {
-            // etcd renews leases outside the log, so heavy writes never make them expire. The same must hold here.
+            // Never reject a renewal: heavy writes must not make leases expire. In etcd they cannot, because its
+            // renewals bypass the log.
             LeaseRenewCommand => false,
             LeaseRevokeCommand => raft.Commit.Value > raft.Applied.Value + (2 * (ulong)entriesMax),
             _ => true,

@@ -38,7 +38,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
     /// <summary>The decrypted stream, after a TLS handshake. It is disposed with the connection.</summary>
     public SslStream? Tls { get; set; }
 
-    /// <summary>What the client's certificate proves, if anything.</summary>
+    /// <summary>The identity from the client's verified certificate, if any.</summary>
     public VerifiedCertificate? Certificate { get; set; }
 
     /// <summary>
@@ -75,8 +75,8 @@ internal sealed class ClientSocket : DefaultConnectionContext
     }
 
     /// <summary>
-    /// Returns the protocol inside TLS, and the bytes that were consumed to detect it, which is necessary only without
-    /// ALPN. Null if the client sends nothing in time.
+    /// Detects the protocol inside TLS. Without ALPN this consumes the first bytes, which are returned too. Returns
+    /// null if the client sends nothing in time.
     /// </summary>
     public async Task<(ClientProtocol Protocol, byte[] First)?> DetectInTlsAsync(
         TimeSpan timeout, CancellationToken stopping)
@@ -154,7 +154,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
             var unwanted = new byte[Frame.PayloadBytesMax];
             for (int reads = 0, count = 1; count > 0 && reads < LastReadsMax; reads++)
             {
-                // Extend the wait: a client that is still sending is also still reading.
+                // Restart the timeout for each read: a client that is still sending may still be reading the response.
                 limit.CancelAfter(Moment);
                 count = await Socket.ReceiveAsync(unwanted, limit.Token);
             }
@@ -178,7 +178,8 @@ internal sealed class ClientSocket : DefaultConnectionContext
         return base.DisposeAsync();
     }
 
-    // It is async so that every kind of failure, which depends on the platform, ends up in the task.
+    // Sends TLS close_notify. How that fails depends on the platform, so this method is async to capture even
+    // synchronous exceptions in the task.
     private async Task NotifyCloseAsync() => await (Tls?.ShutdownAsync() ?? Task.CompletedTask);
 
     private static bool IsGone(Exception fault) =>

@@ -161,7 +161,8 @@ internal sealed class WalSalvage
         Last = previous;
     }
 
-    // Whether a frame is truncated or unreadable. That is damage, because a write torn by a crash is neither.
+    // Whether the file is truncated or unreadable within the frame. A crash during a write causes neither, so such a
+    // frame is treated as damaged rather than as a torn write.
     private bool IsCutOff(SalvagedFrame frame) =>
         TruncatedAt(frame) < frame.Header.Offset + frame.Header.Size
         || Files.IsUnreadable(frame.Path, frame.Header.Offset, frame.Header.Size);
@@ -169,8 +170,9 @@ internal sealed class WalSalvage
     private long? TruncatedAt(SalvagedFrame frame) => _segments.Find(one => one.Id == frame.Header.Segment).TruncatedAt;
 
     // Whether frames may have been lost after the last one found, because the bytes where the next frame would be are
-    // missing or unreadable. A later frame that the state slot reports as durable is already accounted for. If the slot
-    // reports the last frame found, the node was idle.
+    // missing or unreadable. "durable" is the frame number saved in the WAL's state slot. If it names a later frame,
+    // the caller has already accounted for that loss. If it names the last frame found, the node was idle, so a missing
+    // next segment does not indicate a loss.
     private bool MayContinue(SalvagedFrame last, ulong? durable)
     {
         var (id, number) = (last.Header.Segment, last.Header.Number);

@@ -4,7 +4,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>Which of the copies of a frame this is.</summary>
+/// <summary>Whether a frame is written once or twice, and if twice, which copy a header belongs to.</summary>
 internal enum FrameCopy : byte
 {
     Only,
@@ -13,8 +13,8 @@ internal enum FrameCopy : byte
 }
 
 /// <summary>
-/// The header of a WAL frame; see docs/format/wal.md for the layout. In a header made by the writer, the parts are
-/// borrowed and valid only until the frame is durable.
+/// The header of a WAL frame; see docs/format/wal.md for the layout. A header made by the writer does not own the
+/// memory of its <c>Parts</c>, which is valid only until the frame is durable.
 /// </summary>
 internal readonly record struct FrameHeader
 {
@@ -76,7 +76,7 @@ internal readonly record struct FrameHeader
     /// <summary>The size of one copy, including padding.</summary>
     public int Size => SizeOf(Parts.Length, RecordBytes, Block);
 
-    /// <summary>Bytes of all copies.</summary>
+    /// <summary>The frame's size on disk, including the second copy if it is written twice.</summary>
     public int TotalSize => Copy == FrameCopy.Only ? Size : 2 * Size;
 
     /// <summary>Where the frame begins: its first copy.</summary>
@@ -93,7 +93,9 @@ internal readonly record struct FrameHeader
     public FrameHeader At(FrameCopy copy) =>
         this with { Copy = copy, Offset = copy == FrameCopy.SecondOfTwo ? Start + Size : Start };
 
-    /// <summary>The hash that the next frame is chained to; the same for both copies.</summary>
+    /// <summary>
+    /// The hash that the next frame stores as its <c>PreviousHash</c>. Both copies of a frame have the same hash.
+    /// </summary>
     public ulong Hash()
     {
         Span<byte> bytes = stackalloc byte[Bytes];

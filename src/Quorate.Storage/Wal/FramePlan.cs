@@ -11,7 +11,9 @@ internal sealed class FramePlan
     /// <summary>The effects on each group in the frame, sorted by group.</summary>
     public required List<PartPlan> Parts { get; init; }
 
-    /// <summary>The write to <see cref="StateSlots"/> that follows the frame's fsync; null on the hot path.</summary>
+    /// <summary>
+    /// The write to <see cref="StateSlots"/> that follows the frame's fsync; null for most frames, which need none.
+    /// </summary>
     public required SyncedWrite? Slot { get; init; }
 
     /// <summary>

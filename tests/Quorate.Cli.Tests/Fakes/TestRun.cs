@@ -44,7 +44,7 @@ internal sealed record TestRun(int ExitCode, string Out, string Error)
             ReadKey = (keys ?? new TypedKeys("")).Read,
         };
 
-        // The command blocks, and the fake node needs a thread to answer it.
+        // Run the command on its own thread, because it blocks and the fake node needs the thread pool to respond.
         var exitCode = await Task.Factory.StartNew(
             () => QuorateCommand.Run(args, context),
             CancellationToken.None,

@@ -122,7 +122,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     [FactNeeding(Needs.Unix, "sh")]
     public async Task Child_processes_of_the_command_are_stopped_too()
     {
-        // The outer shell outlives the signal, and ends when its child does.
+        // The outer shell traps SIGTERM and waits for its child, so it exits with 9 only once the child has stopped.
         const string script = "trap : TERM; sh -c 'rm $0; exec sleep 120' $0; exit 9";
         var file = Path.GetTempFileName();
         using var held = LongRun.Start(node, "lock", "family", "--", "sh", "-c", script, file);

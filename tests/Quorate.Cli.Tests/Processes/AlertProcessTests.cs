@@ -65,7 +65,7 @@ public sealed class AlertProcessTests : IDisposable
         await writers.WaitForMoreAsync(500);
         await writers.StopAsync();
 
-        // Pending alerts count too, except those that a loaded test machine causes for a moment.
+        // Even a pending alert fails the test, except for those that a busy test machine can trigger briefly.
         const string Brief = "Quorate(Slow.*|.*Down|PeerDisconnected|DiskFillingUp|BackupFailing)";
         Assert.Empty(await prometheus.QueryAsync("""count_over_time(ALERTS{alertstate="firing"}[5m])"""));
         Assert.Empty(await prometheus.QueryAsync($$"""count_over_time(ALERTS{alertname!~"{{Brief}}"}[5m])"""));
@@ -184,7 +184,7 @@ public sealed class AlertProcessTests : IDisposable
 
         Assert.True(puts > 50 && await TryPutAsync(), $"{limit}: the alert fired after {puts} puts");
 
-        // A checkpoint may free enough to clear the alarm again, so keep writing.
+        // Keep writing while waiting for the alarm, because a checkpoint may free enough space to clear it.
         await Eng.Cluster.WaitAsync($"{limit} alarm", Patience, async () => !await TryPutAsync()
             && await CheckAsync(node) is { ExitCode: 6 } run && run.Out.Contains(limit.ToLowerInvariant())
             && await prometheus.QueryAsync(

@@ -4,7 +4,7 @@ using static Quorate.Client.Tests.Transactions.Patient;
 
 namespace Quorate.Client.Tests.Transactions;
 
-/// <summary>What one transaction reads, and when it commits.</summary>
+/// <summary>The reads, conflicts and commit of a single client transaction.</summary>
 [Collection("real nodes")]
 public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAsyncLifetime
 {
@@ -134,7 +134,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     [InlineData(IsolationLevel.RepeatableRead, Isolation.Eventual)]
     [InlineData(IsolationLevel.ReadCommitted, Isolation.EventualCommitted)]
     [InlineData(IsolationLevel.ReadUncommitted, Isolation.Uncommitted)]
-    public async Task Reader_keeps_its_revision_and_never_conflicts(IsolationLevel asked, Isolation served)
+    public async Task Read_only_transaction_is_unaffected_by_later_writes(IsolationLevel asked, Isolation served)
     {
         await using var tx = _client.BeginTransaction(
             TransactionOptions.For(asked) with { TimeLimit = Options.TimeLimit, IsReadOnly = true });
@@ -175,7 +175,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Compacted_base_revision_has_a_specific_error()
+    public async Task Commit_fails_with_Compacted_if_the_revision_that_was_read_is_compacted()
     {
         await using var tx = _client.BeginTransaction(Options);
         tx.Put("c", (await tx.GetAsync("b"))!.Value);
@@ -239,7 +239,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Adjusting_a_non_counter_is_rejected_and_can_be_corrected()
+    public async Task Commit_that_adjusts_a_non_counter_fails_but_succeeds_after_putting_a_counter()
     {
         await using var tx = _client.BeginTransaction(Options);
         tx.Adjust("b", 1);

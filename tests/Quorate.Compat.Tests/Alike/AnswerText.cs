@@ -24,7 +24,7 @@ internal static class AnswerText
                 Sort(list.Leases, static lease => $"{lease.ID:D19}");
                 break;
             case HashKVResponse hash:
-                // etcd returns this since 3.6.
+                // Ignore this field, because etcd before 3.6 does not return it.
                 hash.HashRevision = 0;
                 break;
             case HashResponse whole:

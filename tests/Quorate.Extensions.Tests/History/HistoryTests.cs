@@ -31,7 +31,8 @@ public sealed class HistoryTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
     [MemberData(nameof(Seeds))]
     public async Task History_is_linearizable_and_lock_holders_never_overlap(int seed)
     {
-        // Write ids need the feature level that a new cluster reaches after a moment. A lease grant waits for it.
+        // Write ids need a feature level that a new cluster reaches only shortly after startup. Grant a lease on each
+        // node first, because that call blocks until the level is reached.
         await Task.WhenAll(nodes.Cluster.Nodes.Select(static node => node.CreateClient().Lease.GrantAsync(Wait.Limit)));
 
         var released = await Task.WhenAll(

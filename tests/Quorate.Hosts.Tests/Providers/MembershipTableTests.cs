@@ -28,7 +28,7 @@ public sealed class MembershipTableTests(ProviderFixture node) : IClassFixture<P
     }
 
     [Fact]
-    public async Task Concurrent_changes_of_one_version_have_one_winner()
+    public async Task Only_one_concurrent_insert_with_the_same_table_version_succeeds()
     {
         var table = Table();
         var next = (await table.ReadAllAsync()).Version.Next();

@@ -47,7 +47,7 @@ public sealed class MemberListTests
     }
 
     [Fact]
-    public void A_bootstrap_quorum_needs_a_majority_only()
+    public void Bootstrap_ends_with_a_majority_if_a_member_is_allowed_to_be_missing()
     {
         var (_, members) = MemberList.FromStartList("token", List);
         var meeting = new BootstrapBarrier(members.Skip(1), missingAllowed: 1);

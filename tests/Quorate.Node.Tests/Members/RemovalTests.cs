@@ -12,7 +12,8 @@ public sealed class RemovalTests
         var leader = cluster.UntilLed();
         foreach (var key in Enumerable.Range(1, 5))
         {
-            // Write more than fits in one append, so the entry that adds the new member arrives later.
+            // Write more than fits in one append message, so that the new member receives an earlier configuration
+            // before the entry that adds it.
             leader.Put(new string('k', 30_000) + key);
         }
 
@@ -109,9 +110,9 @@ public sealed class RemovalTests
         Assert.Contains($"`quorate member add {away.Name} --peer-urls {away.Url}`", told, StringComparison.Ordinal);
     }
 
-    // The removed leader will never learn the outcome of these writes.
+    // A removed leader will never learn whether its last writes commit, so it reports their outcome as unknown.
     [Fact]
-    public void Removed_leader_immediately_reports_an_outcome_for_all_pending_writes()
+    public void Removed_leader_immediately_completes_pending_writes_even_if_their_outcome_is_unknown()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

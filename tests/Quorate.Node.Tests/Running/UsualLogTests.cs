@@ -143,7 +143,7 @@ public sealed partial class UsualLogTests
         return cluster;
     }
 
-    // Links come up in any order.
+    // Masks ids, and sorts the "Link" lines among themselves, because peers connect in any order.
     private static IEnumerable<string> Sorted(IEnumerable<string> lines)
     {
         var plain = lines.Select(line => Id().Replace(line, "ID")).ToArray();

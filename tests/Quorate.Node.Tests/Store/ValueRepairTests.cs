@@ -6,7 +6,9 @@ using static Quorate.Node.Tests.Store.StoreSteps;
 
 namespace Quorate.Node.Tests.Store;
 
-/// <summary>Members repair single values from their peers, and a lone member loses only what is damaged.</summary>
+/// <summary>
+/// Members repair damaged values from their peers. A single-member cluster loses only the damaged data.
+/// </summary>
 public sealed class ValueRepairTests
 {
     private const int Keys = 40;
@@ -14,7 +16,7 @@ public sealed class ValueRepairTests
     private static PutCommand KeepValue => PutOf(3) with { Value = default, IgnoreValue = true };
 
     [Fact]
-    public void All_members_are_repaired_at_once_from_the_only_intact_copies()
+    public void Members_repair_each_other_when_each_holds_the_only_intact_copy_of_a_value()
     {
         using var cluster = Filled(3);
         var damaged = cluster.Running.ToDictionary(node => node, node => Segments(node)[0]);
@@ -183,7 +185,7 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
-    public void A_damaged_value_that_is_compacted_frees_its_file()
+    public void A_segment_file_is_deleted_once_its_damaged_value_is_compacted()
     {
         using var cluster = Filled(1);
         var node = cluster.Leader;
@@ -228,7 +230,8 @@ public sealed class ValueRepairTests
         Fill(cluster, keys: 120);
         cluster.Tick(300);
 
-        // A new leader does not know how far the laggard's log matches, so its heartbeats commit nothing there.
+        // Restart the other members, so that the lagging member's entries stay unapplied: a new leader does not know
+        // that member's match index, so its heartbeats do not advance that member's commit index.
         Array.ForEach([.. cluster.Running], node => Damage(Restart(node), key: 200));
 
         laggard.PutDisk(crashed);

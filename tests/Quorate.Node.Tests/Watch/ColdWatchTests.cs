@@ -119,7 +119,7 @@ public sealed class ColdWatchTests : IDisposable
     }
 
     [Fact]
-    public void Stopping_releases_the_files_of_pending_reads()
+    public void Stopping_the_node_closes_the_segment_files_of_pending_watch_reads()
     {
         Watch(_cold, from: 2);
 

@@ -6,7 +6,10 @@ using static Quorate.Server.Tests.Salvage.StoppedNode;
 
 namespace Quorate.Server.Tests.Salvage;
 
-/// <summary>Damages each kind of block of each file of a stopped lone node, and compares the salvaged backup.</summary>
+/// <summary>
+/// Damages each kind of block in each file of a stopped single-node cluster, runs salvage, and compares the resulting
+/// backup with the original data.
+/// </summary>
 public sealed class EveryBlockTests
 {
     private const int Page = 4096;
@@ -53,7 +56,7 @@ public sealed class EveryBlockTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Larger_damage_is_reported_and_never_yields_an_outdated_value(int seed)
+    public void Salvage_reports_a_destroyed_block_or_file_and_never_yields_an_outdated_value(int seed)
     {
         var random = new Random(seed);
         var truth = Current(Fill(random, seed));

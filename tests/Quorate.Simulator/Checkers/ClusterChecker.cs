@@ -73,8 +73,9 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         _configs.At(_shadows[node].Log, _shadows[node].Log.Last).Index >= from;
 
     /// <summary>
-    /// Records the loss of a machine's data directory. That member never votes again, so the entries that it
-    /// acknowledged still count: any quorum without it includes another node that holds them.
+    /// Records the loss of a machine's data directory. The member's earlier acknowledgements still count toward a
+    /// commit quorum. That is safe because it never votes again, so every later election quorum includes another node
+    /// that holds the committed entries.
     /// </summary>
     public void Forget(int node)
     {
@@ -263,7 +264,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
             $"node {node} votes for {after.Vote}, which does not ask for term {after.Term}");
         var last = campaign.Last;
 
-        // Since the previous check the log has only grown, unless it was truncated.
+        // Compare the candidate's log with the voter's log as of the previous check. The voter's log can only have
+        // grown since then, so the candidate's must be at least as up to date. Skip this after a truncation.
         var ours = shadow.Log.LastId;
         Demand(
             shadow.IsTruncated || AbstractRules.IsUpToDate(
@@ -280,8 +282,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         var isOneTerm = shadow.HardState.Term.Value == term;
         if (!isOneTerm || !AbstractRules.Holds(before.View, CommonBase(core), core.Log.Before.Term.Value))
         {
-            // Checking log matching is enough if there were several leaders since the previous check, or if a snapshot
-            // replaced the whole log (Raft, figure 13).
+            // Skip the remaining checks if the term has changed since the previous check, or if a snapshot replaced the
+            // whole log (Raft, figure 13). TakeLog has already checked the Log Matching property.
             return;
         }
 
@@ -428,7 +430,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
-    // A leader uses the latest configuration in its log (thesis 4.1), but may have appended another since the commit.
+    // Whether a quorum has the entry on disk. A leader commits with the latest configuration in its log (thesis 4.1),
+    // but may have appended another before this check. So try each one, back to the one in effect at the entry.
     private bool IsHeldByQuorum(TermList log, EntryId last)
     {
         for (var upTo = log.Last; ;)
@@ -515,7 +518,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         _disks[node] = new DurableLog();
     }
 
-    // A leader may commit and step down in the same iteration of the node loop.
+    // The term in which the node is leader, or was at the previous check; otherwise 0. The previous check matters
+    // because a leader may commit and step down in the same iteration of the node loop.
     private static ulong TermLed(NodeShadow shadow, RaftCore core) => core.Role.Role == RaftRole.Leader
         ? core.HardState.Term.Value
         : shadow.Role == RaftRole.Leader ? shadow.HardState.Term.Value : 0;
@@ -533,7 +537,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         shadow.Log.CutBehind(kept);
         if (bound > 0 && !shadow.Log.Holds(log.Before))
         {
-            // All entries that a snapshot covers are already known to be committed.
+            // A snapshot covers only committed entries, so rebuild that part of the log from the committed log.
             shadow.Log.CutBehind(0);
             while (shadow.Log.Last < bound)
             {

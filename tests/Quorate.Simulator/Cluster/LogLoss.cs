@@ -22,7 +22,10 @@ internal sealed class LogLoss(SimCluster cluster, SimRandom random)
         }
     }
 
-    /// <summary>Restores the lost slot when the faults end, because the member cannot start without it.</summary>
+    /// <summary>
+    /// Restores the member's hard state slot, if it was lost, when fault injection ends. The member cannot start
+    /// without it.
+    /// </summary>
     public void End() => _victim?.FindSlot();
 
     private void LeaveBehind()

@@ -22,8 +22,9 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
     private long _compactAsked = 1;
 
     /// <summary>
-    /// Finds the operation of a command. Renewals and a member's own proposals identify no client, and get a new
-    /// operation. Returns null for commands that are not modeled.
+    /// Finds the client operation that was encoded as this command. Lease renewals and commands that a member proposes
+    /// itself cannot be traced to a client, so a new operation is created for them. Returns null for commands that are
+    /// not modeled.
     /// </summary>
     public Operation? Find(ReadOnlyMemory<byte> command) =>
         _byCommand.GetValueOrDefault(Encoding.Latin1.GetString(command.Span)) ?? ReadUnsigned(command);
@@ -46,7 +47,7 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
             return _leases.Draw(client, id, clientNumber, node, now);
         }
 
-        // Send more transactions: apply waits for a damaged value's repair only when a transaction compares it.
+        // Generate extra transactions, because comparing a damaged value is what makes apply wait for its repair.
         if (plan.Has(FaultKind.SeveralDamaged) && client.Chance(0.3))
         {
             return Txn(client, id, clientNumber, node, now, revision);
@@ -74,24 +75,26 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         }
     }
 
-    /// <summary>A put for the liveness phase.</summary>
+    /// <summary>Generates a put, for the check that the cluster still makes progress.</summary>
     public Operation DrawPut(SimRandom client, int clientNumber, int node, long now) =>
         Put(client, ++_last, clientNumber, node, now, OperationKind.Put, 1);
 
-    /// <summary>A command of the next feature level, which adds the operation's ID to a sum.</summary>
+    /// <summary>
+    /// Generates a command that needs the next feature level, to test upgrades. It adds the operation's ID to a sum.
+    /// </summary>
     public Operation DrawAdd(int clientNumber, int node, long now) => new()
     {
         Id = ++_last, Client = clientNumber, Node = node, Kind = OperationKind.Add, InvokedUs = now,
     };
 
-    /// <summary>A read of all keys for the liveness phase.</summary>
+    /// <summary>Generates a read of all keys, for the check that the cluster still makes progress.</summary>
     public Operation DrawReadOfAll(int clientNumber, int node, long now) => new()
     {
         Id = ++_last, Client = clientNumber, Node = node, Kind = OperationKind.Read, InvokedUs = now,
         Low = "k", High = "l",
     };
 
-    /// <summary>The command of a write.</summary>
+    /// <summary>Encodes a write operation as a command.</summary>
     public byte[] Encode(Operation operation)
     {
         var bytes = operation.Kind == OperationKind.Add
@@ -241,7 +244,7 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
             guards[i] = new Guard(DrawKey(client), target, client.Pick(GuardRelations), number, value);
         }
 
-        // All nodes must agree on whether the revision that the transaction reads is compacted.
+        // Sometimes read at a past revision, to test that all nodes agree on whether it has been compacted.
         var atRevision = plan.Has(FaultKind.CompactedReadInTxn) && client.Chance(0.5) ? client.Between(1, revision) : 0;
         var read = DrawKey(client);
         return new Operation

@@ -4,7 +4,9 @@ using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
-/// <summary>Flips a bit in a chosen part of a running member's checkpoint, and finds the damage that is left.</summary>
+/// <summary>
+/// Simulates bit rot by flipping a bit in a running member's checkpoint, and checks for unrepaired damage.
+/// </summary>
 internal static class StoreRot
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =

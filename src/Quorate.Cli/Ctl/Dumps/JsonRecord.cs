@@ -30,7 +30,9 @@ internal sealed class JsonRecord(List<JsonField> fields, long line)
     public RecordEncoding? StatedEncoding =>
         HasHeader ? RecordEncoding.Base64 : Marker ?? (Flags is null ? null : RecordEncoding.Consul);
 
-    /// <summary>The first field that is neither the key, the value nor the metadata of a store.</summary>
+    /// <summary>
+    /// The first field that is not the key, the value or known metadata, such as etcd's revisions or Consul's flags.
+    /// </summary>
     public JsonField? Unknown => fields.Find(one => one.Name switch
     {
         "key" or "value" => !ReferenceEquals(one, Find(one.Name)),

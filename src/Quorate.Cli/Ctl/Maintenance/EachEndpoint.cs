@@ -7,7 +7,7 @@ namespace Quorate.Cli.Ctl.Maintenance;
 /// <summary>Runs a command against each endpoint separately, so that one failure does not hide other results.</summary>
 internal static class EachEndpoint
 {
-    /// <summary>Gives a command its options and its body.</summary>
+    /// <summary>Adds the options and the handler that make a command query each endpoint.</summary>
     /// <param name="command">The command.</param>
     /// <param name="context">The process environment.</param>
     /// <param name="ask">Queries the named endpoint, through a client that uses only that one.</param>
@@ -57,7 +57,8 @@ internal static class EachEndpoint
             ? fault
             : fault.WithMessage($"{name}: {fault.Message}");
 
-    // Accepts a stale member list from any node, because it is needed most when there is no quorum.
+    // Finds the client URLs of all members. A stale member list is accepted, so that this works without a quorum, when
+    // these commands are needed most.
     private static async Task<IReadOnlyList<string>> FindAllAsync(ClientCall call, CancellationToken cancellationToken)
     {
         await using var any = new ClientCall(call.Options with { NeedsLeader = false }, call.Context);

@@ -6,10 +6,10 @@ internal enum KeyParts
     /// <summary>The key and the value on separate lines, as in etcdctl.</summary>
     All,
 
-    /// <summary>The key on a line.</summary>
+    /// <summary>Only the keys, one per line.</summary>
     Keys,
 
-    /// <summary>The value on a line.</summary>
+    /// <summary>Only the values, one per line.</summary>
     Values,
 
     /// <summary>The bytes of the value, and nothing else.</summary>

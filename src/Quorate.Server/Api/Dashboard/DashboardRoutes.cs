@@ -47,7 +47,7 @@ internal static class DashboardRoutes
             Row("ui_leases", "/ui/api/leases", "GET", Access.User, browse.LeasesAsync),
             Row("ui_locks", "/ui/api/locks", "GET", Access.User, browse.LocksAsync),
 
-            // Patterns match in order, so the files come last.
+            // The first matching route wins, so the wildcard route for static files comes last.
             Row("ui", Root, "GET", Access.Anyone, static (http, _, _) => RedirectAsync(http)),
             Row("ui", "/ui/**", "GET", Access.Anyone, (http, name, _) =>
                 options.DevDashboardUrl is { } url && name is DevScript.Name

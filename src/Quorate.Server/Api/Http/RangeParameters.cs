@@ -46,7 +46,7 @@ internal sealed partial class RangeParameters
     /// <inheritdoc cref="KeyQuery.At"/>
     public StorePoint? At { get; private set; }
 
-    /// <summary>The size at which the response is cut off. Its last key may exceed the limit.</summary>
+    /// <summary>The size at which the response is cut off. The last key-value may take it over this size.</summary>
     public long BytesMax { get; private set; } = long.MaxValue;
 
     /// <summary>Reads the query of a <c>GET</c>.</summary>

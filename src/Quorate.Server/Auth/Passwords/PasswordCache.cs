@@ -12,7 +12,8 @@ namespace Quorate.Server;
 internal sealed class PasswordCache(TimeProvider time)
 {
     /// <summary>
-    /// After recent misses from this many source addresses, the cache is bypassed for all logins of that user.
+    /// If wrong passwords for a user recently came from this many source addresses, all logins of that user bypass the
+    /// cache.
     /// </summary>
     public const int SourcesMax = 16;
 

@@ -52,7 +52,8 @@ internal sealed class ConfigurationSettings(IConfiguration root, Action<string> 
         }
     }
 
-    // Finds ListenClientUrls for "ListenClientUrl", and QuotaBytes for the flag "quota-backend-bytes".
+    // Suggests a setting for an unknown key: for example, ListenClientUrls for "ListenClientUrl", and QuotaBytes for
+    // the flag name "quota-backend-bytes".
     private static string Suggest(string key, List<string> known)
     {
         var plain = string.Concat(key.Where(char.IsLetterOrDigit));

@@ -9,7 +9,7 @@ internal enum SettingScope
     ConfigFile = 2,
 }
 
-/// <summary>A section of the table, of the help text and of the reference page.</summary>
+/// <summary>Related settings, which form one section of the help text and of the reference page.</summary>
 internal sealed record SettingGroup(string Title, IReadOnlyList<Setting> Settings);
 
 /// <summary>One row of the <see cref="SettingTable"/>.</summary>
@@ -19,7 +19,9 @@ internal sealed record SettingGroup(string Title, IReadOnlyList<Setting> Setting
 /// <param name="Help">The description in the help text and the reference page.</param>
 internal sealed record Setting(string? Flag, string? Key, SettingType Type, string Help)
 {
-    /// <summary>Other names, which the help text omits. One with a dot is a key in a YAML section.</summary>
+    /// <summary>
+    /// Other names, which the help text omits. An alias that contains a dot names a key nested in a YAML section.
+    /// </summary>
     public IReadOnlyList<string> Aliases { get; init; } = [];
 
     public SettingScope Scope { get; init; } = SettingScope.CommandLine | SettingScope.ConfigFile;
@@ -27,7 +29,7 @@ internal sealed record Setting(string? Flag, string? Key, SettingType Type, stri
     /// <summary>Describes a default that depends on other settings or on the machine.</summary>
     public string? DerivedDefault { get; init; }
 
-    /// <summary>Returns the default as a valid value, or null if there is no such value.</summary>
+    /// <summary>Formats the default as a user would type it; null if it cannot be written as a value.</summary>
     public required Func<string?> FormatDefault { get; init; }
 
     /// <summary>Parses a value, and assigns it if it is valid.</summary>

@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Decides when and where a read runs.</summary>
+/// <summary>The estimated cost of a read, which determines how it is scheduled.</summary>
 internal enum ReadCost
 {
     /// <summary>The read runs immediately.</summary>
@@ -11,7 +11,9 @@ internal enum ReadCost
     /// <summary>The response may be large, so the read waits while its connection has many unsent responses.</summary>
     Large,
 
-    /// <summary>The read takes turns with other connections, as <see cref="WorkKind.Read"/> work.</summary>
+    /// <summary>
+    /// The read is queued as <see cref="WorkKind.Read"/> work, which is scheduled fairly between connections.
+    /// </summary>
     Expensive,
 }
 
@@ -31,7 +33,7 @@ internal static class ReadCosts
         {
             if (query.OrderBy != SortTarget.Key)
             {
-                // Which keys a sorted query returns, and therefore its size, is known only after sorting.
+                // Assume a large response: which keys the query returns is known only after sorting.
                 return false;
             }
 

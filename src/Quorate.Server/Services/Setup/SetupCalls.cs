@@ -58,7 +58,8 @@ internal sealed class SetupCalls(
                 $"this node is already in a cluster with {stranger}, which the setup request does not list");
     }
 
-    // Returns the directory ids of the checked nodes, so that no other node can be added at their peer addresses.
+    // Checks that the other nodes are ready, and returns their data directory ids. The ids prevent a different node at
+    // the same peer address from being added in place of the one that was checked.
     private async ValueTask<(UInt128[] Directories, Failure? Fault)> CheckOthersAsync(
         SetupPlan plan, List<SetupResult> checks, CallOptions options)
     {
@@ -77,7 +78,7 @@ internal sealed class SetupCalls(
         return ([.. answers.Select(static answer => answer.Directory)], first);
     }
 
-    // Polls a node that is still starting, until it knows whether it has data.
+    // Queries a node's state. Retries while the node is starting, because it does not yet know whether it has data.
     private async Task<NodeAnswer> AskAsync(OtherNodes nodes, string url, CallOptions options)
     {
         while (true)

@@ -4,8 +4,9 @@ using System.IO.Pipelines;
 namespace Quorate.Server;
 
 /// <summary>
-/// Connects a TLS stream to the pipes that Kestrel uses for HTTP/1.1. Like Kestrel's own socket transport, it reads
-/// ahead, so a watch notices that its client has left, and it keeps handlers off the socket threads.
+/// Connects a TLS stream to the pipes that Kestrel uses for HTTP/1.1. Like Kestrel's own socket transport, it keeps
+/// handlers off the socket threads. It also reads ahead, so that a disconnect is detected during a long request such as
+/// a watch.
 /// </summary>
 internal sealed class TlsHttp1Connection(Stream tls, int readAheadBytes) : IDuplexPipe
 {
@@ -97,7 +98,7 @@ internal sealed class TlsHttp1Connection(Stream tls, int readAheadBytes) : IDupl
         await reader.CompleteAsync();
     }
 
-    // Writing each segment separately would cost a record and a system call for every 4 KiB.
+    // Joins the buffer's segments first. Separate writes would cost a TLS record and a system call for every 4 KiB.
     private async ValueTask WriteAsync(ReadOnlySequence<byte> record)
     {
         if (record.IsSingleSegment)

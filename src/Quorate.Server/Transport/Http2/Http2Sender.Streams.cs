@@ -6,7 +6,8 @@ namespace Quorate.Server.Transport.Http2;
 /// </content>
 internal sealed partial class Http2Sender
 {
-    // At least this many handlers may keep running after their streams have closed, before new streams are rejected.
+    // New streams are rejected while too many handlers of closed streams are still running. The threshold is this
+    // number or the concurrent stream limit, whichever is larger.
     private const int LateHandlersMin = 100;
 
     private readonly Dictionary<int, Http2Stream> _open = [];
@@ -21,7 +22,7 @@ internal sealed partial class Http2Sender
     private bool _isDraining;
     private bool _isClosed;
 
-    /// <summary>Cancelled when nothing more is to be read.</summary>
+    /// <summary>Cancelled when the connection closes, to stop reading from it.</summary>
     public CancellationToken Closed => _closed.Token;
 
     /// <summary>Completes when the connection is closed and all handlers have returned.</summary>
@@ -37,7 +38,7 @@ internal sealed partial class Http2Sender
 
     /// <summary>Accepts a new stream, or rejects it without processing it.</summary>
     /// <param name="stream">The stream.</param>
-    /// <param name="rejection">The error for every stream of a connection that was not admitted.</param>
+    /// <param name="rejection">If not null, the connection was not admitted, and the stream gets this error.</param>
     public bool TryOpen(Http2Stream stream, Failure? rejection)
     {
         lock (_gate)
@@ -86,7 +87,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    /// <summary>Resets a stream that is not open.</summary>
+    /// <summary>Rejects a new stream with RST_STREAM, without opening it.</summary>
     public void Refuse(int id, Http2Error error)
     {
         lock (_gate)
@@ -132,8 +133,8 @@ internal sealed partial class Http2Sender
     }
 
     /// <summary>
-    /// Asks the client to open no more streams, and pings it: when it responds, all its streams have arrived and
-    /// <see cref="Drain"/> loses none of them (RFC 9113, 6.8).
+    /// Asks the client to open no more streams, and sends a ping. Once the ping is acknowledged, every stream that the
+    /// client opened has arrived, so <see cref="Drain"/> loses none of them (RFC 9113, 6.8).
     /// </summary>
     public void AnnounceDrain()
     {
@@ -210,8 +211,8 @@ internal sealed partial class Http2Sender
         }
     }
 
-    // gRPC clients report ENHANCE_YOUR_CALM as RESOURCE_EXHAUSTED. Unlike REFUSED_STREAM it does not claim that nothing
-    // was done.
+    // Resets with ENHANCE_YOUR_CALM, which gRPC clients report as RESOURCE_EXHAUSTED. REFUSED_STREAM would be wrong
+    // here, because it promises that the request was not processed.
     private void Drop(Http2Stream stream) => Reset(stream, Http2Error.EnhanceYourCalm);
 
     // No state is kept for a rejected stream, so the response body is omitted if flow control would delay it.

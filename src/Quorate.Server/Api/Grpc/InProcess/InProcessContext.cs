@@ -14,10 +14,10 @@ internal sealed class InProcessContext : OwnContext
     /// <summary>Creates the context for a new call.</summary>
     /// <param name="method">The full method name.</param>
     /// <param name="options">The caller's headers, deadline and cancellation token.</param>
-    /// <param name="isStream">Whether it lasts until its caller ends it.</param>
+    /// <param name="isStream">Whether the call is a stream, which lasts until the caller ends it.</param>
     /// <param name="credentials">The credentials of a gateway request; null for the host application.</param>
     /// <param name="unsent">The responses that the gateway client has not read yet.</param>
-    /// <param name="memory">Where its responses are reserved.</param>
+    /// <param name="memory">The memory reservation that the call's responses are charged to.</param>
     public InProcessContext(
         string method, CallOptions options, bool isStream, Credentials? credentials = null,
         SendBacklog? unsent = null, MemoryReservation? memory = null)
