@@ -4,7 +4,8 @@ namespace Quorate.Mvcc;
 public enum SortOrder : byte
 {
     /// <summary>
-    /// Ascending by key. With another sort target, limit + 1 keys are read in key order, then sorted and truncated.
+    /// No explicit order: keys are returned in ascending order. If the sort target is not the key, only the first limit
+    /// + 1 keys in key order are sorted by that target, and the result is then cut to the limit.
     /// </summary>
     None = 0,
 

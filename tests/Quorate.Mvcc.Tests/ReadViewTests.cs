@@ -47,7 +47,8 @@ public sealed class ReadViewTests
         Assert.Equal("fourth", At(younger, 5));
     }
 
-    // As in etcd: c sorts first by value, but is beyond the limit in key order.
+    // As in etcd, without a sort order only the first limit + 1 keys (a, b, c) are sorted. So d is left out, although
+    // it has the lowest value.
     [Theory]
     [InlineData(SortOrder.None, 2, "cb")]
     [InlineData(SortOrder.Ascend, 2, "dc")]

@@ -3,7 +3,10 @@ using FsCheck.Fluent;
 
 namespace Quorate.Raft.Tests;
 
-/// <summary>Which transitions between random configurations are valid, and that their quorums intersect.</summary>
+/// <summary>
+/// Checks, for random configurations, which membership changes are accepted and that the quorums of consecutive
+/// configurations intersect.
+/// </summary>
 public class ConfigChangerProperties
 {
     [Fact]

@@ -19,7 +19,7 @@ public class RaftLogTests
     }
 
     [Fact]
-    public void The_last_entry_of_a_term_is_found()
+    public void Search_finds_the_last_entry_at_or_below_a_term_and_an_index()
     {
         var log = new RaftLog(EntryId.Zero, new ConfigEntry(LogIndex.Zero, ClusterConfig.Empty));
         foreach (var term in new ulong[] { 1, 1, 3, 3, 3, 6 })

@@ -35,15 +35,15 @@ public sealed class LinearizabilityTests
     }
 
     [Fact]
-    public void A_write_of_unknown_outcome_happens_once() => Rejects(
+    public void A_write_of_unknown_outcome_cannot_take_effect_twice() => Rejects(
         Unknown(0, "b"), Read(2, 3, "b"), Write(4, 5, "c"), Read(6, 7, "b"));
 
     [Fact]
-    public void A_refused_write_is_never_seen() => Rejects(
+    public void Reading_the_value_of_a_rejected_write_is_not_linearizable() => Rejects(
         Write(0, 1, "a"), new RegisterOperation(2, 3, IsWrite: true, "b", OperationOutcome.NotDone), Read(4, 5, "b"));
 
     [Fact]
-    public void Both_checkers_agree_on_small_histories()
+    public void Linearizability_search_and_log_based_checker_agree_on_small_histories()
     {
         for (var seed = 0UL; seed < 300; seed++)
         {

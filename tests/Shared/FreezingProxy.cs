@@ -22,14 +22,17 @@ internal sealed class FreezingProxy : IDisposable
 
     public string Endpoint { get; }
 
-    /// <summary>How many times it has held back data.</summary>
+    /// <summary>How many chunks of data the proxy has held back because it was frozen.</summary>
     public int Held => Volatile.Read(ref _held);
 
     public void Freeze() => _thawed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public void Thaw() => Interlocked.Exchange(ref _thawed, null)?.SetResult();
 
-    /// <summary>Drops all connections with the data that they hold, and forwards new ones to this node.</summary>
+    /// <summary>
+    /// Drops all connections and their undelivered data, unfreezes the proxy, and forwards new connections to
+    /// <paramref name="target"/>.
+    /// </summary>
     public void Reconnect(string target)
     {
         _target = target;

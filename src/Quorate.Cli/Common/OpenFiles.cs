@@ -8,7 +8,8 @@ internal static class OpenFiles
     private const string LockName = "lock";
 
     /// <summary>
-    /// Finds a process that has one of the files open, as named in <c>/proc</c>; null if none is known.
+    /// Returns the id of a process that has one of the files open, or null if none is found. The names must be in the
+    /// form that <c>/proc</c> shows.
     /// </summary>
     public static int? FindHolder(params string[] names)
     {

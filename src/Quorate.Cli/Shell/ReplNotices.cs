@@ -12,7 +12,7 @@ internal sealed class ReplNotices(CliContext context, Action<TextWriter, string>
 {
     private readonly SemaphoreSlim _screen = new(1);
 
-    /// <summary>Whether warnings are left out.</summary>
+    /// <summary>Whether warnings are suppressed.</summary>
     public bool IsQuiet { get; init; }
 
     /// <summary>Holds notices back while a command runs.</summary>
@@ -29,7 +29,7 @@ internal sealed class ReplNotices(CliContext context, Action<TextWriter, string>
         }
     }
 
-    /// <summary>Prints lines to standard output, unless it is cancelled while waiting.</summary>
+    /// <summary>Prints lines to standard output once no command is running. The token cancels that wait.</summary>
     public Task SayAsync(IEnumerable<ScreenLine> lines, CancellationToken cancellationToken) => WriteAsync(
         context.Out,
         () => string.Concat(lines.Select(line => $"{line.Painted(context.HasColor)}\n")),

@@ -37,7 +37,7 @@ public static class KvClientExtensions
     /// <param name="value">The value to write.</param>
     /// <param name="timeToLive">The time after which the key is deleted, rounded up to whole seconds.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
-    /// <returns>The revision of the write and, if requested, the previous value.</returns>
+    /// <returns>The revision of the write.</returns>
     /// <exception cref="QuorateException">
     /// The lease does not exist, the value is too large, the store is full, access is denied, or the cluster is
     /// unavailable. With <see cref="QuorateErrorReason.OutcomeUnknown"/>, the write may have been applied.

@@ -23,7 +23,8 @@ internal static class NameOrder
             : Rank(one[common]) - Rank(other[common]);
     }
 
-    // Sorts surrogates last, as UTF-8 does: they encode the highest code points, although some UTF-16 units are higher.
+    // Maps a UTF-16 unit to its position in UTF-8 order. Surrogates encode the highest code points, so they must sort
+    // after U+E000 to U+FFFF despite their lower values.
     private static int Rank(char unit) => char.IsSurrogate(unit) ? unit + 0x10000 : unit;
 }
 

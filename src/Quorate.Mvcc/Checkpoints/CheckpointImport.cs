@@ -11,7 +11,9 @@ internal sealed class CheckpointImport : IVersionSink, IDisposable
     private readonly StateReader _reader;
     private long _rows;
 
-    /// <param name="options">The settings of the state machine that will load it, with the record store.</param>
+    /// <param name="options">
+    /// The settings, including the record store, of the state machine that will load the imported checkpoint.
+    /// </param>
     public CheckpointImport(StateMachineOptions options)
     {
         _writer = new SegmentWriter(options, segment => _segments.Add(segment.Info));
@@ -21,7 +23,7 @@ internal sealed class CheckpointImport : IVersionSink, IDisposable
     /// <summary>The number of snapshot bytes received so far.</summary>
     public long Length { get; private set; }
 
-    /// <summary>Accepts the next bytes.</summary>
+    /// <summary>Processes the next bytes of the snapshot.</summary>
     /// <exception cref="StateFormatException">They are damaged, or from a later version.</exception>
     public void Feed(ReadOnlySpan<byte> bytes)
     {
@@ -29,7 +31,10 @@ internal sealed class CheckpointImport : IVersionSink, IDisposable
         Length += bytes.Length;
     }
 
-    /// <summary>Completes the last segment. Save the root before disposing this, or its files are deleted.</summary>
+    /// <summary>
+    /// Finishes the last segment file, and returns the checkpoint's root (its segment list, metadata and tables). Save
+    /// the root before disposing the import, or the segment files are deleted.
+    /// </summary>
     /// <exception cref="StateFormatException">The snapshot is truncated.</exception>
     public CheckpointRoot Complete()
     {

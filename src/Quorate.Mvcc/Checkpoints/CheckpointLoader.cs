@@ -11,7 +11,7 @@ internal sealed class CheckpointLoader : IDisposable
     private readonly List<Segment> _loaded = [];
     private StateMachine? _state;
 
-    /// <param name="checkpoint">The checkpoint, which this owns from now on.</param>
+    /// <param name="checkpoint">The checkpoint to load. The loader takes ownership of it.</param>
     /// <param name="options">The settings of the state machine, with the checkpoint's record store.</param>
     public CheckpointLoader(Checkpoint checkpoint, StateMachineOptions options)
     {
@@ -21,10 +21,10 @@ internal sealed class CheckpointLoader : IDisposable
         TotalBytes = checkpoint.Root.Segments.Sum(static segment => (long)segment.IndexBytes);
     }
 
-    /// <summary>The size of all indexes.</summary>
+    /// <summary>The total size of the indexes of the checkpoint's segments.</summary>
     public long TotalBytes { get; }
 
-    /// <summary>The size of the indexes read so far.</summary>
+    /// <summary>The size of the segment indexes read so far.</summary>
     public long LoadedBytes { get; private set; }
 
     /// <summary>Loads the next segment. Returns false if there is none left.</summary>

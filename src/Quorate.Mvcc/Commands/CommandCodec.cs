@@ -33,7 +33,9 @@ public static class CommandCodec
     public static void Write(Command command, in CommandHead head, Span<byte> target) =>
         Write(command, head, stamp: default, target);
 
-    /// <summary>Writes a command with its time and author. The target needs extra space for that stamp.</summary>
+    /// <summary>
+    /// Writes a command with a stamp (its time and author). The target's length must include the stamp.
+    /// </summary>
     internal static void Write(Command command, in CommandHead head, in Stamp stamp, Span<byte> target)
     {
         ArgumentNullException.ThrowIfNull(command);

@@ -3,13 +3,13 @@ using System.Runtime.InteropServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Chunks in native memory, invisible to the garbage collector. A few freed chunks of the standard size are kept for
-/// reuse. With poisoning, a freed chunk is overwritten and never reused.
+/// Allocates record chunks in native memory, outside the managed heap. A few freed chunks of the standard size are kept
+/// for reuse. If <c>poison</c> is set, freed chunks are overwritten and never reused, which exposes a use after free.
 /// </summary>
 internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : IRecordChunks
 {
-    // How many freed chunks are kept for reuse. A checkpoint frees many at once, and faulting their pages in again
-    // costs more than filling them.
+    // How many freed chunks are kept for reuse. A checkpoint frees many at once. Reusing them avoids the page faults of
+    // new memory, which cost more than writing the data.
     private const int SpareMax = 32;
     private const ulong OffsetMask = (1UL << RecordChunk.OffsetBits) - 1;
 
@@ -17,15 +17,15 @@ internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : I
     private readonly Stack<int> _freeNumbers = new();
     private readonly List<nint> _poisoned = [];
 
-    // The array grows by being replaced. A reader always sees an array that covers its record position, because the
-    // position was published after the array.
+    // The address of each chunk, by chunk number. When the array is full, a larger copy is published before any record
+    // position in the new chunk, so a reader always finds the chunk of a position that it has seen.
     private nint[] _addresses = new nint[64];
     private RecordChunk?[] _chunks = new RecordChunk?[64];
     private int _lastNumber;
 
     public long BytesAllocated { get; private set; }
 
-    /// <summary>Called with the memory of each new chunk, if set.</summary>
+    /// <summary>An optional callback that maps a new chunk's pages in advance, given its address and size.</summary>
     public Action<nint, nint>? Prefault { get; set; }
 
     public RecordChunk Open(int capacity, long bornIn)

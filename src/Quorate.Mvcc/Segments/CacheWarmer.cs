@@ -3,8 +3,9 @@ using System.Buffers;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Fills an empty value cache quickly: a miss also caches the values next to it in the file. A small store is then read
-/// without system calls after a few thousand requests, and neighbors in the file are neighbors in the cache.
+/// Fills an empty value cache quickly: a cache miss also loads the values around the requested one in its segment file.
+/// After a few thousand requests, a small store is read without system calls. Values that are adjacent in the file also
+/// end up adjacent in the cache.
 /// </summary>
 internal static class CacheWarmer
 {

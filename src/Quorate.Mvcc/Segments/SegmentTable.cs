@@ -2,7 +2,8 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// Manages value storage for the writer. New values are appended to memory blocks (the tail), which segment files
-/// replace once a checkpoint is durable. Replaced blocks and files are released when no pinned root can reach them.
+/// replace once a checkpoint is durable. Replaced blocks and files are released when no reader still holds a version of
+/// the store that uses them.
 /// </summary>
 internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options) : IDisposable
 {
@@ -16,16 +17,17 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
     private long _flushedBytes;
     private volatile bool _hasRewriteLeft;
 
-    /// <summary>Where the values are now.</summary>
+    /// <summary>The segment files and memory blocks that currently hold the values.</summary>
     public SegmentSet Current { get; private set; } =
         new([], [], TailStart: 1, TailRevision: 0, HistoryFloors.None, new ValueCache(bytes: 0));
 
     /// <summary>
-    /// The next row number, and the total bytes appended so far, measured in the segment file format.
+    /// The sequence number (row) of the next value, and the size that everything appended so far has in the segment
+    /// file format.
     /// </summary>
     public (long Row, long Bytes) TailEnd { get; private set; } = (1, 0);
 
-    /// <summary>Where the log holds the large values that are not in a segment yet.</summary>
+    /// <summary>The log locations of the large values that are not in a segment file yet.</summary>
     public LoggedValues Logged { get; } = new(options);
 
     /// <inheritdoc cref="StateMachineStats.UnflushedBytes"/>
@@ -37,10 +39,13 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
     /// <summary>Whether some segments should be rewritten. Thread-safe.</summary>
     public bool HasRewriteLeft => _hasRewriteLeft;
 
-    /// <summary>Whether files are waiting for their last reader.</summary>
+    /// <summary>Whether any replaced files or caches are still waiting to be released by <c>Sweep</c>.</summary>
     public bool HasRetired => _retired.Count > 0;
 
-    /// <summary>Begins a batch; what is appended or adopted from now on belongs to its root.</summary>
+    /// <summary>
+    /// Sets the number of the current apply batch. Storage is tagged with the batches in which it was added and
+    /// replaced, which determine the readers that may still use it.
+    /// </summary>
     public void BeginBatch(long batch) => _batch = batch;
 
     /// <summary>Appends the value of a new version, and returns its row number.</summary>
@@ -58,7 +63,9 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         return row;
     }
 
-    /// <summary>Takes ownership of the segments that an empty state was loaded from.</summary>
+    /// <summary>
+    /// Initializes an empty table with the segment files of a loaded state, and takes ownership of them.
+    /// </summary>
     public void Restore(Segment[] files, in MetaRow meta, ReplicatedTables tables)
     {
         TailEnd = (files is [.., var last] ? last.LastRow + 1 : 1, 0);
@@ -86,7 +93,10 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         Use(files, tail[flushed..], end, checkpoint.Root!.Meta, checkpoint.Root.Tables);
     }
 
-    /// <summary>Releases the retired files and caches that no pinned root can reach.</summary>
+    /// <summary>
+    /// Releases the replaced files and caches that no reader can still use. <paramref name="pins"/> lists the batch
+    /// numbers of the store versions that readers hold.
+    /// </summary>
     public void Sweep(List<long> pins)
     {
         for (var at = _retired.Count - 1; at >= 0; at--)
@@ -100,7 +110,7 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         }
     }
 
-    /// <summary>Closes all files. The blocks are freed with the log.</summary>
+    /// <summary>Closes all files. The memory blocks belong to the revision log, which frees them.</summary>
     public void Dispose()
     {
         Sweep(pins: []);

@@ -41,8 +41,8 @@ internal readonly unsafe struct KvReader(
     public Record* LatestAt(ulong value) => index.RecordOf(value);
 
     /// <summary>
-    /// The key's previous record, or null. A record at or below the floor (the key's compact revision) returns null,
-    /// because its predecessor may have been freed.
+    /// Returns the key's previous record, or null. It also returns null if the given record is at or below
+    /// <paramref name="floor"/>, the key's compact revision, because older records may have been freed.
     /// </summary>
     public Record* Previous(Record* record, long floor) =>
         record->ModRevision > floor && Volatile.Read(ref record->Previous) is not 0 and var previous

@@ -3,9 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Decides when a member stops participating in Raft in order to copy a peer's whole state. That is the last resort for
-/// a damaged value that no peer can send. Such a member's state is incomplete, not wrong, so it keeps voting until the
-/// others have an intact quorum. Owned by the node loop; see docs/raft/corruption.md.
+/// Decides when a damaged member stops participating in Raft in order to copy a peer's whole state. That is the last
+/// resort when the damaged values cannot be fetched individually. The member's state is incomplete but not wrong, so it
+/// keeps voting until undamaged members form a quorum without it. Owned by the node loop; see docs/raft/corruption.md.
 /// </summary>
 internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRepairer repairer)
 {
@@ -18,7 +18,8 @@ internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRep
     private long _nextTransferTick;
 
     /// <summary>
-    /// Does one round of the health check. Returns the damage if the member must now stop participating in Raft.
+    /// Runs one round of the health check. Returns a description of the damage if the member must now stop
+    /// participating in Raft, and otherwise null.
     /// </summary>
     public string? Check(ClusterVitals cluster)
     {

@@ -7,10 +7,11 @@ namespace Quorate.Node;
 internal readonly record struct InboxBounds(int RequestsMax, long RequestBytesMax, long PeerBytesMax);
 
 /// <summary>
-/// The input queues of a node loop. Each has its own limit, so a full queue never blocks another. Acknowledgements are
-/// watermarks and ticks are a counter, so they are never rejected. Frames over a peer's limit are dropped, and Raft
-/// resends them. Proposals and reads over the limit are rejected with an error to the caller or forwarding peer.
-/// Forwarded requests have their own queue, so they never delay a vote or an acknowledgement.
+/// The input queues of a node loop. Each has its own limit, so a full queue never blocks another. Ticks and the
+/// acknowledgements of WAL writes and applies only advance a number, so they are never rejected. Frames over a peer's
+/// limit are dropped, and Raft resends them. Proposals and reads over the limit are rejected with an error to the
+/// caller or forwarding peer. Forwarded requests have their own queue, so they never delay a vote or an
+/// acknowledgement.
 /// </summary>
 internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatcher = null)
 {
@@ -40,8 +41,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
     public Action<bool>? Signal { get; set; }
 
     /// <summary>
-    /// Whether several requests are pending. If so, posting another does not run the loop inline: its next iteration is
-    /// scheduled after the requests that are still to be read, and handles them as one batch.
+    /// Whether several requests are pending. If so, posting a request schedules the node loop instead of running it
+    /// inline. More requests can then be read first, and one iteration handles them all as a batch.
     /// </summary>
     public bool IsCrowded
     {
@@ -148,8 +149,9 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
             return TryPost(frame, _frames, _frameBytes, bounds.PeerBytesMax);
         }
 
-        // Read index requests are small, so they may use twice the per-peer limit. Forwarded proposals over the normal
-        // limit are queued without their payloads, under the doubled limit, so that the node loop can reject them.
+        // Read index requests are small, so they may use twice the per-peer byte limit. Forwarded proposals that exceed
+        // the normal limit lose their payloads and may then use the doubled limit too. They are queued only so that the
+        // node loop can reject them.
         var isForward = kind == PeerFrameKind.ForwardedProposals;
         return TryPost(frame, _forwards, _forwardBytes, isForward ? bounds.PeerBytesMax : 2 * bounds.PeerBytesMax)
             || (isForward && TryPostRefused(from, body));
@@ -300,9 +302,9 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         }
     }
 
-    // Wakes the node loop. Under load the wake-up is deferred, so that one iteration handles many requests. Inside a
-    // Burst (the work for one socket read or fsync), the loop is deferred anyway. Ticks and frames wake the loop
-    // directly, so a backlogged dispatcher cannot stall it.
+    // Wakes the node loop. Under load, the wake-up is queued on the dispatcher, so that one iteration handles many
+    // requests. That is unnecessary inside a Burst (the handling of one socket read or fsync), which already defers the
+    // loop. A backlogged dispatcher cannot stall the loop, because ticks and frames still wake it directly.
     private void WakeForRequest()
     {
         if (!_isCrowded || dispatcher is null || Burst.IsOpen)
@@ -338,8 +340,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
 /// shutdown the remaining ones are exactly those that still need an outcome.
 /// </summary>
 /// <param name="ticksMax">
-/// At most one heartbeat interval, so that after a pause a leader does not step down while its peers' responses are
-/// already in its inbox.
+/// The most ticks that one iteration handles; at most one heartbeat interval. Otherwise, after a pause, a leader could
+/// time out and step down before it reads the responses that are already in its inbox.
 /// </param>
 internal sealed class InboxTurn(int ticksMax)
 {

@@ -52,7 +52,7 @@ internal abstract record NodeInput
     /// </summary>
     public sealed record LinkDown(NodeId Peer, bool Refused) : NodeInput;
 
-    /// <summary>A peer's directory id has been persisted, which bootstrap waits for.</summary>
+    /// <summary>The id of a peer's data directory has been persisted. Bootstrap waits for this event.</summary>
     public sealed record PeerNoted(NodeId Peer) : NodeInput;
 
     /// <summary>A local caller requests a membership change.</summary>
@@ -71,12 +71,12 @@ internal abstract record NodeInput
     /// <summary>The result of probing a node's address.</summary>
     public sealed record InquiryEnded(ulong Token, InquiryResult Result) : NodeInput;
 
-    /// <summary>Another cluster's committed configuration names this node.</summary>
+    /// <summary>This node is invited to join another cluster, whose committed configuration lists it.</summary>
     public sealed record Invited(Invitation Invitation) : NodeInput;
 
     /// <summary>
-    /// The host asks the node to leave its cluster and take a new identity. The callback gets whether the node has
-    /// left, which requires it to be empty.
+    /// The host asks the node to leave its cluster and take a new identity. The callback gets true if the node has
+    /// left. A node cannot leave if it has data or its cluster has other members.
     /// </summary>
     public sealed record LeaveAsked(Action<bool> Told) : NodeInput;
 

@@ -26,8 +26,9 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
         _passed = stepMs < -ClockTable.ToleranceMs ? _steady : _passed;
         _steady = (Math.Abs(stepMs) > ClockTable.ToleranceMs ? nowMs : _steady.FromMs, nowMs);
 
-        // Check whether the clock jumped back into a range that it has already run through normally. If so, a gap in
-        // the timestamps there was an idle period rather than a forward jump, and needs no correction.
+        // If the clock is back in a period that it has already run through without jumping, propose no correction. A
+        // gap between revision timestamps in that period means that the store was idle, not that the clock jumped
+        // ahead.
         var isRepeating = nowMs >= _passed.FromMs && nowMs <= _passed.ToMs;
         if (!mayPropose || isRepeating || !state.Tables.Clock.HasReturned(state.LastStampMs, nowMs))
         {

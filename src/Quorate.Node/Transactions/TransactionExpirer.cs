@@ -11,7 +11,8 @@ internal sealed class TransactionExpirer(MemberTime time) : IProposalWaiter
 {
     private const int IntervalMs = 50;
 
-    // Request ids expire in bounded batches, so that a steady load adds few entries and none of them stalls apply.
+    // Request ids expire in batches. Waiting until the oldest is ForgetSlackMs overdue keeps the number of log entries
+    // low. Limiting a batch to ForgottenMax ids keeps each entry quick to apply.
     private const int ForgetSlackMs = 10_000;
     private const int ForgottenMax = 4096;
 
@@ -19,8 +20,8 @@ internal sealed class TransactionExpirer(MemberTime time) : IProposalWaiter
     private int _underWay;
     private long _nextMs;
 
-    /// <summary>The commands to propose now.</summary>
-    /// <param name="store">The state in use.</param>
+    /// <summary>Returns the encoded expiry commands that are due. Only the leader gets any.</summary>
+    /// <param name="store">This member's current store.</param>
     /// <param name="leads">Whether this member leads.</param>
     public byte[][] Next(StateInUse store, bool leads)
     {

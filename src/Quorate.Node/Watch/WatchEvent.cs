@@ -11,11 +11,14 @@ public sealed class WatchEvent
     private byte[]? _encoded;
     private byte[]? _encodedWithBefore;
 
-    // The versions that are still to be read from disk. Each is cleared after its property has been set.
+    // The versions for Kv and Before that must still be read from disk. Each field becomes null after its property has
+    // been set.
     private volatile StrongBox<PinnedVersion>? _cold;
     private volatile StrongBox<PinnedVersion>? _coldBefore;
 
-    /// <summary>Copies as much of the current change as it can without waiting for the disk.</summary>
+    /// <summary>
+    /// Creates an event from the reader's current change. Values that need a disk read are left for <c>LoadFor</c>.
+    /// </summary>
     internal WatchEvent(ChangeReader change, bool withBefore)
     {
         var (version, copy) = (change.Version, change.Version.TryCopy());
@@ -53,10 +56,10 @@ public sealed class WatchEvent
     public byte[] EncodeOnce(bool withBefore, Func<WatchEvent, bool, byte[]> encode) =>
         withBefore ? _encodedWithBefore ??= encode(this, true) : _encoded ??= encode(this, false);
 
-    /// <summary>The part of <see cref="Size"/> that a watcher receives.</summary>
+    /// <summary>The event's size, counting the previous version only if this watcher requested it.</summary>
     internal long SizeFor(Watcher watcher) => watcher.Query.WithBefore ? Size : SizeWithoutBefore;
 
-    /// <summary>Whether <see cref="LoadFor"/> must be called before a watcher receives it.</summary>
+    /// <summary>Whether the watcher needs a value that <see cref="LoadFor"/> must first read from disk.</summary>
     internal bool IsColdFor(Watcher watcher) =>
         _cold is not null || (_coldBefore is not null && watcher.Query.WithBefore);
 

@@ -17,7 +17,10 @@ internal interface IBackupDestination : IDisposable
 
     IReadOnlyList<StoredFile> List(CancellationToken cancellationToken);
 
-    /// <summary>Stores a backup, reads it back, and returns its size. An incomplete one never gets the name.</summary>
+    /// <summary>
+    /// Stores a backup, verifies it by reading it back, and returns its size. An incomplete backup never appears under
+    /// <paramref name="name"/>.
+    /// </summary>
     /// <exception cref="InvalidDataException">It did not read back correctly.</exception>
     long Save(string name, Action<Stream> write, CancellationToken cancellationToken);
 

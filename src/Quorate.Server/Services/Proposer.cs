@@ -83,7 +83,9 @@ internal sealed class Proposer(
     public ValueTask<ProposeOutcome> SubmitAsync(Proposal proposal) =>
         new Attempt(proposal).OnceAsync(member, proposal.Options.Deadline.Left);
 
-    /// <summary>Retries while attempts definitely have no effect, and records the final outcome.</summary>
+    /// <summary>
+    /// Retries a proposal as long as the last attempt is known not to have been applied, and records the final outcome.
+    /// </summary>
     public async ValueTask<Outcome<ApplyResult>> FinishAsync(Proposal proposal, ProposeOutcome outcome)
     {
         var options = proposal.Options;

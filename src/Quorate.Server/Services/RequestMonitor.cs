@@ -42,7 +42,7 @@ internal sealed class RequestMonitor(
     public (long All, long Failed, long Slow) Reads =>
         (Volatile.Read(ref _reads), Volatile.Read(ref _failedReads), Volatile.Read(ref _slowReads));
 
-    /// <summary>Writes and reads that took too long, logged or not.</summary>
+    /// <summary>The number of slow writes and reads, including those that were not logged.</summary>
     public long SlowRequests => Volatile.Read(ref _slowRequests);
 
     /// <summary>The number of watch events: those still queued in streams, and the total.</summary>
@@ -221,7 +221,7 @@ internal sealed class RequestMonitor(
 
     private long MsOf(Step step) => (long)time.GetElapsedTime(step.Began, step.Ended).TotalMilliseconds;
 
-    // Name is the name of a trace span, which queries depend on. Label is the text for the log.
+    // One phase of a request. Name is its span name, which trace queries depend on. Label is its text in the log.
     private readonly record struct Step(string Name, long Began, long Ended)
     {
         public string Label { get; init; } = Name;

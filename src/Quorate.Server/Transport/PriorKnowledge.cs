@@ -8,9 +8,9 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Quorate.Server;
 
 /// <summary>
-/// Enables plaintext HTTP/2 with prior knowledge on a host's port that also serves HTTP/1.1. On such a port Kestrel
-/// selects HTTP/2 only through TLS ALPN, so connections that start with the HTTP/2 preface get features that imitate
-/// it.
+/// Enables plaintext HTTP/2 with prior knowledge on a host's port that also serves HTTP/1.1. On such a port, Kestrel
+/// selects HTTP/2 only if TLS ALPN negotiated it. So if a connection starts with the HTTP/2 preface, this class adds
+/// connection features that imitate that negotiation.
 /// </summary>
 internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationProtocolFeature
 {

@@ -2,7 +2,7 @@ namespace Quorate.Storage;
 
 /// <summary>How full a file system is.</summary>
 /// <param name="FreeBytes">What this process may still write.</param>
-/// <param name="TotalBytes">Its size.</param>
+/// <param name="TotalBytes">The size of the file system.</param>
 public readonly record struct DiskRoom(long FreeBytes, long TotalBytes)
 {
     /// <summary>The space to keep free: what was asked for, but at most 5% of the file system.</summary>

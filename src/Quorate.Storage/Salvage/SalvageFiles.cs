@@ -5,12 +5,12 @@ internal sealed class SalvageFiles(IFileSystem files)
 {
     private const int PageBytes = 4096;
 
-    // Reading a bad sector can take seconds, so each is remembered.
+    // The pages that failed to read. They are remembered because each read of a bad sector can take seconds.
     private readonly HashSet<(string Path, long Page)> _unreadable = [];
     private readonly HashSet<(string, long, string)> _reported = [];
     private readonly List<DamageFinding> _findings = [];
 
-    /// <summary>What has been reported, without repetitions.</summary>
+    /// <summary>The damage reported so far, without duplicates.</summary>
     public IReadOnlyList<DamageFinding> Findings => _findings;
 
     /// <summary>
@@ -28,7 +28,7 @@ internal sealed class SalvageFiles(IFileSystem files)
 
     public void Report(string path, long offset, string what) => Report(new DamageFinding(path, offset, what));
 
-    /// <summary>Runs one of the ordinary readers, and reports the damage that stops it.</summary>
+    /// <summary>Runs a read. If it throws because of damage, records a finding instead of failing.</summary>
     public void Check(Action read)
     {
         try
@@ -93,7 +93,7 @@ internal sealed class SalvageFiles(IFileSystem files)
         return bytes;
     }
 
-    /// <summary>Whether a read of any page with these bytes has failed.</summary>
+    /// <summary>Whether this byte range overlaps a page that failed to read.</summary>
     public bool IsUnreadable(string path, long offset, int length = 1)
     {
         for (var at = offset; _unreadable.Count > 0 && at < offset + length; at += PageBytes - (at % PageBytes))
@@ -107,7 +107,8 @@ internal sealed class SalvageFiles(IFileSystem files)
         return false;
     }
 
-    // Missing permissions or a newer format must stop the salvage, or it would report intact data as lost.
+    // Missing permissions and a newer format are not damage. They must stop the salvage, which would otherwise report
+    // intact data as lost.
     private static bool IsDamage(StorageException fault) =>
         fault is not IdentityException && !SystemFault.IsForbidden(fault.InnerException);
 

@@ -31,7 +31,7 @@ public sealed class SettingTableTests : IDisposable
     private readonly string _file = Path.GetTempFileName();
 
     [Fact]
-    public void Every_property_of_an_embedded_node_is_listed() => Assert.Equal(
+    public void Settings_table_covers_every_embedded_node_option_except_Client() => Assert.Equal(
         ["Client"],
         typeof(EmbeddedNodeOptions).GetProperties().Select(property => property.Name)
             .Except(NodeOptions.Select(row => row.Key.Split(':')[0])));
@@ -78,7 +78,7 @@ public sealed class SettingTableTests : IDisposable
     }
 
     [Fact]
-    public void Flag_under_an_older_name_overrides_a_variable() => Assert.Equal(
+    public void Flag_under_an_older_name_overrides_an_environment_variable() => Assert.Equal(
         3, StartLineRun.Of("--experimental-max-learners=3", ("ETCD_MAX_LEARNERS", "2")).Settings.Node.Limits.Learners);
 
     [Fact]

@@ -92,7 +92,8 @@ internal sealed class Comparison(Side etcd, Side quorate, Findings findings)
         findings.Judge(request, theirs, ours);
     }
 
-    // etcd has RangeStream only since 3.7. The combined pieces must equal the Range response.
+    // Whether RangeStream supports this request. Quorate's streamed pieces are compared with etcd's Range response,
+    // because etcd has no RangeStream before 3.7.
     private static bool CanStream(RangeRequest range) =>
         range is { SortOrder: not Order.Descend, SortTarget: RangeRequest.Types.SortTarget.Key }
         && (range.MinModRevision | range.MaxModRevision | range.MinCreateRevision | range.MaxCreateRevision) == 0;

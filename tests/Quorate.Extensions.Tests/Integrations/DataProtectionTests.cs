@@ -79,7 +79,7 @@ public sealed class DataProtectionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task An_imported_file_may_have_a_byte_order_mark_and_a_damaged_one_is_named()
+    public async Task Byte_order_mark_is_accepted_and_malformed_xml_throws_an_error_that_names_its_key()
     {
         var repository = NewRepository(_prefix);
 

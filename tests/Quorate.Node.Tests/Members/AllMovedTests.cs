@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A cluster of which every member comes back at another address.</summary>
+/// <summary>Tests a cluster in which every member restarts at a new address.</summary>
 public sealed class AllMovedTests
 {
     private static readonly string[] Elsewhere = ["http://a:2380", "http://b:2380", "http://c:2380"];
@@ -129,7 +129,7 @@ public sealed class AllMovedTests
         return cluster;
     }
 
-    // All stop before the first one starts again.
+    // Stops all members, and only then restarts them at their new URLs.
     private static void Move(TestCluster cluster, string[] urls, string[] listed)
     {
         var nodes = cluster.Running.ToArray();

@@ -4,7 +4,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Snapshots;
 
-/// <summary>The rate limit and the window of snapshot transfers.</summary>
+/// <summary>Tests the limits on a snapshot transfer's rate and on its unacknowledged bytes.</summary>
 public sealed class SnapshotSenderTests : ISnapshotLink, IDisposable
 {
     private const int SnapshotBytes = 50_000, BytesPerTick = 1000, ChunkBytes = 100, WindowBytes = 8 * ChunkBytes;
@@ -22,7 +22,7 @@ public sealed class SnapshotSenderTests : ISnapshotLink, IDisposable
     [InlineData(1, 1)]
     [InlineData(4, 4)]
     [InlineData(30, 10)]
-    public void Sender_makes_up_for_at_most_100_ms_of_a_pause(int pausedTicks, int expectedTicks)
+    public void After_a_pause_the_sender_bursts_at_most_100_ms_worth_of_data(int pausedTicks, int expectedTicks)
     {
         using var sender = NewSender();
         sender.Begin(Request);
@@ -33,7 +33,7 @@ public sealed class SnapshotSenderTests : ISnapshotLink, IDisposable
     }
 
     [Fact]
-    public void Idle_sender_accumulates_no_allowance()
+    public void Idle_time_does_not_let_a_new_transfer_exceed_the_rate_limit()
     {
         using var sender = NewSender();
         SendAfter(sender, ticks: 30);
@@ -44,7 +44,7 @@ public sealed class SnapshotSenderTests : ISnapshotLink, IDisposable
     }
 
     [Fact]
-    public void Transfers_share_one_allowance()
+    public void Concurrent_transfers_share_one_rate_limit()
     {
         using var sender = NewSender();
         sender.Begin(Request);
@@ -54,7 +54,7 @@ public sealed class SnapshotSenderTests : ISnapshotLink, IDisposable
     }
 
     [Fact]
-    public void Burst_stays_within_the_window()
+    public void Sender_stops_when_unacknowledged_bytes_fill_the_window()
     {
         using var sender = NewSender();
         sender.Begin(Request);

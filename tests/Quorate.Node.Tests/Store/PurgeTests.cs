@@ -94,7 +94,8 @@ public sealed class PurgeTests
         UntilErased(cluster);
     }
 
-    // The secret is a small part of several segments, and is in live, spare and recycled WAL segments.
+    // Starts a cluster that has stored a secret value many times among other data. Copies of the secret are in several
+    // segment files, and in live, spare and recycled WAL files.
     private static TestCluster StartWithSecret(int members)
     {
         var cluster = Start(members, snapshotCount: 20);

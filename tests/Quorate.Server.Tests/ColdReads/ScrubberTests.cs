@@ -2,7 +2,7 @@ using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.ColdReads;
 
-/// <summary>A failing disk shows in the log before a client needs the data.</summary>
+/// <summary>The background scrubber logs disk errors before any client reads the affected data.</summary>
 [Collection("real nodes")]
 public sealed class ScrubberTests(ColdCluster.Scrubbing cluster) : IClassFixture<ColdCluster.Scrubbing>
 {

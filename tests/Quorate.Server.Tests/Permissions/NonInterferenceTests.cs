@@ -107,7 +107,7 @@ public sealed class NonInterferenceTests : IAsyncLifetime
         var headBytes = path switch { "/range" => 12, "/history" or "/diff" => 32, _ => 0 };
         foreach (var key in headBytes > 0 && cursor.Success ? TenantRequests.TheirKeys.Append("shop0") : [])
         {
-            // A cursor is revisions and a checksum, followed by a key.
+            // Keep the cursor's header (revisions and a checksum), and replace the key that follows it.
             var altered = $"{target}&cursor=" + Base64Url.EncodeToString(
                 [.. Base64Url.DecodeFromChars(cursor.Value).AsSpan(0, headBytes), .. Encoding.UTF8.GetBytes(key)]);
             await CompareAsync(altered, key, world => world.SendAsync(verb, altered, body));

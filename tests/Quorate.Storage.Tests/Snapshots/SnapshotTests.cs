@@ -77,7 +77,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Snapshot_without_completion_leaves_nothing()
+    public void Snapshot_disposed_before_completion_leaves_no_files()
     {
         var snapshots = Open();
         using (var writer = snapshots.Create(WalHarness.Snapshot(3, 1)))
@@ -189,7 +189,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Only_the_newest_few_are_kept()
+    public void Retain_keeps_only_the_given_number_of_newest_snapshots()
     {
         var snapshots = Open();
         for (ulong index = 1; index <= 5; index++)
@@ -221,7 +221,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Full_disk_is_reported_and_leaves_nothing()
+    public void Snapshot_on_a_full_disk_throws_and_leaves_no_files()
     {
         var snapshots = Open();
         _disk.Room = 100_000;
@@ -235,7 +235,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Snapshot_of_another_directory_is_skipped()
+    public void Snapshot_that_belongs_to_another_member_is_skipped()
     {
         Take(Open(), WalHarness.Snapshot(5, 1), Content(10));
         var other = SnapshotDirectory.Open(_disk, Path, WalHarness.Identity with { Member = new NodeId(9) });

@@ -35,10 +35,10 @@ public sealed class WalHarness
 
     public Wal Wal { get; private set; }
 
-    /// <summary>The log of its one group.</summary>
+    /// <summary>The log of the only Raft group in this WAL.</summary>
     public GroupLog Group { get; private set; }
 
-    /// <summary>What is durable.</summary>
+    /// <summary>The expected durable content of the log.</summary>
     public LogModel Model { get; private set; }
 
     public WalBatch Batch { get; } = new(GroupId.First);
@@ -138,7 +138,7 @@ public sealed class WalHarness
         return Group.Recovered;
     }
 
-    /// <summary>Continues from the state that a crash left.</summary>
+    /// <summary>Replaces the model with the log content that was found after a crash.</summary>
     public void Adopt(LogModel found) => Model = found;
 
     /// <summary>Reopens the log and compares it with the model.</summary>

@@ -58,7 +58,7 @@ internal sealed class AuthCall(ParseResult parsed, ClientCall call, Cancellation
         ? (await client.Auth.ListUsersAsync(cancellationToken)).Users
         : (await client.Auth.ListRolesAsync(cancellationToken)).Roles;
 
-    /// <summary>Gives a command the options of a client command, and its body.</summary>
+    /// <summary>Adds the common client options to a command, and sets <paramref name="body"/> as its handler.</summary>
     public static Command Define(Command command, CliContext context, Func<AuthCall, Task> body)
     {
         var options = new ClientOptions(context) { HasFields = true };
@@ -78,7 +78,9 @@ internal sealed class AuthCall(ParseResult parsed, ClientCall call, Cancellation
         return command;
     }
 
-    /// <summary>Matches one of etcd's error strings, most of which have no code of their own.</summary>
+    /// <summary>
+    /// Whether the server's message contains this etcd error string. Most of these errors have no distinct error code.
+    /// </summary>
     public static bool Is(QuorateException fault, string etcdError) =>
         fault.ServerMessage?.Contains(etcdError, StringComparison.Ordinal) == true;
 
@@ -87,7 +89,7 @@ internal sealed class AuthCall(ParseResult parsed, ClientCall call, Cancellation
     public Task<T> AskAsync<T>(Func<IAuthClient, CancellationToken, Task<T>> ask) =>
         call.AskAsync(client => ask(client.Auth, cancellationToken), cancellationToken);
 
-    /// <summary>Makes a change and prints its line.</summary>
+    /// <summary>Sends a change request, and prints <paramref name="line"/> as the confirmation.</summary>
     public async Task ChangeAsync(Func<IAuthClient, CancellationToken, Task<Answer>> change, string line) =>
         Printer.PrintChange(await AskAsync(change), line);
 }

@@ -10,7 +10,7 @@ internal sealed class GivenSettings(SettingSources sources, SettingValues values
     /// <summary>Finds a flag of the <see cref="SettingTable"/>, also under its aliases.</summary>
     public RawSetting? Find(string flag) => sources.Find(SettingTable.All.First(setting => setting.Flag == flag).Names);
 
-    /// <summary>Where a setting was given, or the flag that would give it.</summary>
+    /// <summary>Names the source of a setting, or returns <c>--flag</c> if the setting was not given.</summary>
     public string SourceOf(string flag) => Find(flag)?.Source ?? $"--{flag}";
 
     /// <inheritdoc cref="SettingSources.Overrides"/>

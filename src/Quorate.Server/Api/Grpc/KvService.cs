@@ -56,7 +56,8 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
                 return new EncodedRange(bytesMax: 0) { SentBytes = sent };
             }
 
-            // Reserve the memory and read again. The range may have grown meanwhile, so this can take several attempts.
+            // The response did not fit, so reserve the memory that it needs and read again. The range may have grown
+            // meanwhile, so this can take several attempts.
             await (attempt < RangeAttemptsMax
                 ? ReserveAsync(answer.NeededBytes, options)
                 : throw GrpcErrors.Of(options.Memory!.Reject()));
@@ -67,7 +68,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     public async Task StreamEncodedAsync(
         RangeRequest request, Func<EncodedRange, Task> writeAsync, ServerCallContext context)
     {
-        // Validation errors take precedence over options that streaming does not support.
+        // Report an option that streaming does not support only if the request is otherwise valid.
         if (CommandValidator.Validate(KvRequests.ToQuery(request)) is null
             && KvRequests.FindUnstreamable(request) is { } why)
         {

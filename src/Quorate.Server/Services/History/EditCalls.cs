@@ -19,8 +19,9 @@ internal sealed record EditResult(
 /// before the commit is applied.
 /// </summary>
 /// <remarks>
-/// A retry may plan a different commit, which apply would not recognize. So the commit's request id is a hash of the
-/// caller's id and the edit, and each plan first looks it up in its own view.
+/// A client's retry may plan a different commit, which the state machine would not recognize as a duplicate. So this
+/// class detects duplicates itself: the commit's request id is a hash of the caller's request id and the edit, and each
+/// attempt looks for a stored result under that id before it plans.
 /// </remarks>
 internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
 {
@@ -70,7 +71,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
                 };
             }
 
-            // If a concurrent retry has used the id, the next plan finds its result.
+            // A concurrent retry of this edit has used the request id. Plan again, which finds that retry's result.
             if (error.Result?.Error == ApplyError.RequestIdReused && attempt <= AttemptsMax)
             {
                 continue;
@@ -109,7 +110,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             return denial;
         }
 
-        // The commit is held twice: as objects, and encoded.
+        // Estimate the memory needed. The commit counts twice, because it exists both as objects and as bytes.
         var shown = plan.Changes.Bytes + plan.Skipped.Sum(static kv => (long)kv.Key.Length);
         return new PendingCopy<Planned>(
             (HistoryCalls.Copies * shown) + (isDryRun ? 0 : 2 * plan.Bytes),
@@ -118,8 +119,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
                 isDryRun ? null : plan.ToCommit(), id));
     }
 
-    // Finds the result of an earlier attempt at this edit. A commit that failed because its lease no longer existed has
-    // still used up its request id, so the next id is derived by hashing that one.
+    // Returns the result of an earlier attempt at this edit, or null along with an unused request id. An attempt that
+    // failed with LeaseNotFound has used up its id without writing, so the search continues with the hash of that id.
     private static ApplyResult? FindEarlier(ReadView view, KeyEdit edit, CallOptions options, out byte[] id)
     {
         id = [.. SHA256.HashData(edit.Identify()), .. options.RequestId.Span];

@@ -24,7 +24,7 @@ internal sealed class KvCalls(
     /// <summary>Tracks how stale this member's state may be.</summary>
     public Freshness Freshness => proposer.Freshness;
 
-    /// <summary>Runs the reads of values in a view from <see cref="ViewAsync"/>.</summary>
+    /// <summary>Schedules value reads, which may need the disk, for a view from <see cref="ViewAsync"/>.</summary>
     public ValueReads Values => reads.Values;
 
     public ReadPipeline Reads => reads;
@@ -45,9 +45,9 @@ internal sealed class KvCalls(
             : failure;
 
     /// <summary>
-    /// The first of the three steps of <see cref="WriteAsync"/>: validation, quota and authorization. An admitted write
-    /// must be submitted and finished. Usually only the second step waits, so a frontend that runs the steps itself
-    /// keeps no async state in this layer.
+    /// The first step of <see cref="WriteAsync"/>: validation, quota and authorization. If it succeeds, the caller must
+    /// also call <c>SubmitAsync</c> and <c>FinishAsync</c>. Usually only <c>SubmitAsync</c> waits, so a frontend that
+    /// calls the three steps itself avoids allocating an async state machine in this layer.
     /// </summary>
     public async ValueTask<Outcome<AdmittedWrite>> AdmitAsync(Command command, CallOptions options)
     {
@@ -180,7 +180,9 @@ internal sealed class KvCalls(
             ? new(Failures.Of(fault))
             : reads.ReadAsync<RangeRead, RangeResult>(new(query, sink), options);
 
-    /// <summary>etcd's hash over this member's versions up to a revision; 0 is the newest.</summary>
+    /// <summary>
+    /// Computes etcd's hash of this member's key versions up to a revision. Revision 0 means the newest.
+    /// </summary>
     public async ValueTask<Outcome<KvHashFound>> HashAsync(long revision, CallOptions options)
     {
         var failure = await attempts.WaitUntilServingAsync(options);
@@ -211,8 +213,8 @@ internal sealed class KvCalls(
         }
     }
 
-    // Waits until the table of key reservations and compaction pins changes. A write that is blocked by a transaction's
-    // key reservation waits here, outside the log, so that its caller sees only a delay.
+    // Waits until the claim table (key reservations and compaction pins) changes. A write to a key that a transaction
+    // has reserved waits here before it is proposed again, so that its caller sees a delay instead of an error.
     private async ValueTask<bool> ClaimsChangeAsync(ClaimTable claims, CallOptions options)
     {
         var local = options with { Level = ReadLevel.Stale, Unsent = null };

@@ -53,11 +53,12 @@ internal sealed class RangeReading
         _rest.OrderBy == SortTarget.Key ? _rest : _rest with { Limit = Math.Min(_rest.Limit, SortedPieceKeysMax) };
 
     /// <summary>
-    /// Passes all keys that will be read to a sink that needs no values. The view must still be pinned.
+    /// Passes the remaining keys to a sink that measures the response and needs no values. The read's view must still
+    /// be open (pinned).
     /// </summary>
     public ValueTask<Outcome<RangeResult>> MeasureAsync(IResponseSink sink)
     {
-        // The order matters only if a limit leaves keys out.
+        // If the limit covers all keys, their order does not affect the measured size, so skip the sort.
         var query = _rest.Limit >= Count ? _rest with { OrderBy = SortTarget.Key } : _rest;
         return _pipeline.Values.RunAsync(
             query.OrderBy == SortTarget.Value && ValueReads.MayBeCold(_pinned!), (_pinned!, query, sink),
@@ -94,8 +95,9 @@ internal sealed class RangeReading
         _pinned = null;
     }
 
-    // Without an explicit order, etcd applies the limit before it sorts, and no cursor can continue such a read. So the
-    // range is shortened to the keys within the limit, and then read in order.
+    // With a sort target but no sort order, etcd takes the first limit + 1 keys in key order and sorts only those. A
+    // cursor cannot resume such a read. So end the range after those keys, which lets an ordinary sorted read return
+    // the same result.
     private static RangeQuery Cut(ReadView view, in RangeQuery query)
     {
         if (!query.CutsBeforeSorting)

@@ -6,13 +6,16 @@ internal enum IsolationLevel
     /// <summary>Reads everything that was acknowledged before the transaction began.</summary>
     Linearizable = 0,
 
-    /// <summary>Reads this member's whole log. The transaction completes once those entries are committed.</summary>
+    /// <summary>
+    /// Sees every entry in this member's log, committed or not. The transaction completes only after those entries are
+    /// committed.
+    /// </summary>
     Eventual = 1,
 
     /// <summary>Reads what this member has applied.</summary>
     EventualCommitted = 2,
 
-    /// <summary>Reads this member's whole log, including entries that may never be committed.</summary>
+    /// <summary>Sees every entry in this member's log, including entries that may never be committed.</summary>
     Uncommitted = 3,
 
     /// <summary>Reads what this member has applied, if that is known to be recent enough.</summary>

@@ -20,7 +20,7 @@ internal sealed class RejectionWriter(PipeWriter inner, Func<int, byte[]> bodyOf
     private Memory<byte> _memory;
     private bool _refused;
 
-    /// <summary>Whether the current output is a response from the API.</summary>
+    /// <summary>Whether the current output is a response from our API, rather than a rejection from Kestrel.</summary>
     public bool IsOurs { get; set; }
 
     /// <summary>How often the output was flushed. This stops growing while a client does not read.</summary>

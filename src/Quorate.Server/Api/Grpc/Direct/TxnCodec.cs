@@ -10,7 +10,9 @@ namespace Quorate.Server.Api.Grpc.Direct;
 /// </summary>
 internal sealed class TxnCodec : IWriteCodec<TxnResponse>
 {
-    /// <summary>The most compares and operations of a transaction that an I/O thread handles.</summary>
+    /// <summary>
+    /// The most compares and operations, in total, that a transaction may have to be handled inline on an I/O thread.
+    /// </summary>
     public const int BriefPartsMax = 4;
 
     // A put reads nothing, so this many puts count as one operation toward BriefPartsMax.
