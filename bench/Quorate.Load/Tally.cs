@@ -33,7 +33,7 @@ internal sealed class Tally
     /// <summary>The latencies of one kind of operation.</summary>
     public Latencies TimesOf(OperationKind kind) => _times[(int)kind];
 
-    /// <summary>Records a response at a stopwatch timestamp. Returns false if it was an error.</summary>
+    /// <summary>Records a response that arrived at the given Stopwatch timestamp. Returns false for an error.</summary>
     public bool Take(in Answer answer, long now)
     {
         switch (answer.Kind)

@@ -19,7 +19,9 @@ public sealed class ClusterNode(
 
     public string PeerUrl { get; } = $"{scheme}://127.0.0.1:{peerPort}";
 
-    /// <summary>The peer listen URL, if a relay occupies <see cref="PeerUrl"/>.</summary>
+    /// <summary>
+    /// The URL on which the node listens for peers when a test proxy listens on <see cref="PeerUrl"/> in its place.
+    /// </summary>
     public string? ListenPeerUrl { get; set; }
 
     /// <summary>The client URL that the node advertises instead of <see cref="Url"/>.</summary>
@@ -51,7 +53,7 @@ public sealed class ClusterNode(
         return _process = new ChildProcess([.. Build.Command, .. arguments], logFile: _log);
     }
 
-    /// <summary>kill -9.</summary>
+    /// <summary>Kills the node, like <c>kill -9</c>.</summary>
     public void Kill() => _process?.Kill();
 
     /// <summary>Kills the node and waits until it has exited.</summary>
@@ -141,8 +143,8 @@ public sealed class ClusterNode(
     }
 
     /// <summary>
-    /// Whether a completed checkpoint includes this log index. Only root files count, because segment files exist
-    /// before their checkpoint is complete.
+    /// Whether a completed checkpoint includes this log index. It checks only the .snap files, because segment files
+    /// exist before their checkpoint is complete.
     /// </summary>
     public bool HasCheckpoint(long index) =>
         FindFiles("snapshots*/*.snap").Any(root => Convert.ToInt64(root.Name[..16], 16) >= index);
@@ -158,7 +160,7 @@ public sealed class ClusterNode(
         _earlierLines.AddRange(process?.Lines ?? []);
     }
 
-    // A running node may delete a file after it was listed.
+    // Sums the file sizes in a directory, skipping files that the running node deletes after they are listed.
     private static long SizeOf(string path) => new DirectoryInfo(path) is { Exists: true } directory
         ? directory.EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0)
         : 0;

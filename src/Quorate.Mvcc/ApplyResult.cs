@@ -16,7 +16,7 @@ public readonly struct ApplyResult
     /// <summary>How many keys a delete range deleted.</summary>
     public long Deleted { get; init; }
 
-    /// <summary>The key-values before the change, where they were asked for (a put has none or one).</summary>
+    /// <summary>The key-values before the change, if the command requested them. A put has at most one.</summary>
     public IReadOnlyList<KeyValue> PrevKvs { get => Rest.PrevKvs; init => _details = Rest with { PrevKvs = value }; }
 
     /// <summary>The lease that was granted or renewed.</summary>
@@ -28,7 +28,7 @@ public readonly struct ApplyResult
     /// <summary>For <see cref="ApplyError.Conflict"/>, the change that invalidated the reads.</summary>
     public Conflict? Conflict { get => Rest.Conflict; init => _details = Rest with { Conflict = value }; }
 
-    /// <summary>The pins and reservations that were active, if one of them blocked the command.</summary>
+    /// <summary>The active compaction pins and key reservations, if one of them blocked the command.</summary>
     public ClaimTable? Claims
     {
         get => Rest.Claims;
@@ -58,7 +58,8 @@ public readonly struct ApplyResult
     }
 
     /// <summary>
-    /// For <see cref="ApplyError.LimitExceeded"/>, the limit. It is also set in the stored result that a retry gets.
+    /// For <see cref="ApplyError.LimitExceeded"/>, the policy limit that the write would have exceeded. It is also set
+    /// when a retry of that write gets the stored result.
     /// </summary>
     internal ExceededLimit? Exceeded
     {

@@ -3,8 +3,9 @@ using System.Runtime.InteropServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Reclaims memory after a compaction, by replacing runs of sparse chunks with one chunk of the versions that are still
-/// readable. It is local: it affects no response, hash or snapshot, and no entry waits for it.
+/// Reclaims memory after a compaction. It copies the versions that are still readable out of adjacent, sparsely used
+/// memory chunks into one new chunk. This work is local to the member: it affects no response, hash or snapshot, and no
+/// log entry waits for it.
 /// </summary>
 /// <remarks>
 /// Moving a record updates its neighbors in the key's version chain, which changes what older views can reach. So
@@ -20,13 +21,13 @@ internal sealed unsafe class Compactor(KvTable table)
     private readonly RevisionLog _log = table.Log;
     private (HistoryFloors Floors, long Batch)? _noted;
 
-    // History below _floors (the compact revision of each key range) is being reclaimed. Views of write batch number
-    // _since or later never read that history.
+    // History below _floors (the compact revision of each key range) is being reclaimed. _since is the number of the
+    // write batch that set these floors. Read views of that batch or a later one never read the reclaimed history.
     private HistoryFloors _floors = HistoryFloors.None;
     private long _since;
 
-    // _at is the index of the next chunk to examine, or -1 between passes. _heldBy is the newest write batch whose open
-    // views forced this pass to skip chunks.
+    // _at is the index of the next chunk to examine, or -1 between passes. A pass skips chunks that older read views
+    // can still see; _heldBy is the highest write batch number among those views.
     private int _at = -1;
     private long _heldBy;
     private bool _wantsPass;
@@ -38,8 +39,8 @@ internal sealed unsafe class Compactor(KvTable table)
     private volatile bool _isPassOwed;
 
     /// <summary>
-    /// Whether a compaction still needs a full pass over the records. Chunks that open views hold back do not count.
-    /// Thread-safe.
+    /// Whether the pass that reclaims memory after the last compaction has yet to finish. It becomes false even if the
+    /// pass skipped chunks that open read views still use. Thread-safe.
     /// </summary>
     public bool IsPassOwed => _isPassOwed;
 
@@ -182,8 +183,8 @@ internal sealed unsafe class Compactor(KvTable table)
         return kept;
     }
 
-    // Copies the next surviving records to the target chunk. Once that chunk has records, the log lists it just before
-    // the chunks that are still to be copied.
+    // Copies the next surviving records to the target chunk. As soon as the target has records, it appears in the
+    // revision log's chunk list, just before the chunks that are still to be copied.
     private void Rewrite(int bytesMax)
     {
         var listed = _target is { Used: > 0 } ? 1 : 0;
@@ -251,7 +252,7 @@ internal sealed unsafe class Compactor(KvTable table)
 
         if (record->ModRevision <= _floors.Of(Record.Key(record)))
         {
-            // Older versions are no longer readable, and may have been freed.
+            // The key's versions before this one are compacted and may have been freed, so unlink them.
             moved->Previous = 0;
         }
         else if (record->Previous != 0)
@@ -274,8 +275,9 @@ internal sealed unsafe class Compactor(KvTable table)
         }
     }
 
-    // Removes the references to a dropped record. Only a tombstone can still have one, from the index or from the key's
-    // next version. No kept record points to a version that was superseded at or below its compact revision.
+    // Removes the references to a dropped record. Only a tombstone can still be referenced, by the index or by the
+    // key's next version. A record that was superseded at or below its key's compact revision needs no cleanup, because
+    // no kept record points to it.
     private void Forget(Record* record)
     {
         if (record->SupersededAt == 0)

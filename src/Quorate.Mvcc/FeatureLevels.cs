@@ -7,8 +7,8 @@ namespace Quorate.Mvcc;
 public static class FeatureLevels
 {
     /// <summary>
-    /// The constant 3. It never changes, because callers have compiled it in; use <see cref="Latest"/> for this build's
-    /// level.
+    /// Always 3, despite its name: the value is compiled into existing callers and cannot change. Use
+    /// <see cref="Latest"/> for this build's level.
     /// </summary>
     public const uint Current = 3;
 

@@ -40,13 +40,13 @@ internal sealed class ReplicatedTables
     /// <summary>The replicated compaction pins and key reservations.</summary>
     public ClaimTable Claims => (ClaimTable)_tables[4];
 
-    /// <summary>The replicated ages of leases.</summary>
+    /// <summary>The replicated data from which lease ages are recovered after a restart or snapshot install.</summary>
     public LeaseCheckpoints LeaseCheckpoints => (LeaseCheckpoints)_tables[6];
 
     /// <summary>The replicated users and roles.</summary>
     public AuthTable Auth => (AuthTable)_tables[7];
 
-    /// <summary>The replicated write ids.</summary>
+    /// <summary>The replicated write ids, which keep a retried write from being applied twice.</summary>
     public WriteSlots WriteSlots => (WriteSlots)_tables[8];
 
     /// <summary>The replicated policies.</summary>

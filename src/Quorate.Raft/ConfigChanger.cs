@@ -22,7 +22,8 @@ internal static class ConfigChanger
 
         foreach (var voter in target.Voters)
         {
-            // A new member has an empty log. As a voter it could cost the cluster its quorum until the log is filled.
+            // A new member must join as a learner. Its log is empty, so as a voter it could leave the cluster without a
+            // quorum until it catches up.
             if (!current.Contains(voter))
             {
                 return ConfigRefusal.NotALearner;

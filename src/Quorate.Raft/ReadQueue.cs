@@ -9,10 +9,10 @@ internal sealed class ReadQueue(int readsMax)
     private List<WaitingRead> _waiting = [];
     private List<WaitingRead> _out = [];
 
-    /// <summary>The newest round of this term; 0 when there was none.</summary>
+    /// <summary>The number of the latest read confirmation round in this term; 0 if none has started.</summary>
     public ulong Round { get; private set; }
 
-    /// <summary>The commit index that the round in progress will answer with.</summary>
+    /// <summary>The read index of the round in progress: the commit index at the time the round started.</summary>
     public LogIndex Index { get; private set; }
 
     public bool IsRoundOut => _out.Count > 0;

@@ -17,10 +17,13 @@ public sealed record RecoveryNote
     /// <summary>The last entry of the recovered log. All entries up to it were applied.</summary>
     public required EntryId Last { get; init; }
 
-    /// <summary>The last index that was known to be committed. Later entries were applied too.</summary>
+    /// <summary>
+    /// The last index that was known to be committed. The recovery also applied the entries after it, although they may
+    /// never have been committed.
+    /// </summary>
     public required LogIndex KnownCommitted { get; init; }
 
-    /// <summary>One sentence for each possible loss or uncertainty.</summary>
+    /// <summary>Warnings about what the recovery may have lost or could not verify, one sentence each.</summary>
     public required IReadOnlyList<string> Doubts { get; init; }
 
     /// <summary>The version of the program that performed the recovery.</summary>

@@ -52,7 +52,7 @@ public sealed class LauncherTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task A_failed_build_is_shown_and_tried_again()
+    public async Task A_failed_build_prints_its_errors_and_is_retried_at_the_next_launch()
     {
         _room.Write("fail", "error CS1002: ; expected");
         var failed = await _room.StartAsync();

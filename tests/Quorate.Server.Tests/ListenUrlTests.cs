@@ -27,7 +27,7 @@ public sealed class ListenUrlTests
     [InlineData("127.0.0.1:2379", "'127.0.0.1:2379' is not a valid URL (example: http://127.0.0.1:2379)")]
     [InlineData("http://127.0.0.1:2379/path", "'http://127.0.0.1:2379/path' must have the form http://HOST:PORT")]
     [InlineData("", "'' is not a valid URL (example: http://127.0.0.1:2379)")]
-    public void Invalid_url_is_reported(string url, string fault) => Assert.Equal(fault, ListenUrl.Parse(url, out _));
+    public void Invalid_url_is_rejected(string url, string fault) => Assert.Equal(fault, ListenUrl.Parse(url, out _));
 
     [Theory]
     [InlineData("http://127.0.0.1:2379", "127.0.0.1:2379")]
@@ -70,7 +70,7 @@ public sealed class ListenUrlTests
         var (socket, file) = (Path.Join(directory.Path, "s"), Path.Join(directory.Path, "f"));
         File.WriteAllText(file, "");
 
-        // A socket that is bound and does not listen refuses connections, like the file of a killed process.
+        // Simulate a killed process's socket file: a socket that is bound but not listening also refuses connections.
         using var stale = Bind(socket);
         using var live = Bind(socket);
         live.Listen();

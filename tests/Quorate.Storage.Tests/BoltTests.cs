@@ -54,7 +54,7 @@ public sealed class BoltTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void One_torn_meta_page_does_no_harm(int page)
+    public void File_with_one_torn_meta_page_is_still_readable(int page)
     {
         using var file = FileOf(new BoltWriter([new("b", Entries(3, 1))]));
 

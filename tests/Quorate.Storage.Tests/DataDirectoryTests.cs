@@ -182,7 +182,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Lost_identity_is_damage_and_not_an_empty_directory()
+    public void Open_reports_damage_if_a_log_exists_without_an_identity_file()
     {
         Create().Dispose();
         _disk.Delete("data/identity");
@@ -201,7 +201,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Log_without_identity_is_damage()
+    public void Create_reports_damage_if_a_log_exists_without_an_identity_file()
     {
         Create().Dispose();
         _disk.Delete("data/identity");
@@ -210,7 +210,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Log_of_a_later_generation_without_an_identity_is_damage()
+    public void Create_reports_damage_if_the_identity_file_is_lost_after_a_change_of_cluster()
     {
         using (var directory = Create())
         {

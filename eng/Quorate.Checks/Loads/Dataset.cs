@@ -3,7 +3,9 @@ using Quorate.Protocol;
 
 namespace Quorate.Checks;
 
-/// <summary>Numbered keys whose values follow from the number and a generation, so that reads can be checked.</summary>
+/// <summary>
+/// Numbered test keys. Each value is computed from the key's number and a generation number, so reads can be checked.
+/// </summary>
 internal sealed class Dataset
 {
     private const int PutsPerTxn = 100;

@@ -17,7 +17,9 @@ internal sealed class Storm(Cluster cluster)
     private readonly ConcurrentDictionary<StatusCode, int> _logins = [];
     private int _opened, _closedByNode;
 
-    /// <summary>How the bad logins ended. A wrong password is <see cref="StatusCode.InvalidArgument"/>.</summary>
+    /// <summary>
+    /// The number of bad logins by status code. A wrong password gets <see cref="StatusCode.InvalidArgument"/>.
+    /// </summary>
     public IReadOnlyDictionary<StatusCode, int> Logins => _logins;
 
     public int HandshakesOpened => _opened;
@@ -51,7 +53,7 @@ internal sealed class Storm(Cluster cluster)
             RepeatAsync(() => LoginAsync(channel, number % 2 == 0 ? Accounts.Root : $"unknown{number}", stop), stop)));
     }
 
-    // The password is new each time, so that no cache can spare the node a hash.
+    // Uses a new password each time, so that the node must hash it and cannot use a cached result.
     private async Task LoginAsync(GrpcChannel channel, string name, CancellationToken stop)
     {
         var code = StatusCode.OK;

@@ -56,7 +56,10 @@ internal static class PortOwner
         return sockets.Length == 0 ? null : OpenFiles.FindHolder(sockets);
     }
 
-    /// <summary>Reads a line of the kernel's table: <c>sl local remote state ... inode</c>, in hexadecimal.</summary>
+    /// <summary>
+    /// Parses a line of /proc/net/tcp or tcp6 (<c>sl local remote state ... inode</c>, with hexadecimal ports). Returns
+    /// the socket's inode if it is listening on the given port, and null otherwise.
+    /// </summary>
     internal static string? ListeningInode(string line, int port)
     {
         var fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);

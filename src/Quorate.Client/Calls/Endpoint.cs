@@ -105,7 +105,8 @@ internal sealed class Endpoint : IDisposable
         : new(fault);
 
     /// <summary>
-    /// Diagnoses a fault like the other overload, but returns it unchanged once the call's time is up.
+    /// Adds a likely cause to a failed call's fault, such as a TLS problem or a stalled endpoint. Returns the fault
+    /// unchanged if the call's remaining time runs out first.
     /// </summary>
     public async ValueTask<ICallFault> ExplainAsync(
         ICallFault fault, bool mayProbePlaintext, TimeSpan left, CancellationToken cancellationToken)

@@ -37,7 +37,8 @@ internal sealed class CancellationSignal(ILogger logger) : IDisposable
     }
 
     /// <summary>
-    /// Whether the signal is set. This reads the clock, so it is correct right after a pause of the process.
+    /// Whether the signal is set. This also compares the deadline with the clock, so it is correct even if the process
+    /// has just resumed from a pause and the deadline thread has not run yet.
     /// </summary>
     public bool IsSet
     {

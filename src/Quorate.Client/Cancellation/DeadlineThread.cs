@@ -3,8 +3,9 @@ using System.Diagnostics;
 namespace Quorate.Client;
 
 /// <summary>
-/// Sets signals at their deadlines. .NET timers run on the thread pool, so they are late when it is starved, which is
-/// also when lease renewals fail. The process has one such thread, and it never runs application code.
+/// A dedicated thread that sets cancellation signals at their deadlines. .NET timers are unsuitable: a starved thread
+/// pool makes lease renewals fail, and would also delay the timers that detect this. The process has one such thread,
+/// and it never runs application code.
 /// </summary>
 internal static class DeadlineThread
 {

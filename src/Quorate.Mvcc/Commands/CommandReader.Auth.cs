@@ -1,9 +1,9 @@
 namespace Quorate.Mvcc;
 
-/// <content>Auth commands, and the rows of the auth table, which share their fields.</content>
+/// <content>Decodes auth commands and auth table rows, which use the same field encodings.</content>
 internal partial struct CommandReader
 {
-    /// <summary>Reads a row that fills the source exactly; null if it breaks the format.</summary>
+    /// <summary>Reads one row of the auth table. Returns null if it is malformed or bytes are left over.</summary>
     public object? ReadAuthRow()
     {
         object? row = (AuthRowType)Byte() switch
@@ -34,7 +34,7 @@ internal partial struct CommandReader
         var action => FailAuth(action),
     };
 
-    // The caller discards the command, because the error is set.
+    // Records the error and returns a placeholder command, which the caller discards.
     private AuthCommand.Enable FailAuth(AuthAction action)
     {
         Fail($"unknown auth action {action}");

@@ -3,8 +3,9 @@ using System.Buffers.Binary;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The limit that rejected a write. It is stored with the write's id, so that a retry gets the same error even if the
-/// policy has changed. It omits the usage, which includes keys that the caller may not read.
+/// The policy limit that rejected a write. It is stored with the write's id, so that a retry gets the same error even
+/// if the policy has changed. The prefix's current usage is omitted, because it counts keys that the caller may not be
+/// allowed to read.
 /// </summary>
 /// <param name="Prefix">The policy's prefix.</param>
 /// <param name="IsKeys">Whether it is the limit on keys, and not the one on bytes.</param>
@@ -25,7 +26,7 @@ internal sealed record ExceededLimit(byte[] Prefix, bool IsKeys, long Max)
         : Exceeds(used.Bytes, change.Bytes, policy.MaxBytes) ? new(policy.Prefix, IsKeys: false, policy.MaxBytes)
         : null;
 
-    /// <summary>Reads a limit that fills the bytes exactly, or returns null if they are malformed.</summary>
+    /// <summary>Decodes a limit. Returns null if the bytes are not exactly one valid encoded limit.</summary>
     public static ExceededLimit? Read(ReadOnlySpan<byte> bytes) =>
         bytes.Length - FixedBytes is >= 0 and <= PolicyTable.NameBytesMax && bytes[0] <= 1
             ? new(bytes[FixedBytes..].ToArray(), bytes[0] == 1, BinaryPrimitives.ReadInt64LittleEndian(bytes[1..]))

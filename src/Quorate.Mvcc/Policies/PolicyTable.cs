@@ -3,10 +3,10 @@ using System.Text;
 
 namespace Quorate.Mvcc;
 
-/// <summary>The retention and limits of the keys that begin with a prefix. A setting of 0 is not set.</summary>
+/// <summary>The history retention and limits of the keys under a prefix. For each setting, 0 means unset.</summary>
 internal sealed record PrefixPolicy(byte[] Prefix, long KeepHistorySeconds = 0, long MaxBytes = 0, long MaxKeys = 0);
 
-/// <summary>The limits of a user, which each member enforces separately. A limit of 0 is not set.</summary>
+/// <summary>The limits of a user, which each member enforces separately. For each limit, 0 means unset.</summary>
 internal sealed record UserPolicy(string User, long MaxRequestsPerSecond = 0, long MaxWatchers = 0, long MaxLeases = 0);
 
 /// <summary>The policies of prefixes and users. Every policy has at least one setting.</summary>
@@ -14,7 +14,7 @@ internal sealed class PolicyTable : ReplicatedTable
 {
     public const uint FirstLevel = 8;
 
-    // Apply enforces these bounds, so they are part of the format.
+    // These limits decide whether a committed command succeeds, so they are part of the replicated format.
     public const int PrefixesMax = 1024;
     public const int UsersMax = 1024;
     public const int NameBytesMax = AuthLimits.NameBytesMax;
@@ -50,7 +50,10 @@ internal sealed class PolicyTable : ReplicatedTable
 
     public UserPolicy? FindUser(string user) => SearchUser(user) is >= 0 and var at ? Users[at] : null;
 
-    /// <summary>The index of exactly this prefix, or the complement of the index at which it belongs.</summary>
+    /// <summary>
+    /// Returns the index of the policy with exactly this prefix or, if there is none, the bitwise complement of the
+    /// insertion index.
+    /// </summary>
     public int SearchPrefix(ReadOnlySpan<byte> prefix)
     {
         var (low, high) = (0, Prefixes.Length);

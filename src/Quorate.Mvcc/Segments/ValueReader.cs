@@ -4,8 +4,9 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Reads the values of one pinned root, wherever they are. A value is valid until the reader's next call. Reading may
-/// wait for the disk, and throws if the record store fails or the value is damaged. For one thread at a time.
+/// Reads the values of one open view of the store, from memory or from segment files. A value is valid until the
+/// reader's next call. Reading may wait for the disk, and throws if the record store fails or the value is damaged. Not
+/// thread-safe.
 /// </summary>
 internal sealed unsafe class ValueReader : IDisposable
 {
@@ -17,7 +18,7 @@ internal sealed unsafe class ValueReader : IDisposable
     private SegmentReader _files;
 
     /// <summary>A reader for lookups, which uses the value cache.</summary>
-    /// <param name="segments">The root's segments.</param>
+    /// <param name="segments">The segments of the view that is being read.</param>
     public ValueReader(SegmentSet? segments)
         : this(segments, isScan: false)
     {
@@ -39,7 +40,7 @@ internal sealed unsafe class ValueReader : IDisposable
         return value.Length == record->ValueLength;
     }
 
-    /// <summary>Whether a value can be read without waiting for the disk. This call never waits for it.</summary>
+    /// <summary>Checks, without blocking, whether a value can be read without waiting for the disk.</summary>
     public static bool TryPrefetch(SegmentSet? segments, Record* record)
     {
         var length = record->ValueLength;
@@ -76,7 +77,7 @@ internal sealed unsafe class ValueReader : IDisposable
             ? copy
             : ReadFile(record);
 
-    /// <summary>A version with its value.</summary>
+    /// <summary>Reads a record's value, and returns it together with the key and metadata.</summary>
     public StoredKeyValue Show(Record* record) => Record.Show(record, Read(record));
 
     /// <inheritdoc cref="SegmentReader.Dispose"/>

@@ -32,13 +32,17 @@ public sealed record StateImport(
     private FloorTable Floors { get; init; } = FloorTable.Empty;
 
     /// <summary>
-    /// Returns a copy with the revision times and authors, policies and retained history of feature level 8. They
-    /// change the hash, so an older release that ignores them derives a different cluster id from the same backup.
+    /// Returns a copy with the data that feature level 8 added: the time and author of each revision, the policies, and
+    /// the compact revision of each key range. The copy has a different hash, so an older release that ignores this
+    /// data derives a different cluster id from the same backup.
     /// </summary>
     internal StateImport WithExtras(IEnumerable<SavedStamp> stamps, PolicyTable policies, FloorTable floors) =>
         this with { Stamps = stamps, Policies = policies, Floors = floors, Hash = Hash ^ (1UL << 62) };
 
-    /// <summary>Drops the history after a revision. No key may be compacted beyond that revision.</summary>
+    /// <summary>
+    /// Returns a copy without the history after the given revision. The caller must ensure that no key has been
+    /// compacted beyond that revision.
+    /// </summary>
     internal StateImport UpTo(Revision last)
     {
         var compact = new[] { last, CompactRevision }.Min();
@@ -53,7 +57,10 @@ public sealed record StateImport(
         };
     }
 
-    /// <summary>Jumps to a revision and compacts there, except for the history that policies keep.</summary>
+    /// <summary>
+    /// Returns a copy whose current and compact revisions are raised to the given revision. Prefixes with a retention
+    /// policy keep their history.
+    /// </summary>
     internal StateImport BumpTo(Revision revision)
     {
         var floors = new HistoryFloors(Floors.Ranges, CompactRevision.Value);
@@ -87,17 +94,18 @@ public sealed record StateImport(
         this with { BumpMarker = revision, Hash = Hash ^ (ulong)revision };
 
     /// <summary>
-    /// Builds a state machine that has applied nothing yet. It is loaded as a snapshot, so the same rules validate it.
+    /// Builds a state machine that holds the imported state and has applied no log entries. The state passes through
+    /// the snapshot loader, so it is validated like a snapshot.
     /// </summary>
-    /// <exception cref="StateFormatException">It breaks a rule of the store.</exception>
+    /// <exception cref="StateFormatException">The imported state violates an invariant of the store.</exception>
     public StateMachine Load(StateMachineOptions options) => Load(options, withValues: true);
 
     /// <summary>Like <see cref="Load(StateMachineOptions)"/>, but all values in the state machine are empty.</summary>
     internal StateMachine LoadWithoutValues() => Load(new StateMachineOptions(), withValues: false);
 
     /// <summary>
-    /// Encodes a state from <see cref="LoadWithoutValues"/> as a snapshot with its values, which it reads from
-    /// <see cref="Versions"/> again. Entries that do not change keys may have been applied to the state.
+    /// Encodes a state machine from <see cref="LoadWithoutValues"/> as a snapshot, filling in the values from
+    /// <see cref="Versions"/>. The caller may first apply entries to the state machine, provided they change no keys.
     /// </summary>
     internal void WriteSnapshot(StateMachine withoutValues, Action<ReadOnlySpan<byte>> write)
     {
@@ -159,8 +167,8 @@ public sealed record StateImport(
             Hash = Hash,
 
             // Use the lowest feature level that supports the backup's contents, so that every build makes the same
-            // state from one backup. Users and roles are therefore in force from the first entry on, before any leader
-            // could raise the level.
+            // state from one backup. If the backup has users and roles, that level supports auth, so they are enforced
+            // from the first entry on, without waiting for a leader to raise the level.
             FeatureLevel = Stamps is not null ? Stamp.FirstLevel : Auth == AuthTable.Empty ? leases.Level : Auth.Level,
             Limits = StateLimits.Default,
             BumpMarker = BumpMarker,
@@ -171,8 +179,8 @@ public sealed record StateImport(
         return loader.Complete();
     }
 
-    // Rebuilds the record of gaps between timestamps. The restored cluster needs it to correct timestamps from a clock
-    // that was still ahead at the time of the backup.
+    // Rebuilds the clock table, which records gaps between revision timestamps. If the clock was running ahead when the
+    // backup was taken, the restored cluster needs this table to correct the timestamps.
     private (ClockTable Clock, long LastStampMs) ReplayClock() => (Stamps ?? [])
         .Select(static one => Stamp.Read(one.Stamp.Span).UnixMs)
         .Aggregate((Clock: ClockTable.Empty, Ms: 0L), static (last, ms) => (last.Clock.Advance(last.Ms, ms), ms));

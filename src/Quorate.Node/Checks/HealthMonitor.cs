@@ -52,7 +52,9 @@ internal sealed class HealthMonitor(
     /// <summary>Tracks the store's memory.</summary>
     public required MemoryMonitor Memory { get; init; }
 
-    /// <summary>Called once, from the node loop, as soon as the state is found corrupt.</summary>
+    /// <summary>
+    /// Takes this member out of service. The node loop calls it once, as soon as the state is found corrupt.
+    /// </summary>
     public required Action Withdraw { get; init; }
 
     /// <summary>
@@ -97,8 +99,9 @@ internal sealed class HealthMonitor(
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
 
-        // History that policies retain counts as impossible to free, except after a purge (when the two revisions below
-        // differ), because the next compaction may then free some of it.
+        // Compaction normally cannot free the history that policies retain. After a purge, however, the next compaction
+        // may free some of it, so report no bytes as retained. The two revisions compared below differ only after a
+        // purge.
         var compaction = view.Root.LastCompaction;
         var retainedBytes = compaction == view.CompactRevision ? view.Stats.RetainedBytes : 0;
         Memory.Measure(view.Stats, isCompacted: compaction == view.Revision, retainedBytes);
@@ -150,8 +153,8 @@ internal sealed class HealthMonitor(
         };
     }
 
-    // Sends the health report to each peer. It allows no peer to discard its state while an alarm is waiting for an
-    // operator's decision.
+    // Sends the health report to each connected peer. The report also tells a corrupt peer whether it may discard its
+    // state to repair itself. That is never allowed while an alarm is waiting for an operator's decision.
     private void Send(Vitals own, ClusterVitals cluster, AlarmTable alarms)
     {
         foreach (var peer in context.Facts.Members.Where(member => member.Id != context.Self && link.IsUp(member.Id)))

@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Tells the other members that a connected peer advertises different addresses than the configuration has. The moved
-/// peer does not dial members that joined after its log ends, so they need this to find it.
+/// Tells the other members that a connected peer has moved: it advertises URLs other than those in the configuration.
+/// Members that are not yet in the moved peer's log need this hint, because the peer does not know to dial them.
 /// <code>| member u64 | url count u8 | url string ... |</code>
 /// </summary>
 /// <param name="Member">The member that has moved.</param>

@@ -68,10 +68,10 @@ public sealed class PeerMetrics
     /// <summary>Connections closed because they sent invalid data.</summary>
     public long Garbage => Interlocked.Read(ref _garbage);
 
-    /// <summary>The number of frames that this member rejected for a reason.</summary>
+    /// <summary>The number of frames that this member rejected for the given reason.</summary>
     public long FramesRefused(FrameRefused why) => Interlocked.Read(ref _framesRefused[Slot(why)]);
 
-    /// <summary>The number of this member's frames that peers rejected for a reason.</summary>
+    /// <summary>The number of this member's frames that peers rejected for the given reason.</summary>
     public long FramesRefusedByPeers(FrameRefused why) => Interlocked.Read(ref _framesRefusedByPeers[Slot(why)]);
 
     /// <summary>Handshakes rejected for this reason, by us or by the other side.</summary>

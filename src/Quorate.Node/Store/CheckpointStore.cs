@@ -26,9 +26,9 @@ internal sealed class CheckpointStore
     private long _cleanedAt;
     private int _pauseTicks;
 
-    /// <param name="snapshots">The directory of the roots and segments.</param>
+    /// <param name="snapshots">The directory that holds the snapshot files and segment files.</param>
     /// <param name="options">The settings of the state machines.</param>
-    /// <param name="valueCacheBytes">The size of each one's value cache.</param>
+    /// <param name="valueCacheBytes">The size of each state machine's value cache.</param>
     /// <param name="sharedCacheBytes">See <see cref="StateMachineOptions.SharedCacheBytes"/>.</param>
     public CheckpointStore(
         SnapshotDirectory snapshots, StateMachineOptions options, long valueCacheBytes, long sharedCacheBytes = 0)
@@ -38,7 +38,7 @@ internal sealed class CheckpointStore
         StateOptions = options.WithStore(Segments, valueCacheBytes, sharedCacheBytes, NativeHeap.Prefault);
     }
 
-    /// <summary>The snapshot files, each of which is the root of a checkpoint.</summary>
+    /// <summary>The snapshot files. Each is the root of a checkpoint: it lists that checkpoint's segments.</summary>
     public SnapshotDirectory Snapshots { get; }
 
     /// <summary>The segment files, which hold the values.</summary>
@@ -52,8 +52,8 @@ internal sealed class CheckpointStore
 
     private long Changes => Interlocked.Read(ref _changes) + Segments.Closed;
 
-    /// <summary>Opens the snapshot that ends with an entry; null if there is none.</summary>
-    /// <exception cref="DamageException">Its root is damaged, or a segment is missing.</exception>
+    /// <summary>Opens the snapshot whose last log entry is the given one; null if there is none.</summary>
+    /// <exception cref="DamageException">The snapshot file is damaged, or a segment is missing.</exception>
     public StoredState? Open(EntryId last)
     {
         lock (_gate)
@@ -62,7 +62,10 @@ internal sealed class CheckpointStore
         }
     }
 
-    /// <summary>Stores a root whose segments are durable, and returns the size of the whole checkpoint.</summary>
+    /// <summary>
+    /// Writes a checkpoint's root (its snapshot file), and returns the size of the whole checkpoint. The segments that
+    /// the root lists must already be durable.
+    /// </summary>
     /// <exception cref="DiskFullException">There is no space for it.</exception>
     /// <exception cref="DamageException">The disk has not stored what was written.</exception>
     public long Save(SnapshotMetadata metadata, CheckpointRoot root)
@@ -86,7 +89,7 @@ internal sealed class CheckpointStore
         Interlocked.Increment(ref _changes);
     }
 
-    /// <summary>Advances time by one tick.</summary>
+    /// <summary>Counts down the pause between two steps of garbage deletion by one tick.</summary>
     public void Tick() => _pauseTicks = Math.Max(0, _pauseTicks - 1);
 
     /// <summary>Deletes a segment that is no longer needed. Returns false if there was nothing to do.</summary>
@@ -107,7 +110,8 @@ internal sealed class CheckpointStore
                 _pauseTicks = 1;
                 if (!isPaced || !Segments.TryShorten(id, FreedBytesPerTick))
                 {
-                    // A linked WAL file is freed all at once, so pause for as long as freeing it in parts would take.
+                    // If the segment keeps data in a linked WAL file, deleting it frees that file all at once. To keep
+                    // the average rate, pause for as long as freeing a segment in parts would take.
                     _pauseTicks += isPaced && Segments.IsLinked(id) ? StateOptions.SegmentBytes / FreedBytesPerTick : 0;
                     Segments.Delete(_garbage.Dequeue());
                 }
@@ -155,8 +159,8 @@ internal sealed class CheckpointStore
         }
         catch (Exception fault) when (fault is StateFormatException or DamageException { MayPass: false })
         {
-            // A damaged root can never be loaded, so it keeps no segments. If it is the newest, its segments are still
-            // safe from deletion, because the running state has them open.
+            // A damaged snapshot file can never be loaded, so it protects no segments from deletion. If it is the
+            // newest one, its segments are still safe, because the running state machine has them open.
             return [];
         }
     }

@@ -2,11 +2,12 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node;
 
-/// <summary>The damage that is known in one open segment file. Any thread may call.</summary>
+/// <summary>Tracks the known damage in one open segment file. Thread-safe.</summary>
 /// <remarks>Nothing here is persisted. After a restart, reads and the scrubber find the damage again.</remarks>
 internal sealed class SegmentFaults(ulong id, string path)
 {
-    // How many damaged values are recorded before the repairer scans the file and finds the rest. This bounds memory.
+    // The maximum number of damaged values recorded before the repairer starts to scan the file. The limit bounds
+    // memory use; the scan finds the remaining ones.
     private const int ValuesBeforeScanMax = 64;
 
     private readonly Lock _gate = new();
@@ -37,8 +38,8 @@ internal sealed class SegmentFaults(ulong id, string path)
     }
 
     /// <summary>
-    /// The worst known damage. A value without an intact copy normally prevents rewriting the file. The exception is
-    /// when the index is damaged too, which requires a rewrite, and no member has the value.
+    /// The worst known damage. A damaged value without an intact copy ranks worst, because it prevents rewriting the
+    /// file. If the index is damaged too, the file must be rewritten, so values that no member has are ignored.
     /// </summary>
     public SegmentDamage Damage
     {
@@ -62,7 +63,7 @@ internal sealed class SegmentFaults(ulong id, string path)
         }
     }
 
-    /// <summary>Records a damaged value, and returns whether it is the first.</summary>
+    /// <summary>Records a damaged value. Returns true if it is the first one found in this file.</summary>
     public bool AddValue(int offset, DamagedValue value)
     {
         lock (_gate)
@@ -73,7 +74,7 @@ internal sealed class SegmentFaults(ulong id, string path)
         }
     }
 
-    /// <summary>Records that the index is damaged, and returns whether that is new.</summary>
+    /// <summary>Records that the file's index is damaged. Returns false if that was already known.</summary>
     public bool AddIndex()
     {
         lock (_gate)
@@ -85,7 +86,7 @@ internal sealed class SegmentFaults(ulong id, string path)
         }
     }
 
-    /// <summary>The repairer begins to verify all values of the file.</summary>
+    /// <summary>Records that the repairer has started to verify all values of the file.</summary>
     public void BeginScan()
     {
         lock (_gate)
@@ -94,7 +95,7 @@ internal sealed class SegmentFaults(ulong id, string path)
         }
     }
 
-    /// <summary>The repairer has verified all values of the file.</summary>
+    /// <summary>Records that the repairer has verified all values of the file.</summary>
     public void EndScan()
     {
         lock (_gate)

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Storage;
 
-/// <summary>Operating systems that differ in their rules.</summary>
+/// <summary>The operating system families that have different rules for file names.</summary>
 public enum SystemKind
 {
     /// <summary>Linux and other Unixes.</summary>
@@ -60,14 +60,14 @@ public static class PathRules
         return system == SystemKind.Windows ? WindowsNameFault(name) : null;
     }
 
-    /// <summary>Whether two names are those of one file on this system (its default file system).</summary>
+    /// <summary>Whether two names refer to the same file on the given system's default file system.</summary>
     public static bool SameName(SystemKind system, string left, string right) =>
         string.Equals(
             left, right, system == SystemKind.Unix ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
-    /// The name of the data directory of a member, <c>NAME.quorate</c>. Characters that a name may not hold are
-    /// written as <c>%</c> and two hexadecimal digits for each byte, and so is <c>%</c>.
+    /// The name of a member's data directory, <c>NAME.quorate</c>. Characters that are invalid in a file name, and
+    /// <c>%</c> itself, are percent-encoded.
     /// </summary>
     public static string DataDirectoryName(SystemKind system, string memberName)
     {

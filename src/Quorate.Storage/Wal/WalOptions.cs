@@ -22,7 +22,9 @@ public sealed class WalOptions
     /// <summary>The number of preallocated segments. Default 2.</summary>
     public int SegmentsAhead { get; init; } = 2;
 
-    /// <summary>Bytes zeroed by one step of <see cref="Wal.PumpBackground"/>. Default 256 KiB.</summary>
+    /// <summary>
+    /// How many bytes of a new segment each step of <see cref="Wal.PumpBackground"/> fills with zeros. Default 256 KiB.
+    /// </summary>
     public int ZeroBytesPerStep { get; init; } = 256 * 1024;
 
     /// <summary>The maximum number of trimmed segments kept for recycling. Any others are deleted. Default 2.</summary>

@@ -64,7 +64,8 @@ internal sealed class Reloading<T>
         }
     }
 
-    // Platforms differ in what they throw for a file that they cannot use, and a reload must never stop the node.
+    // Converts the platform-specific exceptions for an unusable file to IOException. Get catches that type, so a failed
+    // reload does not stop the node.
     private T Load(TlsFile[] files)
     {
         try

@@ -31,7 +31,7 @@ public sealed class SystemdProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Linux)]
-    public void A_missing_notification_socket_is_a_warning()
+    public void A_warning_is_logged_if_the_systemd_notification_socket_is_missing()
     {
         using var node = ServeFirstMember();
 

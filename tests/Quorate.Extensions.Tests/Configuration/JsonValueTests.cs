@@ -27,7 +27,7 @@ public sealed class JsonValueTests
     [InlineData("""{"Port": 1, "port": 2}""")]
     [InlineData("""{"A:B": 1, "A": {"B": 2}}""")]
     [InlineData("// comment\n{\"Port\": ")]
-    public void A_value_that_is_invalid_in_a_file_is_rejected(string json) => Assert.Throws(
+    public void Json_that_would_be_invalid_in_appsettings_json_is_rejected(string json) => Assert.Throws(
         Record.Exception(() => ReadAsFile(json)).GetType(), () => ConfigurationValueParsers.Json("Key", json));
 
     [Theory]

@@ -3,7 +3,7 @@ using Quorate.Server.Transport.Http2;
 
 namespace Quorate.Fuzz.Http2;
 
-/// <summary>What the server sent on one connection. Output that is not valid HTTP/2 is a finding.</summary>
+/// <summary>What the server sent on one connection. Output that is not valid HTTP/2 fails the fuzz test.</summary>
 internal sealed class ServerOutput
 {
     private readonly HeaderDecoder _decoder = new();
@@ -27,7 +27,7 @@ internal sealed class ServerOutput
     /// <summary>The bodies of all streams.</summary>
     public List<byte> Data { get; } = [];
 
-    /// <summary>The error code of its GOAWAY frame.</summary>
+    /// <summary>The error code in the server's GOAWAY frame.</summary>
     public Http2Error Error { get; private set; }
 
     private void Add(in Frame frame)

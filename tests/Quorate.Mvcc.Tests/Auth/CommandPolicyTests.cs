@@ -92,7 +92,7 @@ public sealed class CommandPolicyTests : IDisposable
     [Theory]
     [InlineData(UserIds.Level - 1, ApplyError.PermissionDenied)]
     [InlineData(UserIds.Level, ApplyError.None)]
-    public void Reusing_a_transaction_id_keeps_the_reservation_of_another_user(uint level, ApplyError expected)
+    public void Reusing_another_users_transaction_id_cannot_release_their_keys(uint level, ApplyError expected)
     {
         using var store = NewSecuredStore(level, Allow(KeyAccess.Write, "w", "x"));
         store.Administer(Claim(9, Span("other")));
@@ -200,7 +200,7 @@ public sealed class CommandPolicyTests : IDisposable
     }
 
     [Fact]
-    public void View_of_uncommitted_entries_checks_permissions_on_all_keys_of_a_lease()
+    public void View_of_uncommitted_entries_omits_a_put_whose_lease_has_a_key_the_user_may_not_write()
     {
         using var before = _store.State.OpenView();
         var head = new CommandHead("alice", before.Auth.Revision);

@@ -126,7 +126,7 @@ public sealed class DamageTests
     [Theory]
     [InlineData("identity")]
     [InlineData("peers")]
-    public void Flipped_byte_in_a_small_file_is_reported_and_does_no_harm(string name)
+    public void Flipped_byte_in_the_identity_or_peers_file_is_reported_as_damage_and_loses_no_data(string name)
     {
         using var cluster = TestCluster.OfList(3);
         cluster.Write(cluster.UntilLed(), "before");
@@ -234,7 +234,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void Lone_member_with_a_damaged_log_is_left_as_it_is()
+    public void Lone_member_with_a_damaged_log_fails_to_start_and_leaves_its_files_in_place()
     {
         using var cluster = TestCluster.OfList(1);
         var node = cluster.UntilLed();

@@ -19,7 +19,7 @@ public sealed class ClusterClockTests
     [InlineData(2, -Day)]
     [InlineData(3, Day)]
     [InlineData(3, -Day)]
-    public void One_clock_that_jumps_has_no_effect_and_is_logged_once(int running, long jumpMs)
+    public void Jump_of_one_clock_leaves_cluster_time_unchanged_and_logs_one_warning(int running, long jumpMs)
     {
         Start(new long[running]);
 
@@ -74,7 +74,7 @@ public sealed class ClusterClockTests
     }
 
     [Fact]
-    public void Sole_voter_follows_its_own_clock_and_learners_do_not_count()
+    public void Sole_voter_follows_its_own_clock_and_ignores_the_clocks_of_learners()
     {
         _config = Voters(1);
         Start(0, Day, Day);
@@ -132,7 +132,8 @@ public sealed class ClusterClockTests
     private static ClusterConfig Voters(int count) =>
         new(Enumerable.Range(1, count).Select(static id => new NodeId((ulong)id)));
 
-    // Three ticks are enough for the handshakes, but not for a periodic report.
+    // Starts one member for each clock error, then runs three ticks: enough for the handshakes, but too few for a
+    // periodic clock report.
     private void Start(params long[] errorsMs)
     {
         _machines.AddRange(errorsMs.Select((errorMs, at) => new Machine(this, (ulong)at + 1, errorMs)));

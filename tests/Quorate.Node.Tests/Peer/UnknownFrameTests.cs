@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>An older member responds to an unknown frame from a newer one and keeps the link.</summary>
+/// <summary>An older member rejects an unknown frame from a newer member without closing the connection.</summary>
 public sealed class UnknownFrameTests
 {
     private readonly MemoryNetwork _network = new();

@@ -241,7 +241,7 @@ internal sealed class Scenario
         }
     }
 
-    // Only the election scenarios print an election. The others start with a leader.
+    // Elects the member and discards the output, for scenarios that need a leader but do not test elections.
     private void Elect(TestMember member, string settling)
     {
         while (member.Core!.Status().Role == RaftRole.Follower)
@@ -264,7 +264,7 @@ internal sealed class Scenario
         }
     }
 
-    // Delivers the next forward as if the member's queue were full.
+    // Makes the member reject the next batch of proposals forwarded to it, as if its queue were full.
     private void RefuseForward(TestMember member)
     {
         var forward = _pool.OfType<Message.ForwardedProposals>().First(one => one.To == member.Id);
@@ -359,7 +359,7 @@ internal sealed class Scenario
 
     private void Move(string verb, string[] words)
     {
-        // Delivers until the network is idle or, with a filter, only the messages that are queued now.
+        // A plain "deliver" repeats until no messages are left. Any other command handles only those queued now.
         var isWhole = words.Length == 0 && verb == "deliver";
         do
         {

@@ -17,7 +17,7 @@ public sealed class StartupTests : IDisposable
         Uri[] urls = [new(node.ClientUrl), new($"http://{node.PeerAddress}")];
         var seen = new List<(bool HasDirectory, bool AreOpen)>();
 
-        // The member asks for its logger when it begins to open the directory.
+        // Probe the ports whenever a logger is created. The member creates one as it starts to open the directory.
         node.Loggers = new ProbingLoggers(
             () => seen.Add((Directory.Exists(node.MemberOptions.DataDirectory), urls.All(Accepts))));
         await node.StartAsync();
@@ -26,7 +26,7 @@ public sealed class StartupTests : IDisposable
     }
 
     [Fact]
-    public async Task Ready_is_logged_once_when_the_member_is_published_and_has_a_quorum()
+    public async Task Ready_is_logged_once_after_the_member_has_published_its_urls_and_has_a_quorum()
     {
         var nodes = RunningNode.Cluster(_directory.Path, "n1", "n2");
         await using RunningNode first = nodes[0], second = nodes[1];

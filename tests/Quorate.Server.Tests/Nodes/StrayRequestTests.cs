@@ -4,7 +4,10 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>Requests that broke the systems whose APIs Quorate supports must not harm real nodes.</summary>
+/// <summary>
+/// Quorate emulates the APIs of other stores, such as raftdb. These tests send requests that broke those stores, and
+/// check that real Quorate nodes are unharmed.
+/// </summary>
 [Collection("real nodes")]
 public sealed class StrayRequestTests : IAsyncLifetime
 {
@@ -144,7 +147,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     [InlineData("\"clientIds\":[\"2\",\"3\"]", "\"clientIds\":[\"2\",\"2\"]", "duplicate")]
     [InlineData("\"leaderId\":\"1\"", "\"leaderId\":\"2\"", "duplicate")]
     [InlineData("\"leaderRaftAddr\":\"", "\"leaderRaftAddr\":\"CLOSED\",\"x\":\"", "leaderRaftAddr")]
-    public async Task Inconsistent_setup_changes_nothing(string right, string wrong, string words)
+    public async Task Inconsistent_setup_is_rejected_and_forms_no_cluster(string right, string wrong, string words)
     {
         var nodes = await StartLoneAsync(Compat.Raftdb, "node1", "node2", "node3");
 
@@ -190,7 +193,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
         return nodes;
     }
 
-    // Three lone nodes, two of which join the first and vote.
+    // Starts three standalone nodes, joins the last two to the first, and waits until all are voters.
     private async Task<(RunningNode First, RunningNode Second, RunningNode Third)> JoinedAsync(Compat compat)
     {
         var nodes = await StartLoneAsync(compat, "n1", "n2", "n3");

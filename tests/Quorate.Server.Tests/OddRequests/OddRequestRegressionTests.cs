@@ -30,7 +30,8 @@ public sealed class OddRequestRegressionTests
         client.Shutdown(SocketShutdown.Send);
         await TcpParts.WhenEndedAsync(client);
 
-        // Restart the node before checking for faults, because a shutdown waits until every connection has ended.
+        // Restart the node before checking for faults. Shutdown waits for every connection to end, so any exception
+        // from the abandoned call has occurred by then.
         await node.Running.PostAsync("/key?wait=1m", """{"b":"1"}""");
         await node.StartAsync();
         cluster.AssertNoFault();

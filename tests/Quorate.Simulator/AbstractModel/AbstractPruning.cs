@@ -25,7 +25,8 @@ internal static class AbstractPruning
             return true;
         }
 
-        // A candidate or leader has persisted its term, so it never campaigns again in that term.
+        // A vote or acknowledgement has no effect once its receiver is no longer that term's candidate or leader. The
+        // receiver has persisted the term, so it can never campaign in it again.
         return message.Kind switch
         {
             AbstractMessage.Vote => receiver.Role != AbstractNode.Candidate || receiver.Term != message.Term

@@ -30,8 +30,9 @@ internal sealed partial class ClusterChecker
         switch (sent.Message)
         {
             case Message.VoteResponse { Granted: true } given:
-                // One write may cover both a vote and a later term. The disk then shows only the later term, which also
-                // rules out another vote in the earlier one.
+                // Record the vote from the message, because it may never appear on disk: if one write covers both the
+                // vote and a later term, only that term is stored. This is safe, since the later term also rules out
+                // another vote in the earlier one.
                 NoteVote(node, new HardState(given.Term, given.To));
                 break;
             case Message.HeartbeatResponse response:

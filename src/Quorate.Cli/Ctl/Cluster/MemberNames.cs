@@ -23,7 +23,10 @@ internal static class MemberNames
     {
         public MemberDetails? Find(string id) => list.Members.FirstOrDefault(member => member.Id == id);
 
-        /// <summary>Tries names first, since a name may look like an ID. An ID may have the log's "n" prefix.</summary>
+        /// <summary>
+        /// Finds a member by name or ID. Names are tried first, since a name may look like an ID. An ID may start with
+        /// "n", as it does in log messages.
+        /// </summary>
         public MemberDetails? FindNamed(string nameOrId) =>
             list.Members.FirstOrDefault(member => member.Name == nameOrId && nameOrId.Length > 0)
             ?? (NodeId.TryParse(nameOrId, out var id)

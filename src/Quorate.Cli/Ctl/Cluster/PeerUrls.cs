@@ -6,7 +6,7 @@ namespace Quorate.Cli.Ctl.Cluster;
 /// <summary>Parses and formats peer addresses on the command line.</summary>
 internal static class PeerUrls
 {
-    /// <summary>The default port in Permazen's how-to.</summary>
+    /// <summary>The port for a peer address that has none. It matches the default in Permazen's how-to guide.</summary>
     private const int UsualPort = 9660;
 
     /// <summary>Creates the <c>--peer-urls</c> option.</summary>

@@ -45,7 +45,8 @@ internal sealed class ImportCommand
                 "--prune without --prefix deletes every key that is not in the file; add --all if you mean that");
         }
 
-        // The parser reads "--prefix $EMPTY --dry-run" as a prefix, which would turn a dry run into an import.
+        // In "--prefix $EMPTY --dry-run", the parser takes "--dry-run" as the prefix. Reject that, because the intended
+        // dry run would be a real import.
         if (parsed.GetValue(_prefix) is ['-', '-', ..] flag)
         {
             throw CommandException.Usage($"--prefix needs a value, but is followed by {TablePrinter.Printable(flag)}");

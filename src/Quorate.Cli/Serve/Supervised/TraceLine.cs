@@ -9,7 +9,10 @@ namespace Quorate.Cli.Serve.Supervised;
 /// <param name="Node">The node's name.</param>
 internal sealed record TraceLine(string Node)
 {
-    /// <summary>Milliseconds since the Unix epoch. All nodes share the machine's clock, which orders them.</summary>
+    /// <summary>
+    /// Milliseconds since the Unix epoch. All nodes run on one machine, so their trace lines can be ordered by this
+    /// time.
+    /// </summary>
     public static double Now => (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds;
 
     public double At { get; init; } = Now;

@@ -11,7 +11,7 @@ namespace Quorate.Server.Api.Http;
 /// <param name="how">The output format of keys and values.</param>
 /// <param name="query">The range to read.</param>
 /// <param name="bytesMax">The size at which the whole response is cut off.</param>
-/// <param name="memory">Where pieces are reserved; null for no limit.</param>
+/// <param name="memory">The memory reservation that covers the current piece; null for no limit.</param>
 internal sealed class RangeBody(
     AnswerBuffer buffer, KeyQuery how, RangeQuery query, long bytesMax, MemoryReservation? memory = null) : IRangeSink
 {
@@ -20,7 +20,8 @@ internal sealed class RangeBody(
 
     private const int PieceBytes = 64 * 1024;
 
-    // Unless the range is sorted by key, each piece scans the whole range, so pieces are larger.
+    // The size of each piece of a response that is sorted by something other than the key. It is larger than usual,
+    // because building each such piece scans the whole range.
     private const int SortedPieceBytes = 2 * 1024 * 1024;
 
     private readonly int _pieceBytes = query.OrderBy == SortTarget.Key ? PieceBytes : SortedPieceBytes;
@@ -35,7 +36,7 @@ internal sealed class RangeBody(
     /// <summary>Why the next key cannot be written, or null.</summary>
     public ApiError? Fault { get; private set; }
 
-    /// <summary>Whether the current piece has a key.</summary>
+    /// <summary>Whether a key has been written since the previous piece of the response was sent.</summary>
     public bool HasPiece { get; private set; }
 
     /// <summary>
@@ -43,7 +44,7 @@ internal sealed class RangeBody(
     /// </summary>
     public long NeededBytes { get; private set; }
 
-    /// <summary>Starts a new piece after the previous one was sent.</summary>
+    /// <summary>Starts the next piece of the response, after the previous piece was sent.</summary>
     public void BeginPiece() => (_sentBytes, HasPiece) = (buffer.Length, false);
 
     /// <inheritdoc/>

@@ -4,8 +4,8 @@ using Quorate.Node;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Paged reads for a person who is exploring the store. Any user may make them: they omit the keys that the user may
-/// not read, from names and counts alike. Each call reads one view, as an expensive read.
+/// Paged reads for browsing the store. They are open to any user, but listings and counts omit the keys that the user
+/// may not read. Each call reads one consistent view of the store, and is scheduled as an expensive read.
 /// </summary>
 /// <param name="member">Reports the remaining time to live of leases.</param>
 /// <param name="kv">Opens views.</param>
@@ -16,7 +16,8 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
         ReadAsync(Privilege.AnyUser, options, (view, user) => FolderListing.Read(view, user.Readable, query));
 
     /// <summary>
-    /// Finds the keys under a prefix that contain a text, ignoring case. More pages may follow an empty page.
+    /// Finds the keys under a prefix that contain the search text, ignoring case. An empty page does not always mean
+    /// that the search has finished.
     /// </summary>
     public ValueTask<Outcome<KeyPage>> SearchAsync(PageQuery query, KeySearch search, CallOptions options) =>
         ReadAsync(Privilege.AnyUser, options, (view, user) => search.Read(view, user.Readable, query));

@@ -5,7 +5,9 @@ namespace Quorate.Server.Services;
 /// <summary>The errors of transactions, compaction pins, key reservations and request ids.</summary>
 internal static class TransactionFailures
 {
-    /// <summary>The uncommitted entries that a transaction has read cannot be shown to be committed.</summary>
+    /// <summary>
+    /// The transaction read from uncommitted log entries, and a new leader may have replaced those entries.
+    /// </summary>
     public static Failure BasisLost { get; } = new(
         FailureCode.BasisLost,
         "the leader changed, and the data that this transaction read may never be committed; retry the transaction");

@@ -31,7 +31,7 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>The fast-path handler to try once the request is complete; null if the body is streamed.</summary>
     public IDirectMethod? Direct { get; set; }
 
-    /// <summary>The body that has been buffered for <see cref="Direct"/>.</summary>
+    /// <summary>The request body buffered so far for the fast-path handler, <see cref="Direct"/>.</summary>
     public List<byte>? Gathered { get; set; }
 
     /// <summary>Streams the body to the general handler.</summary>
@@ -43,10 +43,10 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>Whether the headers of the response were sent.</summary>
     public bool HasResponded { get; set; }
 
-    /// <summary>The bytes that the request counts toward its connection's limit.</summary>
+    /// <summary>The request's header and body bytes that count toward the connection's memory limit.</summary>
     public long Held { get; set; }
 
-    /// <summary>The bytes charged to the memory budget for the call itself.</summary>
+    /// <summary>The bytes charged to the memory budget for the call's overhead, excluding headers and body.</summary>
     public int CallCharged { get; set; }
 
     /// <summary>The memory reservation for the <see cref="Held"/> bytes, once the request body is large.</summary>
@@ -61,7 +61,7 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>The deadline of a fast-path call.</summary>
     public DateTime Deadline { get; init; } = DateTime.MaxValue;
 
-    /// <summary>Whether a handler was given the request and has not returned.</summary>
+    /// <summary>Whether a handler is still running for this request.</summary>
     public bool IsHandled { get; set; }
 
     /// <summary>The stream's send window minus the initial window size.</summary>
@@ -70,7 +70,10 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>Response bytes that are waiting for flow control or for the socket.</summary>
     public ByteChain Unsent { get; } = new();
 
-    /// <summary>What was last recorded for this stream in the connection's send backlog.</summary>
+    /// <summary>
+    /// This stream's share of the connection's send backlog at the last update: its unsent bytes, and whether the
+    /// response was complete.
+    /// </summary>
     public (long Bytes, bool IsWhole) Counted { get; set; }
 
     /// <summary>The trailer block: null while more data may follow, and empty to end without trailers.</summary>
