@@ -36,10 +36,10 @@ public enum ApplyError : byte
     /// <summary>The revision that the transaction read is compacted, so conflicts cannot be detected.</summary>
     BaseCompacted = 10,
 
-    /// <summary>A condition of a commit does not hold.</summary>
+    /// <summary>A condition that a transaction attached to its commit is false.</summary>
     ConditionFailed = 11,
 
-    /// <summary>The value of a key to adjust is not an 8-byte counter.</summary>
+    /// <summary>The command increments or decrements a key whose value is not an 8-byte counter.</summary>
     NotACounter = 12,
 
     /// <summary>The request id belongs to another command.</summary>
@@ -51,7 +51,7 @@ public enum ApplyError : byte
     /// <summary>A transaction has pinned a revision that the compaction would discard.</summary>
     Pinned = 15,
 
-    /// <summary>The maximum number of pins or reservations is reached.</summary>
+    /// <summary>Transactions already hold the maximum number of compaction pins or key reservations.</summary>
     TooManyClaims = 16,
 
     /// <summary>

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>What a committed entry carries. The numbers are those of the log.</summary>
+/// <summary>The kind of a committed entry. The numeric values match the entry kinds in the Raft log.</summary>
 public enum CommittedKind : byte
 {
     /// <summary>An entry without a payload, which only advances the applied index.</summary>
@@ -9,6 +9,6 @@ public enum CommittedKind : byte
     /// <summary>A command encoded by <see cref="CommandCodec"/>.</summary>
     Command = 2,
 
-    /// <summary>A cluster configuration, kept as it is.</summary>
+    /// <summary>A cluster configuration, which the state machine stores unchanged.</summary>
     ConfigChange = 3,
 }

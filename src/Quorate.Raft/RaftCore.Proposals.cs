@@ -28,9 +28,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Rejects forwarded proposals for which the node had no queue space. They are still recorded, in order, for
-    /// duplicate detection: the sender is notified that they were not applied, so a later duplicate must not be
-    /// accepted.
+    /// Rejects forwarded proposals for which the node had no queue space. The sender is notified that they were not
+    /// applied, so a duplicate that arrives later must not be accepted. To detect such duplicates, the rejected
+    /// proposals are recorded in order, like accepted ones.
     /// </summary>
     public void RefuseForwards(Message.ForwardedProposals request)
     {

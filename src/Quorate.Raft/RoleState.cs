@@ -23,7 +23,7 @@ internal abstract class RoleState
         /// <summary>Whether an append was accepted since the last Ready and still needs a response.</summary>
         public bool IsAnswerDue { get; set; }
 
-        /// <summary>The index acknowledged by the latest response.</summary>
+        /// <summary>The log index that this follower acknowledged in its latest append response.</summary>
         public LogIndex Answered { get; set; }
 
         /// <summary>The log write that must be durable before the latest append response is sent.</summary>
@@ -76,7 +76,10 @@ internal abstract class RoleState
         /// <summary>Whether an acknowledgement has arrived, so that the commit index must be recomputed.</summary>
         public bool HasNewAcknowledgements { get; set; }
 
-        /// <summary>Whether a heartbeat response has arrived, which may confirm the read round.</summary>
+        /// <summary>
+        /// Whether a heartbeat response has arrived, which may complete the quorum that pending ReadIndex requests
+        /// need.
+        /// </summary>
         public bool HasNewEchoes { get; set; }
 
         /// <summary>

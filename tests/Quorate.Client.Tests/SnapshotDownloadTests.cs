@@ -9,7 +9,7 @@ public sealed class SnapshotDownloadTests : IDisposable
     private readonly string _path = Path.GetTempFileName();
 
     [Fact]
-    public async Task File_is_flushed_and_a_failed_sync_is_reported()
+    public async Task Saving_a_snapshot_flushes_the_file_and_throws_if_fsync_fails()
     {
         await using var nodes = new CalmNodes();
         var node = await nodes.StartFirstAsync();

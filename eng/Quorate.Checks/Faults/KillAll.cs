@@ -52,7 +52,7 @@ internal sealed class KillAll(CheckContext context) : ICheck
         Console.WriteLine($"started, {leader.Name} leads after {clock.Elapsed.TotalSeconds:F1} s");
     }
 
-    // Writes until enough is acknowledged, then kills all three while writes are under way.
+    // Writes until the target number of writes is acknowledged, then kills all three nodes with writes in flight.
     private async Task RoundAsync(int round)
     {
         var writers = new Writers(_cluster, _connections, $"round{round}") { ValueBytes = _valueBytes };

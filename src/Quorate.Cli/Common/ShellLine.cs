@@ -26,7 +26,7 @@ internal static class ShellLine
             return $"\"{TerminalText.Escape(word).Replace("\"", "\"\"")}\"";
         }
 
-        // $'...' is the only quoting in which a control character can be both visible and exact.
+        // Only $'...' quoting can show a control character as a printable escape that the shell converts back.
         return word.Any(TerminalText.IsUnsafe)
             ? $"$'{string.Concat(word.EnumerateRunes().Select(Escaped))}'"
             : $"'{word.Replace("'", "'\\''")}'";

@@ -60,7 +60,7 @@ internal sealed class StatusPoller : IDisposable
             }
             catch (QuorateException)
             {
-                // The node is down or still starting, which the table shows.
+                // The node is down or still starting. The status table shows that, so no error is printed.
                 return null;
             }
         }

@@ -122,7 +122,8 @@ internal sealed class AdminClient(HttpCalls http, QuorateClientOptions options) 
             cancellationToken);
     }
 
-    // EscapeDataString keeps dots, but "." and ".." are names here, not path segments.
+    // Escapes dots too, which EscapeDataString does not. Otherwise a member named "." or ".." would be treated as a
+    // relative path.
     private static string PathOf(string nameOrId)
     {
         ArgumentException.ThrowIfNullOrEmpty(nameOrId);

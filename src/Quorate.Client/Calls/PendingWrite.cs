@@ -74,7 +74,8 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
             && (reason != QuorateErrorReason.Unauthenticated || endpoint.Session is null))
         {
             // The check for write id support was rejected, perhaps by a proxy that allows only etcd's methods. Send the
-            // write without an id. If the cause is on the client's side, the write fails too and reports it.
+            // write without an id. If a client-side problem made the check fail, the write fails for the same reason,
+            // so the caller still sees the error.
             return null;
         }
     }

@@ -23,9 +23,12 @@ internal sealed class Hold : IHeldLock, ILeadership
 
     /// <summary>Creates a hold. It is added to the client's table later, when it joins the queue.</summary>
     /// <param name="ticket">Reads and writes the caller's key.</param>
-    /// <param name="ownLease">The lease, unless it is shared. Revoking it also undoes an unconfirmed put.</param>
+    /// <param name="ownLease">
+    /// The lease, if only this hold uses it; otherwise null. Revoking it removes the key even if the outcome of the
+    /// key's put is unknown.
+    /// </param>
     /// <param name="leaseLost">Set when the key's lease is lost.</param>
-    /// <param name="leases">Retries the release.</param>
+    /// <param name="leases">The lease client, which retries a failed release.</param>
     /// <param name="table">The table of all the client's holds.</param>
     public Hold(Ticket ticket, IKeptLease? ownLease, CancellationSignal leaseLost, ILeaseClient leases, HoldTable table)
     {
@@ -79,7 +82,10 @@ internal sealed class Hold : IHeldLock, ILeadership
     /// <inheritdoc/>
     public CancellationToken Lost => Signal.Token;
 
-    /// <summary>Returns the signal for a hold's <see cref="Lost"/> token, even for a custom implementation.</summary>
+    /// <summary>
+    /// Returns the signal for a hold's <see cref="Lost"/> token. For any other implementation of <c>IHold</c>, it wraps
+    /// that token in a signal.
+    /// </summary>
     public static CancellationSignal SignalOf(IHold hold) =>
         (hold as Hold)?.Signal ?? CancellationSignal.Adapt(hold, hold.Lost);
 
@@ -172,7 +178,8 @@ internal sealed class Hold : IHeldLock, ILeadership
 
     private async Task RemoveKeyAsync(CancellationToken cancellationToken)
     {
-        // The holder is notified before another client can acquire the lock.
+        // Wait until the holder has been notified through its Lost token, because removing the key lets another client
+        // acquire the lock.
         await _notified.WaitAsync(cancellationToken).ConfigureAwait(false);
         if (_ownLease is null)
         {

@@ -52,7 +52,7 @@ internal static class UserIds
     private static bool Applies(WriteBatch batch, ReadOnlySpan<byte> principal) =>
         !principal.IsEmpty && batch.FeatureLevel >= Level && batch.Tables.Auth.IsEnabled;
 
-    // The result is never 0, which means "no transaction".
+    // Never returns 0, because a transaction id of 0 means "no transaction".
     private static ulong Scope(ReadOnlySpan<byte> principal, ulong id) => Math.Max(1, (ulong)Hash(principal, id));
 
     // The hash must be cryptographic, because users choose their ids and could otherwise forge a collision.

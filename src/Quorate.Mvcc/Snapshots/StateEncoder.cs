@@ -3,11 +3,11 @@ using System.Buffers;
 namespace Quorate.Mvcc;
 
 /// <summary>Encodes a whole state in bounded steps; see docs/format/state.md.</summary>
-/// <param name="meta">Its fields.</param>
-/// <param name="tables">Its tables, apart from the keys.</param>
+/// <param name="meta">The state's metadata, such as its feature level.</param>
+/// <param name="tables">The replicated tables, apart from the key table.</param>
 /// <param name="versions">
-/// Writes about the given number of bytes of versions, and returns whether there may be more. Null leaves the key table
-/// empty.
+/// Writes the next key versions, up to roughly the given number of bytes, and returns whether there may be more. If
+/// null, the key table is left empty.
 /// </param>
 internal sealed class StateEncoder(
     MetaRow meta, ReplicatedTables tables, Func<StateWriter, IBufferWriter<byte>, int, bool>? versions)
@@ -55,7 +55,8 @@ internal sealed class StateEncoder(
         }
     }
 
-    // Skips tables above the cluster's feature level, which no node has yet. Returns whether there is more to write.
+    // Returns whether there is more to write. A table that needs a higher feature level than the cluster's is skipped,
+    // because no node uses it yet.
     private bool WriteTables(IBufferWriter<byte> target, int bytesMax)
     {
         var written = 0;

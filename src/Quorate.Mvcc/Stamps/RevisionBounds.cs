@@ -13,8 +13,8 @@ internal readonly record struct RevisionBounds(long AtOrBefore, long After, long
     public bool IsKnown => AtOrBefore > 0;
 
     /// <summary>
-    /// Finds the revisions around a time. Revisions without a timestamp precede all others. The caller must keep
-    /// <paramref name="root"/> pinned.
+    /// Finds the revisions just before and after a time. Revisions without a timestamp precede all others. The caller
+    /// must keep the store version <paramref name="root"/> pinned, so that its records are not freed.
     /// </summary>
     public static unsafe RevisionBounds Find(StoreRoot root, long unixMs)
     {
@@ -38,7 +38,8 @@ internal readonly record struct RevisionBounds(long AtOrBefore, long After, long
             }
         }
 
-        // Two revisions have no record to find: that of the empty store, and one that --bump-revision jumped to.
+        // The search cannot find the empty store's revision, or one that --bump-revision jumped to, because neither has
+        // a record. So before the first write and from the last write on, use the revision just before After.
         return found.After == Revision.Empty.Next.Value || (root.LastStampMs > 0 && unixMs >= root.LastStampMs)
             ? found with { AtOrBefore = found.After - 1 }
             : found;

@@ -54,7 +54,9 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         _ => throw new InvariantViolationException($"every change is judged, {change} too"),
     };
 
-    /// <summary>Plans the change for an announced member that has responded for the first time.</summary>
+    /// <summary>
+    /// Plans the change for an announced member (one that was added before it started) when its node first responds.
+    /// </summary>
     /// <param name="announced">The announced member, with any newly requested settings.</param>
     /// <param name="found">The node that responded.</param>
     /// <param name="name">The name to give it; empty to keep its current name.</param>
@@ -86,7 +88,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         {
             if (member is { IsAnnounced: false } && member.Directory == UInt128.Zero)
             {
-                // Wait until all ids are known, so that one entry is enough.
+                // Plan nothing until all missing directory ids are known, so that one log entry records them all.
                 if (known(member.Id) is not { } directory)
                 {
                     return null;
@@ -307,7 +309,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     private static ChangePlan UrlTaken(MemberInfo other) =>
         Refuse(ChangeRefusal.UrlTaken, $"the peer URL is already used by {other}");
 
-    // An announced member has no name yet.
+    // Falls back to the id, because a member that was added but has not started has no name yet.
     private static string NameOf(MemberInfo member) => member.Name.Length > 0 ? member.Name : $"{member.Id}";
 
     private static bool SharesUrl(MemberInfo member, IReadOnlyList<string> urls) =>

@@ -6,17 +6,21 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Starts a new cluster from an existing state, as a snapshot whose last entry lists the new members.
+/// Bootstraps a new cluster from an existing state. The state is saved as a snapshot whose last applied entry is a
+/// configuration with the new members.
 /// </summary>
 internal static class SnapshotStart
 {
     private const int StepBytes = 1024 * 1024;
 
-    /// <summary>Applies the configuration as the given entry, and returns what a data directory begins with.</summary>
+    /// <summary>
+    /// Applies the new configuration to the state as log entry <paramref name="entry"/>, and returns the initial
+    /// contents of the new data directory.
+    /// </summary>
     /// <param name="machine">The state.</param>
     /// <param name="entry">The id of the configuration entry.</param>
     /// <param name="config">The new members.</param>
-    /// <param name="note">The note of a recovery, or null.</param>
+    /// <param name="note">The record of a quorum recovery, kept for operators; otherwise null.</param>
     /// <param name="values">The backup that holds the values, if the state was loaded without them.</param>
     public static DirectoryStart Of(
         StateMachine machine, EntryId entry, ClusterConfig config, RecoveryNote? note, StateImport? values = null)

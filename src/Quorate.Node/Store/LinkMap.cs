@@ -4,8 +4,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Lists the byte ranges of a segment that are stored in its linked WAL file. The segment's own file holds the other
-/// bytes, without gaps. See docs/format/segment.md.
+/// A segment can reuse values that are already in a WAL file, through a hard link to that file or a copy of it (the
+/// "linked file"). This map lists the byte ranges of the segment that are stored there. The segment's own file holds
+/// the other bytes, without gaps. See docs/format/segment.md.
 /// </summary>
 /// <param name="fileBytes">The disk space that the linked file takes.</param>
 internal sealed class LinkMap(int fileBytes)

@@ -7,8 +7,9 @@ internal static class BlockingReads
     private static bool _isForbidden;
 
     /// <summary>
-    /// Whether every blocking read in a <see cref="Burst"/> or in one of the loops fails. Tests turn this on. It is
-    /// off otherwise, because an application that embeds a member may read a view in an inline continuation.
+    /// Whether a read that would wait for the disk always throws in the node loop, on the watch thread, and while a
+    /// thread handles an I/O event (a <see cref="Burst"/>). Only tests turn this on, because an application that embeds
+    /// a member may read the store in a continuation that runs inline on one of those threads.
     /// </summary>
     public static bool IsStrict { get; set; }
 
@@ -23,7 +24,7 @@ internal static class BlockingReads
     /// <summary>Marks an iteration of a loop that must never wait for the disk; see <see cref="IsStrict"/>.</summary>
     public static Scope ForbidIfStrict() => new(forbids: IsStrict);
 
-    /// <summary>Restores the previous rule when it is disposed.</summary>
+    /// <summary>When disposed, restores whether blocking reads were forbidden on this thread.</summary>
     public readonly ref struct Scope : IDisposable
     {
         private readonly bool _wasForbidden = _isForbidden;
@@ -36,6 +37,8 @@ internal static class BlockingReads
     }
 }
 
-/// <summary>A read would have waited for the disk where that is forbidden. It can be repeated elsewhere.</summary>
+/// <summary>
+/// A read would have waited for the disk on a thread that must not block. It can be retried on another thread.
+/// </summary>
 internal sealed class BlockingReadException()
     : InvalidOperationException($"Thread \"{Thread.CurrentThread.Name}\" must not wait for the disk.");

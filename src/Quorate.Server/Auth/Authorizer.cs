@@ -172,8 +172,8 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         ReferenceEquals(caller, Caller.Node) ? UserPermissions.System
         : FindUser(caller, table)?.Resolve(table.Roles) ?? UserPermissions.None;
 
-    // Returns null if the user was deleted, or the password has changed since the caller authenticated. Either one ends
-    // an open stream, whereas an expired token does not.
+    // Returns null if the user was deleted, or the password has changed since the caller authenticated. In both cases
+    // the caller's open streams are closed. Token expiry is not checked here, so it leaves them open.
     private static AuthUser? FindUser(Caller caller, AuthTable table) =>
         caller is { Error: null, User: { } name } && table.Users.Find(name) is { } user
         && user.PasswordRevision <= caller.AuthRevision
@@ -213,10 +213,11 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         }
     }
 
-    // Whether a request may be authorized now. Until the member has caught up, its auth table may predate the enabling
-    // of auth. Key requests with a token or password must wait here, so that they are not treated as anonymous; the
-    // service layer delays the other key requests. Status and join requests are admitted where possible, because
-    // restoring a quorum may need them.
+    // Whether a request may be authorized now. Until the member has caught up, its auth table may wrongly show auth as
+    // disabled.
+    // - Key requests with a token or password wait here, so that they are not treated as anonymous.
+    // - Other key requests pass here, and wait in the service layer instead.
+    // - Status and join requests are admitted where possible, because restoring a quorum may need them.
     private bool CanAdmit(Access access, bool hasSecret) => (member.CatchUp, access) switch
     {
         (CatchUp.Done, _) => true,

@@ -24,7 +24,10 @@ internal sealed class MethodStats(string fullName, MethodType type)
     /// <summary>The number of calls started.</summary>
     public long Started => Volatile.Read(ref _started);
 
-    /// <summary>The number of calls in progress. Finished calls are read first, so it is never negative.</summary>
+    /// <summary>
+    /// The number of calls in progress. The count of finished calls is read before the count of started calls, so a
+    /// concurrent call cannot make the difference negative.
+    /// </summary>
     public long UnderWay => -_byCode.Sum() + Started;
 
     public (long Messages, long Bytes) Received => _received;

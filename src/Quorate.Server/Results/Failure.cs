@@ -53,7 +53,7 @@ internal enum FailureCode
     /// <summary>The lock or election has no holder, or not the one that the caller expects.</summary>
     NotHeld,
 
-    /// <summary>A transaction with priority held the keys for as long as the caller waited.</summary>
+    /// <summary>The caller gave up waiting for keys that a transaction with priority has reserved.</summary>
     Reserved,
 
     /// <summary>The uncommitted entries that a transaction has read may have been replaced.</summary>
@@ -108,7 +108,7 @@ internal enum FailureCode
 /// <summary>Whether a failed call may have changed anything.</summary>
 internal enum Effect
 {
-    /// <summary>The call only reads.</summary>
+    /// <summary>The failure is only the result of a lookup ("not found"), so no outcome is reported.</summary>
     Asks,
 
     /// <summary>The call had no effect, and never will.</summary>
@@ -143,7 +143,8 @@ internal sealed record Failure(FailureCode Code, string Message)
     public ApplyResult? Result { get; init; }
 
     /// <summary>
-    /// If a revision cannot be undone for all keys, a key prefix within which it can still be undone.
+    /// Set if a revision cannot be undone as a whole, because part of its history is compacted or purged: a key prefix
+    /// under which its changes can still be undone.
     /// </summary>
     public byte[]? KeptPrefix { get; init; }
 

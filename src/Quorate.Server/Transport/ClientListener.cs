@@ -83,9 +83,10 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     }
 
     /// <summary>
-    /// Accepts connections before <see cref="StartAsync"/>, for health probes. Other requests wait, as they would in
-    /// the backlog. HTTP/2 connections wait without a server preface, so gRPC balancers keep using other members. TLS
-    /// therefore prefers HTTP/1.1, which probes offer and gRPC clients do not.
+    /// Accepts connections before <see cref="StartAsync"/>, to serve health probes. Other requests wait, as they would
+    /// in the listen backlog. HTTP/2 connections get no server preface yet, so gRPC balancers keep using other members.
+    /// To keep probes from waiting too, TLS negotiation prefers HTTP/1.1 during this time. Probes offer that protocol,
+    /// and gRPC clients do not.
     /// </summary>
     /// <param name="respond">Responds to an HTTP/1.1 request, or returns null to make it wait.</param>
     public Task StartEarlyAsync(Func<HttpContext, Task?> respond)
@@ -103,7 +104,9 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         return Task.WhenAll(_http2.Keys.Select(static connection => connection.DrainAsync()));
     }
 
-    /// <summary>Applies the member's availability to current and future HTTP/2 connections.</summary>
+    /// <summary>
+    /// Signals to gRPC load balancers, on current and future HTTP/2 connections, whether this member can serve calls.
+    /// </summary>
     public void SetAvailability(Availability availability)
     {
         lock (_availabilityGate)

@@ -7,7 +7,10 @@ using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Backups;
 
-/// <summary>The bucket "bucket" in memory, for faults that a real server cannot produce on demand.</summary>
+/// <summary>
+/// An in-memory S3 server with one bucket, named "bucket". It injects faults that a real server cannot produce on
+/// demand.
+/// </summary>
 internal sealed class FakeS3 : IAsyncDisposable
 {
     private const int PageItems = 2;

@@ -9,7 +9,7 @@ public sealed class ResetCommandTests : IDisposable
     private readonly MadeDirectory _made = new();
 
     [Fact]
-    public async Task Shows_the_member_and_resets_it_when_the_name_is_typed()
+    public async Task Reset_describes_the_member_and_proceeds_when_the_user_types_its_name()
     {
         var path = _made.Make(1, commit: 2, 2, 2, 3);
         var before = MadeDirectory.IdentityOf(path);
@@ -44,7 +44,7 @@ public sealed class ResetCommandTests : IDisposable
     [InlineData("yes\n")]
     [InlineData("\n")]
     [InlineData("")]
-    public async Task Changes_nothing_when_another_word_is_typed(string typed)
+    public async Task Reset_changes_nothing_if_the_confirmation_is_not_the_member_name(string typed)
     {
         var path = _made.Make(1, commit: 1, 2);
         var before = MadeDirectory.IdentityOf(path);
@@ -137,7 +137,7 @@ public sealed class ResetCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Reset_of_a_new_directory_generates_new_ids()
+    public async Task Second_reset_generates_another_directory_id()
     {
         var path = _made.Make(1, commit: 1, 2);
         await TestRun.OfAsync(["reset", "--data-dir", path, "--yes"]);

@@ -56,7 +56,7 @@ public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
             await (cluster?.DisposeAsync() ?? ValueTask.CompletedTask);
         }
 
-        // The logs show why a cluster failed to start.
+        // If a cluster failed to start, keep the folder, because its logs show why.
         if (_hasBegun)
         {
             Directory.Delete(_folder, recursive: true);

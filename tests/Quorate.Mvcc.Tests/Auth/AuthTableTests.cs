@@ -252,7 +252,7 @@ public sealed class AuthTableTests : IDisposable
     }
 
     [Fact]
-    public void Damaged_row_is_rejected_with_a_format_error()
+    public void Loading_a_truncated_or_duplicate_auth_record_throws_a_format_error()
     {
         _store.Administer(_store.Login("alice", 1));
         var auth = _store.Auth();

@@ -6,7 +6,8 @@ namespace Quorate.Mvcc.Tests;
 /// <summary>Range containment, compared with a model that tests every key.</summary>
 public sealed class UserPermissionsTests
 {
-    // The tested keys are the bounds and their immediate successors, so every gap between two ranges contains one.
+    // Ranges start and end at these bounds. The model checks each bound and the key right after it, so any gap between
+    // two ranges contains a checked key.
     private static readonly string[] Bounds = ["\0", "a", "a\0", "ab", "b", "b\0", "c", "d", "\u00ff"];
     private static readonly string[] Keys = [.. Bounds.Concat(Bounds.Select(bound => bound + "\0"))];
 
@@ -54,7 +55,7 @@ public sealed class UserPermissionsTests
     }
 
     [Fact]
-    public void Permission_change_updates_the_cache_of_the_new_auth_table_but_not_of_older_ones()
+    public void Each_version_of_the_auth_table_returns_its_own_permissions_despite_caching()
     {
         using var store = NewSecuredStore(Allow(KeyAccess.Read, "a"));
         var first = store.Auth();

@@ -8,7 +8,8 @@ public sealed class CheckpointTests
     private static readonly string Value = new('v', 200);
     private readonly MemoryRecordStore _files = new();
 
-    // Checkpoints run in steps between the commands, and the state is now and then replaced by a loaded one.
+    // Applies the same random commands to both stores. Between commands, the store on disk runs checkpoint steps, and
+    // is sometimes reloaded from a checkpoint.
     [Theory]
     [InlineData(1, 0)]
     [InlineData(2, 4096)]
@@ -59,7 +60,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void A_checkpoint_writes_only_what_has_changed_and_frees_its_memory()
+    public void A_checkpoint_writes_only_changes_and_frees_the_memory_of_the_written_values()
     {
         using var store = Filled(keys: 500);
         var (written, memory) = (_files.BytesWritten, store.State.Stats.RecordBytesAllocated);
@@ -151,7 +152,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void A_view_keeps_the_files_and_blocks_that_it_began_with()
+    public void An_open_snapshot_stays_readable_after_its_keys_are_deleted_and_compacted()
     {
         using var store = Filled(keys: 20);
         store.Put("in the tail", Value);
@@ -249,7 +250,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void A_full_cache_reads_only_what_is_requested()
+    public void A_miss_in_a_full_cache_reads_only_the_requested_value_from_disk()
     {
         using var store = Filled(keys: 1000, segmentBytes: 1 << 16, cacheBytes: 1 << 16);
         using var view = store.State.OpenView();

@@ -9,7 +9,7 @@ public sealed class AttributePublisherTests
     private readonly AttributePublisher _publisher = new(new MemberAttributes(7, "n7", []), RetryTicks);
 
     [Fact]
-    public void Rejected_publish_is_retried_with_backoff()
+    public void Publishing_member_attributes_is_retried_with_backoff_after_a_rejection()
     {
         var full = new ApplyResult { Error = ApplyError.TooManyMembers };
 
@@ -17,7 +17,7 @@ public sealed class AttributePublisherTests
     }
 
     [Fact]
-    public void Publish_that_found_no_leader_is_retried_without_backoff() =>
+    public void Publishing_member_attributes_is_retried_without_backoff_if_there_was_no_leader() =>
         Assert.Equal(100, TimesIn(1000, ProposeOutcome.NotDone(RefusalReason.NoLeader)));
 
     private int TimesIn(int ticks, ProposeOutcome outcome)

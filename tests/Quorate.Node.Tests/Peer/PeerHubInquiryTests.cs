@@ -141,7 +141,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Uncommitted_configuration_invites_no_node()
+    public void Node_is_not_invited_to_join_before_the_configuration_that_adds_it_commits()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, options => As(options, NodeState.Unconfigured, cluster: 0));
@@ -169,7 +169,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Node_that_got_data_after_it_was_probed_does_not_join()
+    public void Invited_node_does_not_join_if_it_has_data_of_its_own()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, options => As(options, NodeState.AloneWithData, cluster: 0xC9));
@@ -200,7 +200,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Link_of_a_removed_member_closes_after_a_grace_period()
+    public void Connection_to_a_removed_member_closes_after_a_grace_period()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2);
@@ -239,7 +239,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Change_that_cannot_be_read_ends_its_connection()
+    public void Malformed_membership_change_request_closes_the_connection()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2);

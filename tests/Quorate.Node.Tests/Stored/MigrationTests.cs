@@ -126,7 +126,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Torn_last_write_is_cut_and_reported()
+    public void Torn_last_write_is_truncated_and_its_file_and_offset_are_reported()
     {
         var disk = Load(Lone, "n1");
         var (segment, offset) = Frames(disk)[^1];
@@ -288,7 +288,9 @@ public sealed class MigrationTests
            select (path, block * 512),
     ];
 
-    /// <summary>Builds a format 1 slots file that refers to no WAL frame.</summary>
+    /// <summary>
+    /// Builds a format 1 <c>slots</c> file, which records where the log ends. This one refers to no WAL frame.
+    /// </summary>
     private static byte[] EmptySlots(DirectoryIdentity identity)
     {
         var slots = new byte[1024];

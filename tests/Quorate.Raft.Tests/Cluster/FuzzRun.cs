@@ -25,7 +25,7 @@ internal sealed partial class FuzzRun
         var all = count + spares;
         var ids = Enumerable.Range(1, all).Select(id => new NodeId((ulong)id)).ToArray();
 
-        // Of four members, the last is a learner.
+        // A cluster of four has three voters and a learner. In other sizes, all members are voters.
         var config = count == 4 ? new ClusterConfig(ids[..3], learners: ids[3..4]) : new ClusterConfig(ids[..count]);
         _cut = new bool[all + 1, all + 1];
         _marks = new RaftInvariants.Mark?[all];
@@ -206,7 +206,8 @@ internal sealed partial class FuzzRun
 
     private void PersistOne(TestMember member)
     {
-        // The log thread sends held messages before it notifies the core of the sync, possibly much earlier.
+        // Syncing and notifying the core are separate steps. The real log thread sends the messages that waited for a
+        // sync first, and the core may learn of the sync much later.
         if (member.Disk.PendingCount > 0 && _random.Chance(60))
         {
             Trace($"sync {member.Id}");

@@ -87,12 +87,12 @@ public sealed class KeyPairReaderTests
     [InlineData("{\"a\":\"A\"}")]
     [InlineData("{\"a\":\"AP8\"}")]
     [InlineData("{\"a\":\"A_8=\"}")]
-    public void Invalid_base64_is_reported(string body) => Assert.Equal(
+    public void Invalid_base64_returns_an_error_with_the_key_and_position(string body) => Assert.Equal(
         "the value of \"a\" at line 1, column 6 is not base64",
         KeyPairReader.Read(Encoding.UTF8.GetBytes(body), base64: true, []));
 
     [Fact]
-    public void A_body_truncated_anywhere_is_an_error_and_not_an_exception()
+    public void A_body_truncated_anywhere_returns_an_error_without_throwing()
     {
         var whole = "{\"a\\u0062\":\"\\ud83d\\ude00é\",\"c\":\"AP8=\"}"u8.ToArray();
 

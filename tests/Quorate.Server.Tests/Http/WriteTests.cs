@@ -9,7 +9,7 @@ namespace Quorate.Server.Tests.Http;
 public sealed class WriteTests
 {
     [Fact]
-    public async Task One_pair_becomes_one_put()
+    public async Task Post_of_one_key_is_proposed_as_one_put()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -25,7 +25,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Many_pairs_become_one_transaction()
+    public async Task Post_of_several_keys_is_proposed_as_one_transaction()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -275,7 +275,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Command_above_the_limit_is_rejected_and_one_at_the_limit_is_accepted()
+    public async Task Write_above_the_size_limit_is_rejected_and_one_at_the_limit_is_accepted()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var room = CommandLimits.BytesMax - CommandCodec.EncodedLength(new PutCommand("a"u8.ToArray(), default));
@@ -369,7 +369,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Invalid_compaction_is_reported()
+    public async Task Compaction_at_a_future_revision_returns_412_with_the_current_revision()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => ProposeOutcome.Done(

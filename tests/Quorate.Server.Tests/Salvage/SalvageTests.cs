@@ -43,7 +43,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void Lost_log_entry_makes_earlier_keys_and_later_conditional_writes_uncertain()
+    public void Lost_log_entry_marks_keys_as_uncertain_if_written_before_it_or_conditionally_after_it()
     {
         _node.Write(
             Put("a", "old"), Put("a", "precious"), Put("b", "1"), Put("c", "1"),
@@ -69,7 +69,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void Missing_start_of_the_log_is_damage()
+    public void Missing_first_wal_file_is_reported_as_damage()
     {
         _node.Write(Put("a", "1")).Write(Put("b", new string('x', 9000))).Stop();
         _disk.Replace(_disk.Paths.First(static path => Path.GetExtension(path) == ".wal"), content: null);
@@ -78,7 +78,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void Torn_last_write_is_not_damage()
+    public void Torn_last_write_is_dropped_and_the_data_is_reported_as_intact()
     {
         _node.Write(Put("a", "1")).Write(Put("a", "unacknowledged")).Stop(seals: false);
 
@@ -91,7 +91,7 @@ public sealed class SalvageTests
     [Theory]
     [InlineData(false, "d=1", "a b c")]
     [InlineData(true, "a=1 d=1", "b c")]
-    public void Damaged_index_makes_older_keys_uncertain_unless_a_compaction_ran_later(
+    public void Damaged_segment_index_marks_keys_of_older_segments_as_uncertain_unless_a_compaction_ran_later(
         bool compacts, string kept, string uncertain)
     {
         _node.Write(Put("a", "1")).Checkpoint();

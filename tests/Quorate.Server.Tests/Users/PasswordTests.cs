@@ -61,8 +61,8 @@ public sealed class PasswordTests
         using var gone = new CancellationTokenSource();
         var hasRun = false;
 
-        // Occupy all hashing threads, of which there are fewer than processors. One user's work starts in order, so the
-        // next item stays queued.
+        // There are fewer hashing threads than processors, so one blocking job per processor occupies them all. A
+        // user's jobs start in order, so the job added next stays queued.
         var busy = Enumerable.Range(0, Environment.ProcessorCount)
             .Select(_ => RunAsync(release.Wait, CancellationToken.None)).ToArray();
         var dropped = RunAsync(() => hasRun = true, gone.Token);
@@ -78,7 +78,7 @@ public sealed class PasswordTests
     }
 
     [Fact]
-    public void Queue_alternates_between_sources_and_between_users_of_the_same_source()
+    public void Hashing_queue_alternates_between_client_addresses_and_between_users_at_one_address()
     {
         var queue = new FairQueue<string>(capacity: 10);
         foreach (var item in (string[])["ax1", "ax2", "ax3", "ay1", "bx1", "bx2"])
@@ -94,7 +94,7 @@ public sealed class PasswordTests
     }
 
     [Fact]
-    public void Full_queue_drops_from_the_busiest_source()
+    public void Full_hashing_queue_drops_a_job_of_the_client_address_with_the_most_jobs()
     {
         var queue = new FairQueue<string>(capacity: 3);
 
@@ -108,7 +108,7 @@ public sealed class PasswordTests
     [InlineData("2001:db8::1", "2001:db8:0:1::1", false)]
     [InlineData("::ffff:192.0.2.1", "192.0.2.1", true)]
     [InlineData("::ffff:192.0.2.1", "::ffff:192.0.2.2", false)]
-    public void Source_is_an_ipv4_address_or_an_ipv6_network(string one, string other, bool isSame) => Assert.Equal(
+    public void Clients_group_by_ipv4_address_or_ipv6_network(string one, string other, bool isSame) => Assert.Equal(
         isSame, HashingThreads.SourceOf(IPAddress.Parse(one)).Equals(HashingThreads.SourceOf(IPAddress.Parse(other))));
 
     private ValueTask<Failure?> CheckAsync(string password, byte[] hash) =>

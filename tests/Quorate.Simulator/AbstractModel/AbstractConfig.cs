@@ -8,7 +8,10 @@ internal static class AbstractConfig
 {
     private const int New = 3;
 
-    /// <summary>Whether the change breaks the symmetry between this node and the others.</summary>
+    /// <summary>
+    /// Whether this node is the only voter left after the membership change, and so is not interchangeable with the
+    /// other nodes.
+    /// </summary>
     public static bool IsSpecial(AbstractBounds bounds, int id) => bounds.Change != AbstractChange.None && id == New;
 
     /// <summary>
@@ -43,7 +46,7 @@ internal static class AbstractConfig
 
     /// <summary>
     /// Whether a quorum holds the committed log. During a membership change a quorum of the new configuration is
-    /// enough, because it may have committed the last entries.
+    /// enough, because that quorum alone may have committed the last entries.
     /// </summary>
     public static bool IsKept(AbstractBounds bounds, AbstractLog committed, int holders) =>
         IsQuorum(bounds, committed, holders) || (Changes(committed) > 0 && IsNewQuorum(holders));

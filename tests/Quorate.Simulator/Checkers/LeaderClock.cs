@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
-/// <summary>Virtual time during which the cluster had a running leader.</summary>
-/// <param name="events">Virtual time.</param>
-/// <param name="allowanceUs">How much of each leaderless period still counts.</param>
+/// <summary>A clock that follows virtual time, but pauses while the cluster has no running leader.</summary>
+/// <param name="events">The source of virtual time.</param>
+/// <param name="allowanceUs">How long the clock keeps running after the last tick of a leader.</param>
 internal sealed class LeaderClock(EventQueue events, long allowanceUs)
 {
     private long _countedUs;

@@ -9,8 +9,8 @@ namespace Quorate.Simulator;
 /// Deleting and compacting must then make every member writable again, without losing a key, also across crashes.
 /// </summary>
 /// <remarks>
-/// A snapshot is stored beside the old state. So a member that needs one gets more space, but only after the others
-/// have accepted a put without any.
+/// A member that needs the leader's snapshot must store it beside its old state, so the scenario gives that member
+/// extra disk space. It does so only after the other members have accepted a put without extra space.
 /// </remarks>
 internal sealed class SpaceExhaustion(SimCluster cluster, SimRandom random, long diskBytes)
 {
@@ -41,7 +41,8 @@ internal sealed class SpaceExhaustion(SimCluster cluster, SimRandom random, long
             PutSome();
         }
 
-        // Either whole segments become empty, or all of them must be rewritten.
+        // Delete three quarters of the keys. Deleting the oldest keys empties whole segments, whereas spreading the
+        // deletes evenly forces every segment to be rewritten.
         var (isSpread, keys) = (random.Chance(0.5), _keys);
         var deleted = Enumerable.Range(0, keys).Where(key => isSpread ? key % 4 != 0 : key < keys * 3 / 4).ToList();
         MaybeCrash();

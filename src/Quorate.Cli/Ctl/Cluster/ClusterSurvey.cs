@@ -120,8 +120,8 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
                 return report with { Member = member };
             }
 
-            // Another node may have responded: a URL such as http://localhost:2379 leads to a different one on each
-            // host.
+            // If there is a status, it came from the wrong node. That can happen because a URL such as
+            // http://localhost:2379 leads to a different node on each host.
             failed ??= report.Status is null
                 ? report
                 : Unreachable(report.Endpoint, $"a different node responds at its client URL {url}");
@@ -159,9 +159,9 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
         });
     }
 
-    // Returns the members that the witness node is in contact with. A leader gets messages from all members. A follower
-    // gets them only from the leader, but also has a connection to every other member, which closes when that member
-    // exits or stops sending keep-alives.
+    // Asks a reachable node (the witness) which members it is in contact with. A leader knows this from the messages
+    // that all members send it. A follower gets messages only from the leader, so its open peer connections are used
+    // for the other members. A connection closes when its member exits or stops sending keep-alives.
     private async Task<(string[] Heard, string? Leader)> RecentContactsAsync(
         NodeStatus witness, long withinMs, CancellationToken cancellationToken)
     {
@@ -182,7 +182,7 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
         }
         catch (QuorateException)
         {
-            // Without confirmation, the members that did not respond are reported as down.
+            // This query failed too, so the members that we could not reach directly are reported as down.
             return ([], null);
         }
     }

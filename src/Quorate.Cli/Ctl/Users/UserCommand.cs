@@ -9,7 +9,7 @@ internal static class UserCommand
 {
     public const string Name = "user";
 
-    /// <param name="context">The process.</param>
+    /// <param name="context">The process context in which the command runs.</param>
     /// <param name="input">Where a password comes from if the command line has none.</param>
     public static Command Create(CliContext context, PasswordInput input) =>
         new(Name, "Manage users, their passwords and their roles.")

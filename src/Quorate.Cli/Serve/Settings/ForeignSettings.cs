@@ -1,6 +1,9 @@
 namespace Quorate.Cli.Serve.Settings;
 
-/// <summary>Sorts the unimplemented etcd settings that were given into errors, warnings and the rest.</summary>
+/// <summary>
+/// Classifies the etcd settings that the user gave but Quorate does not implement: as errors, as ignored with a
+/// warning, or as merely unused.
+/// </summary>
 internal sealed class ForeignSettings
 {
     public ForeignSettings(IReadOnlyList<ForeignSetting> known, SettingSources sources)

@@ -3,8 +3,8 @@ using Quorate.Server;
 namespace Quorate.Cli.Serve.Settings;
 
 /// <summary>
-/// A command line, translated from its flag style into the common settings. Settings that it lacks come from the
-/// environment, then the config file, and finally <see cref="Defaults"/>.
+/// The settings from a command line, translated from its flag style (such as etcd's) to Quorate's setting names.
+/// Missing settings come from the environment, then the config file, and finally <see cref="Defaults"/>.
 /// </summary>
 internal sealed class SettingDraft
 {
@@ -80,7 +80,9 @@ internal sealed class SettingDraft
         Set(setting, new RawSetting(address.Url, raw.Source));
     }
 
-    /// <summary>Records a default. <paramref name="flag"/> is the flag that overrides it in this flag style.</summary>
+    /// <summary>
+    /// Records a setting's default value. <paramref name="flag"/> is the flag that the user would pass to override it.
+    /// </summary>
     public void Default(string setting, string text, string flag) =>
         _defaults[setting] = new RawSetting(text, flag) { IsDefault = true };
 

@@ -56,8 +56,8 @@ internal sealed class RaftTracer(string name, TimeProvider time, Action<TraceLin
         {
             _committedAt = fact is RaftFact.CommitAdvanced ? TraceLine.Now : _committedAt;
 
-            // These events occur on every write, so they are sampled. The first few are traced at once, to keep their
-            // order relative to the messages.
+            // These events occur on every write, so only a few per second trigger a trace of the node's state. That
+            // trace is written immediately, so that it stays in order with the traced Raft messages.
             if (_facts.Sample(fact.GetType(), SamplesPerSecond) > 0)
             {
                 TraceState(core);
@@ -80,8 +80,8 @@ internal sealed class RaftTracer(string name, TimeProvider time, Action<TraceLin
 
         if (_narrator.HasCommits(core.Commit) && _facts.Sample(typeof(RaftNarrator), perSecondMax: 1) > 0)
         {
-            // Use the commit's timestamp. The summary may be written up to a second later, and the timeline must still
-            // show it before any fault that followed the commit.
+            // This summary of recent commits may be written up to a second late. Give it the time of the last commit,
+            // so that the timeline shows it before any fault that followed that commit.
             var commits = _narrator.ExplainCommits(core.Commit, ReadConfig(core));
             write(new TraceLine(name) { At = _committedAt, Event = commits });
         }

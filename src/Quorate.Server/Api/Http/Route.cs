@@ -10,7 +10,7 @@ namespace Quorate.Server.Api.Http;
 /// <param name="query">The query without its question mark.</param>
 internal delegate Task RouteHandler(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query);
 
-/// <summary>One method of a route.</summary>
+/// <summary>An HTTP method that a route supports, with the access that it requires and its handler.</summary>
 internal sealed record Verb(string Method, Access Access, RouteHandler Handler)
 {
     /// <summary>What happens to a request that exceeds its user's rate limit.</summary>

@@ -31,7 +31,9 @@ internal static partial class Bcrypt
             ? int.Parse(match.Groups[1].ValueSpan, CultureInfo.InvariantCulture)
             : null;
 
-    /// <summary>A well-formed hash that takes as long to check as any other of that cost.</summary>
+    /// <summary>
+    /// Returns a dummy hash. Checking a password against it takes as long as against a real hash of the same cost.
+    /// </summary>
     public static byte[] Decoy(int cost) =>
         Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"$2a${cost:D2}${new string('.', 53)}"));
 

@@ -44,8 +44,8 @@ internal static class SettingTypes
     public static readonly SettingType<TimeSpan> Seconds =
         (Duration with { Placeholder = "SECONDS", Parse = ParseSeconds }).InConfiguration(ParseDuration);
 
-    // URLs from .NET configuration are not normalized, because an embedded node's cluster id is computed from their
-    // exact text. That list may also be empty.
+    // In .NET configuration, the list may be empty. Its URLs are also not normalized there, because an embedded node's
+    // cluster id is computed from their exact text.
     public static readonly SettingType<Strings> Urls = ListOf("URLS")
         .Then((input, _) => UrlList.TryParse(input.Text, out var urls) is { } fault ? input.Fail<Strings>(fault) : urls)
         .InConfiguration(input => input.Items);

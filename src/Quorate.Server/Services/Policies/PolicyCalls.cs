@@ -17,7 +17,10 @@ internal sealed class PolicyCalls(KvCalls kv, UserLimits limits)
 
     private static readonly Failure NoSetting = Failure.Invalid("set at least one limit, or how long to keep history");
 
-    /// <summary>Creates or changes a policy. The command is null if the request has no valid subject.</summary>
+    /// <summary>
+    /// Creates or changes a policy. A null command means that the request did not name either a prefix or a user, and
+    /// is rejected.
+    /// </summary>
     public ValueTask<Outcome<ApplyResult>> SetAsync(PolicyCommand? change, CallOptions options) => change switch
     {
         null => new(NoSubject),
@@ -26,7 +29,9 @@ internal sealed class PolicyCalls(KvCalls kv, UserLimits limits)
         _ => kv.WriteAsync(change, options),
     };
 
-    /// <summary>Removes a subject's policy, and counts it in <see cref="ApplyResult.Deleted"/>.</summary>
+    /// <summary>
+    /// Removes the policy of a prefix or a user. <see cref="ApplyResult.Deleted"/> is the number of policies removed.
+    /// </summary>
     public ValueTask<Outcome<ApplyResult>> DeleteAsync(PolicyCommand? subject, CallOptions options) =>
         SetAsync(subject is null ? null : subject with { First = 0, Second = 0, Third = 0 }, options);
 

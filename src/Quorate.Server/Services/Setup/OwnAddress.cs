@@ -8,7 +8,9 @@ internal static class OwnAddress
     /// <summary>Whether a URL matches one of this node's peer URLs.</summary>
     /// <param name="own">This node's peer URLs, as the cluster has recorded them.</param>
     /// <param name="url">The URL to check.</param>
-    /// <param name="settings">Show whether the advertised URLs were configured or derived.</param>
+    /// <param name="settings">
+    /// The node's options, which show whether its advertised URLs were configured or derived.
+    /// </param>
     /// <param name="callerGone">Cancels name resolution.</param>
     public static async ValueTask<bool> IsAmongAsync(
         IReadOnlyList<string> own, string url, MemberOptions settings, CancellationToken callerGone)

@@ -54,7 +54,8 @@ internal sealed class DirectRange(
         }
     }
 
-    // This is a separate method because it usually completes synchronously, and then allocates no async state machine.
+    // Kept separate from GetAsync because this part usually completes synchronously, in which case its async state
+    // machine is not allocated.
     private async Task RespondAsync(
         RangeRequest request, DirectContext context, GrpcEdge.Call call, ReadOutcome readIndex, CallOptions options)
     {
@@ -83,8 +84,8 @@ internal sealed class DirectRange(
         context.Answer(response);
     }
 
-    // Leaves the fast path after a large value or an error. Errors must pass through GrpcEdge too, because it may relay
-    // the call to the leader.
+    // Hands the call to the general handler after a large value or an error. An error is not sent to the client
+    // directly, because GrpcEdge may relay the failed call to the leader.
     private Task ContinueAsync(
         RangeRequest request, DirectContext context, GrpcEdge.Call call, Failure? error, CallOptions options)
     {
@@ -95,8 +96,8 @@ internal sealed class DirectRange(
             : Task.FromResult(calls.Settle<EncodedRange>(error));
     }
 
-    // Writes the key-value during the read, and leaves a gap before it for the response's header and count, which are
-    // known only after the read.
+    // Encodes the key and value while the store is being read. It leaves a gap before them for the response's header
+    // and count, which are known only after the read.
     private sealed class ResponseEncoder : IResponseSink
     {
         // The gap holds the gRPC message prefix, the header's four numbers (up to 11 bytes each), the header's tag and
