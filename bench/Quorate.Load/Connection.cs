@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Quorate.Load;
 
 /// <summary>
-/// One connection to a node. It pipelines requests if more are outstanding than there are connections. One loop sends
-/// and receives, so other threads only share the work source and read the tally.
+/// One connection to a node. It pipelines up to <c>depth</c> requests. A single loop both sends and receives, so only
+/// the work source and the result counters (<c>Tally</c>) are shared with other threads.
 /// </summary>
 internal sealed class Connection(int number, LoadOptions options, Dialer dialer, Work work, int depth)
 {
@@ -19,7 +19,10 @@ internal sealed class Connection(int number, LoadOptions options, Dialer dialer,
 
     private string Endpoint => options.Endpoints[_endpoint % options.Endpoints.Count];
 
-    /// <summary>Connects before the measurement. If that fails, the run tries again and counts the error.</summary>
+    /// <summary>
+    /// Connects before the measurement starts. A failure is ignored here, because <c>RunAsync</c> connects again and
+    /// counts its own connection errors.
+    /// </summary>
     public async Task OpenAsync(CancellationToken cancellationToken)
     {
         try

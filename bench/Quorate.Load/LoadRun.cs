@@ -61,7 +61,7 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
 
         await TellProgressAsync(name, connections, work, limit, clock, all);
 
-        // Requests in flight get a limited time to complete, and then count as unknown.
+        // Requests in flight get DrainSeconds to complete. The rest are counted as having an unknown outcome.
         var elapsed = clock.Elapsed;
         work.End();
         abandon.CancelAfter(TimeSpan.FromSeconds(options.DrainSeconds));

@@ -127,7 +127,10 @@ public sealed class ReadView : IDisposable
         return probe.IsCold;
     }
 
-    /// <summary>The least revision that a query can read.</summary>
+    /// <summary>
+    /// The oldest revision that a query can read: the compact revision, or possibly an older one if the query reads
+    /// history that retention policies keep.
+    /// </summary>
     internal Revision OldestFor(in RangeQuery query) =>
         query.ReadsKeptHistory ? new(History.FloorOf(query.Key.Span, query.RangeEnd.Span)) : CompactRevision;
 
@@ -160,7 +163,10 @@ public sealed class ReadView : IDisposable
         return result.Pending?.Complete(result, Reader) ?? result;
     }
 
-    /// <summary>Like <see cref="Run"/>, but leaves the ranges unread in <see cref="ApplyResult.Pending"/>.</summary>
+    /// <summary>
+    /// Like <see cref="Run"/>, but does not read the ranges of the chosen branch. They are returned in
+    /// <see cref="ApplyResult.Pending"/>, to be read later.
+    /// </summary>
     internal ApplyResult Plan(TxnCommand txn)
     {
         StoreInvariant.Holds(txn.OnlyReads(), "a view can only be read");
@@ -184,8 +190,8 @@ public sealed class ReadView : IDisposable
     }
 
     /// <summary>Checks a transaction's reads for conflicts, as if its commit were the next entry.</summary>
-    /// <param name="since">The revision that it has read.</param>
-    /// <param name="reads">What it has read.</param>
+    /// <param name="since">The revision at which the transaction read.</param>
+    /// <param name="reads">The key ranges that the transaction read.</param>
     public ApplyResult Check(Revision since, IReadOnlyList<KeySpan> reads)
     {
         ArgumentNullException.ThrowIfNull(reads);
@@ -193,7 +199,7 @@ public sealed class ReadView : IDisposable
         return finder.Judge(since, reads) with { Revision = Revision };
     }
 
-    /// <summary>Copies of the keys that are attached to some leases, in order.</summary>
+    /// <summary>Returns sorted copies of the keys that are attached to any of the given leases.</summary>
     public IReadOnlyList<byte[]> FindLeased(IEnumerable<long> leases)
     {
         List<byte[]> found = [.. leases.Distinct().SelectMany(Root.Leased.Of).Select(static key => key.ToArray())];
@@ -202,7 +208,7 @@ public sealed class ReadView : IDisposable
         return found;
     }
 
-    /// <summary>Reads what was changed from a revision on, in order, until the sink ends it.</summary>
+    /// <summary>Passes the changes from a revision onward to a sink, in order, until it accepts no more.</summary>
     /// <param name="from">The first revision to read; not below <see cref="CompactRevision"/>.</param>
     /// <param name="sink">Receives the changes.</param>
     /// <param name="next">The revision to resume from.</param>
@@ -232,7 +238,8 @@ public sealed class ReadView : IDisposable
     }
 
     /// <summary>
-    /// Begins etcd's hash over all versions up to a revision; 0 is the view's own. The view must outlast the scan.
+    /// Starts a scan that computes etcd's hash of all key versions up to a revision; 0 means this view's revision. The
+    /// view must stay open until the scan has finished.
     /// </summary>
     /// <returns>Null when the revision cannot be read; <paramref name="error"/> says why.</returns>
     public KvHashScan? BeginHash(long revision, out ReadError error)
@@ -248,12 +255,15 @@ public sealed class ReadView : IDisposable
     public IEnumerable<KeyVersion> ReadVersions() =>
         ReadVersions(static (_, _) => true).Select(static one => one.Version);
 
-    /// <summary>Lists all kept versions with only the lengths of their values. It reads no file.</summary>
+    /// <summary>
+    /// Lists all stored key versions, with the length of each value instead of its content. It needs no disk reads.
+    /// </summary>
     internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersionLengths() =>
         ReadVersions(static (_, _) => false, VersionSet.All);
 
     /// <summary>
-    /// Lists a set of versions, and reads only the values selected by revision and sub-revision.
+    /// Lists the key versions in a set. A version's value is read only if <c>readsValue</c> returns true for its
+    /// revision and sub-revision.
     /// </summary>
     internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersions(
         Func<long, uint, bool> readsValue, VersionSet set = VersionSet.Uncompacted)

@@ -11,8 +11,9 @@ namespace Quorate.Orleans;
 
 /// <summary>A provider's access to the keys of one Orleans service.</summary>
 /// <remarks>
-/// A write with an unknown outcome fails and is not resent here. If a second copy were acknowledged, the first could
-/// still arrive after a later delete and recreate the key. Only the client can resend safely, with a write ID.
+/// A write with an unknown outcome fails, and this class does not resend it. Even if the resent write succeeded, the
+/// original could still arrive after a later delete and recreate the key. Only the Quorate client can resend safely,
+/// because its write ID identifies the duplicate.
 /// </remarks>
 internal sealed class ProviderStore(IKvClient kv, string prefix, TimeSpan startupTimeout, ILogger logger)
 {

@@ -2,9 +2,9 @@ namespace Quorate.Raft;
 
 /// <summary>What the leader knows about one follower; see docs/raft/probing.md.</summary>
 /// <remarks>
-/// Invariants: <c>Match &lt; Next</c>; (Match, Next) may be in flight, in <see cref="ProgressState.Replicate"/> only;
-/// Match grows only by an acknowledgement of this term, and never falls. For a member whose disk was rolled back, the
-/// leader creates a new <see cref="Progress"/>.
+/// Invariants: <c>Match &lt; Next</c>. The entries strictly between Match and Next may be in flight, but only in
+/// <see cref="ProgressState.Replicate"/>. Match grows only by an acknowledgement in this term, and never decreases. For
+/// a member whose disk was rolled back, the leader creates a new <see cref="Progress"/>.
 /// </remarks>
 internal sealed class Progress(
     NodeId id, LogIndex last, LogIndex commit, ulong tick, int inflightMessagesMax)
@@ -33,7 +33,8 @@ internal sealed class Progress(
     public LogIndex KnownCommit { get; private set; }
 
     /// <summary>
-    /// The tick at which the peer last finished a catch-up round within an election timeout; 0 for never.
+    /// The last tick at which the peer was found to keep up, meaning that it finished a catch-up round (see
+    /// <c>JudgeRound</c>) in less than an election timeout; 0 if it never has.
     /// </summary>
     public ulong CaughtUpAt { get; private set; }
 
@@ -61,7 +62,9 @@ internal sealed class Progress(
     /// <summary>In the snapshot state, whether the offer must be sent or resent.</summary>
     public bool IsOfferDue { get; set; }
 
-    /// <summary>Whether to send an empty append, to replace an acknowledgement that seems to be lost.</summary>
+    /// <summary>
+    /// Whether an acknowledgement seems to be lost, so that an empty append must be sent to prompt a new one.
+    /// </summary>
     public bool IsNudgeDue { get; set; }
 
     /// <summary>
@@ -88,8 +91,8 @@ internal sealed class Progress(
     public LogIndex CommitTold { get; set; }
 
     /// <summary>
-    /// The tick of the peer's last acknowledgement, or of the append or probe that began the wait for one. It is used
-    /// to detect stalled replication.
+    /// The tick from which a replication stall is measured: when the peer last acknowledged entries, or when the leader
+    /// sent the append or probe that started its wait for an acknowledgement.
     /// </summary>
     public ulong MovedAt { get; set; } = tick;
 
@@ -126,8 +129,8 @@ internal sealed class Progress(
     public void LearntCommit(LogIndex commit) => KnownCommit = LogIndex.Max(KnownCommit, commit);
 
     /// <summary>
-    /// Thesis 4.2.1: a catch-up round ends when the peer reaches the commit index from the round's start. A round
-    /// shorter than an election timeout shows that the peer keeps up.
+    /// Starts a new catch-up round if the peer has reached the commit index from the start of the current one. If the
+    /// finished round took less than an election timeout, records that the peer keeps up (Raft thesis, 4.2.1).
     /// </summary>
     public void JudgeRound(LogIndex commit, ulong tick, ulong electionTicks)
     {

@@ -65,15 +65,15 @@ public sealed partial class RaftCore
     }
 
     // Whether a follower's read index request confirms our leadership without a heartbeat round. It does if the request
-    // has our term, and that follower and this leader form a quorum. Like a heartbeat response, the request was sent
-    // after the reads arrived.
+    // has our term, and that follower and this leader form a quorum. The follower sent the request after its reads
+    // arrived, so for those reads it proves as much as a heartbeat response would.
     private bool IsItsOwnEcho(RoleState.Leader leader, Message.ReadIndexRequest request) =>
         request.Term == _hard.Term && leader.Noop <= _commit && leader.Peers.IsQuorumWith(request.From);
 
     private void OnReadIndexResponse(Message.ReadIndexResponse response)
     {
-        // A response is valid only for its request's leader, term and number. Requests are dropped when the leader
-        // changes.
+        // A response must match its request's leader, term and request number. Comparing with the current leader is
+        // enough, because pending requests are dropped when the leader changes.
         if (_role is RoleState.Follower follower
             && follower.Following == response.From
             && response.Term == _hard.Term)

@@ -87,8 +87,9 @@ public sealed record RaftStatus
     public bool IsChanging => Config.IsJoint || ConfigIndex > Commit;
 
     /// <summary>
-    /// Ticks since this member last heard from a leader or, as the leader, from a quorum. This bounds how stale its
-    /// state may be. It is 0 on the leader, and -1 if there has been no contact since startup.
+    /// Ticks since this member last heard from a leader, which bounds how stale its state may be. It is 0 on the
+    /// leader, and -1 if there has been no contact since startup. A leader that has stepped down counts from its last
+    /// contact with a quorum.
     /// </summary>
     public required int TicksSinceLeader { get; init; }
 

@@ -21,7 +21,7 @@ internal static partial class FolderLayers
     public static IEnumerable<Finding> Violations(string project, IReadOnlyDictionary<string, int> layers) =>
         Violations(project, layers, Repository.FilesUnder(".cs", project).ToDictionary(file => file, Repository.Read));
 
-    /// <summary>Runs the same check on source texts, given by their paths.</summary>
+    /// <summary>Finds layer violations in <c>sources</c>, which maps each file's path to its text.</summary>
     public static IEnumerable<Finding> Violations(
         string project, IReadOnlyDictionary<string, int> layers, IReadOnlyDictionary<string, string> sources)
     {
@@ -34,7 +34,8 @@ internal static partial class FolderLayers
             .SelectMany(file => NamesIn(file, TopLevelType()), (file, type) => (type, file.Folder))
             .ToLookup(pair => pair.type, pair => pair.Folder);
 
-        // The parts of a partial type, such as Member.cs and Member.Async.cs, see each other's members.
+        // Collect member names, so that they are not mistaken for type references. They are grouped by file name stem,
+        // because the parts of a partial type, such as Member.cs and Member.Async.cs, share their members.
         var membersOfStem = listed
             .SelectMany(file => NamesIn(file, MemberDeclaration()), (file, member) => (file.Stem, member))
             .ToHashSet();

@@ -15,7 +15,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     public void Dispose() => _frozen.Dispose();
 
     [Fact]
-    public async Task Read_and_watch_move_to_another_member()
+    public async Task Read_and_watch_fail_over_from_a_stalled_member()
     {
         await using var client = NewClient(_frozen.Endpoint, _good);
         var changes = client.Watch.WatchAsync("moves", new WatchOptions { TellCreated = true }).GetAsyncEnumerator();
@@ -68,7 +68,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     }
 
     [Fact]
-    public async Task Read_moves_to_another_member_over_tls()
+    public async Task Read_over_tls_fails_over_from_a_stalled_member()
     {
         using var frozen = new FreezingProxy(secure.Secure);
         await using var client = new QuorateClient(
@@ -80,7 +80,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     }
 
     [Fact]
-    public async Task Transaction_is_committed_once_at_another_member()
+    public async Task Transaction_fails_over_from_a_stalled_member_and_commits_exactly_once()
     {
         await using var client = NewClient(_frozen.Endpoint, _good);
 
@@ -126,7 +126,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
 
     private QuorateClient NewClient(params string[] endpoints) => new(OptionsFor(endpoints));
 
-    // Neither keepalive pings nor the connect timeout can end a call here.
+    // The keepalive and connect timeouts are an hour long, so that they cannot be the cause of a failover.
     private QuorateClientOptions OptionsFor(params string[] endpoints) => new()
     {
         Endpoints = endpoints,

@@ -13,7 +13,10 @@ internal sealed class CertificateRevoker(CertificateDirectory directory, DateTim
     /// <summary>What is appended to the names of revoked files.</summary>
     public const string Suffix = ".revoked";
 
-    /// <summary>Revokes the certificates in some files, and returns the nodes and clients left without one.</summary>
+    /// <summary>
+    /// Revokes the certificates in the given files. Returns the nodes and clients whose current certificate was
+    /// revoked.
+    /// </summary>
     /// <exception cref="CommandException">A certificate is not from this CA, or the CA cannot sign.</exception>
     /// <exception cref="IOException">A file is missing or invalid.</exception>
     public IReadOnlyList<CertificateSubject> Run(IReadOnlyList<string> files)
@@ -25,7 +28,7 @@ internal sealed class CertificateRevoker(CertificateDirectory directory, DateTim
         var serials = files.SelectMany(file => SerialsOf(file, authority)).ToList();
         var affected = directory.List().Where(subject => HasSerial(subject, serials)).ToList();
 
-        // Without the lock, one of two concurrent runs would lose its entries.
+        // Without the lock, two concurrent runs could overwrite each other's additions to the revocation list.
         using var exclusive = new FileStream(
             $"{directory.RevocationFile}.lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, bufferSize: 0,
             FileOptions.DeleteOnClose);

@@ -8,7 +8,10 @@ namespace Quorate.Cli.Offline;
 /// <summary>Code shared by the commands that work on a stopped node's files.</summary>
 internal static class OfflineCommand
 {
-    /// <summary>The file system for changing a data directory. Under sudo, the service user still owns it.</summary>
+    /// <summary>
+    /// The file system used to change a data directory. Files created under sudo get the owner of their parent
+    /// directory, so that they belong to the service user and not to root.
+    /// </summary>
     public static RealFileSystem Files { get; } = new() { InheritsOwner = true };
 
     /// <summary>The <c>--data-dir</c> option. It has no default, because these commands cannot be undone.</summary>
@@ -19,7 +22,7 @@ internal static class OfflineCommand
         Required = true,
     };
 
-    /// <summary>The full path of an existing directory, with <c>~</c> expanded.</summary>
+    /// <summary>Returns the full path of a data directory, with <c>~</c> expanded.</summary>
     public static string FullPath(string path, CliContext context) => path.Trim().Length > 0
         ? Path.GetFullPath(HomePath.Expand(Path.Exists(path) ? path : path.Trim(), context.Environment))
         : throw CommandException.Usage("the path of a data directory is empty");
@@ -32,7 +35,8 @@ internal static class OfflineCommand
     public static Option<bool> Json() => new("--json") { Description = "Print one JSON object; requires --yes." };
 
     /// <summary>
-    /// Rejects <c>--json</c> without <c>--yes</c>, because a script cannot confirm the member's name.
+    /// Rejects <c>--json</c> without <c>--yes</c>. JSON output is for scripts, which cannot answer the confirmation
+    /// prompt that asks for the member's name.
     /// </summary>
     public static void RequireYes(Command command, Option<bool> yes, Option<bool> json) =>
         command.Validators.Add(result =>
@@ -43,7 +47,10 @@ internal static class OfflineCommand
             }
         });
 
-    /// <summary>Runs the body; a failure is one line and an exit code.</summary>
+    /// <summary>
+    /// Sets the command's action. A command, storage or recovery error is printed as one line and mapped to an exit
+    /// code.
+    /// </summary>
     public static void SetBody(Command command, CliContext context, Func<ParseResult, int> body) =>
         command.SetAction(parsed =>
         {

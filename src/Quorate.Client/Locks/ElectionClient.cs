@@ -50,7 +50,9 @@ internal sealed class ElectionClient(Candidates candidates, IKvClient kv, IWatch
 
         public KeyValue? First => _candidates.Count > 0 ? _candidates[0] : null;
 
-        /// <summary>Applies events, and returns the leader after each revision that changed it or its value.</summary>
+        /// <summary>
+        /// Applies watch events. Yields the leader's key for each revision in which the leader or its value changed.
+        /// </summary>
         public IEnumerable<KeyValue> Follow(IEnumerable<WatchEvent> events)
         {
             var last = First;

@@ -5,8 +5,9 @@ namespace Quorate.Extensions;
 
 /// <summary>Maps cache entries to keys and leases, as docs/format/cache.md describes.</summary>
 /// <remarks>
-/// Any put of a key stores its value again, even one that changes only the lease. A large sliding entry therefore has
-/// its own lease, which reads renew, and a small second key with its exact expiration. No other write uses that lease.
+/// Any put of a key stores its value again, even a put that changes only the lease. To avoid that cost on reads, a
+/// large entry with sliding expiration has its own lease, which no other write uses, and a small second key (the expiry
+/// key) with its exact expiration. A read extends the entry by renewing the lease and updating the expiry key.
 /// </remarks>
 internal sealed class EntryStore(IQuorateClient client)
 {
@@ -54,8 +55,8 @@ internal sealed class EntryStore(IQuorateClient client)
             return RenewAsync(stored.Value, expiry, extended);
         }
 
-        // A large entry without an expiry key was written by an older version of this package. Its first extension
-        // moves it from a shared lease to its own lease.
+        // A large entry without an expiry key was written by an older version of this package. The first time that its
+        // expiration is extended, it moves from a shared lease to its own lease.
         var (key, unchanged) = (stored.Value.Key, Compare.Unchanged(stored.Value));
         return extended.NeedsExpiryKey
             ? WriteWithOwnLeaseAsync(
@@ -115,7 +116,7 @@ internal sealed class EntryStore(IQuorateClient client)
             }
             catch (QuorateException error) when (error.Reason == QuorateErrorReason.LeaseNotFound && grants < GrantsMax)
             {
-                // The lease expired while the write was delayed.
+                // The lease expired before the write was applied. Retry with a new lease.
             }
             catch (QuorateException error) when (error.Reason is QuorateErrorReason.TooLarge
                 or QuorateErrorReason.PermissionDenied or QuorateErrorReason.LimitExceeded)

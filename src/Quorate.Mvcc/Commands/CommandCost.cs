@@ -11,7 +11,9 @@ internal static class CommandCost
     private const int RenewalsPerOperation = 4;
     private const int CompareLengthsOffset = 1 + 1 + sizeof(long);
 
-    /// <summary>About how many lookups of one key the command takes, or <see cref="Unbounded"/>.</summary>
+    /// <summary>
+    /// Estimates the command's cost as a number of single-key lookups, or returns <see cref="Unbounded"/>.
+    /// </summary>
     public static int CountOperations(ReadOnlySpan<byte> command)
     {
         // A command with a request id counts as unbounded, because its cost depends on the session table.
@@ -63,8 +65,9 @@ internal static class CommandCost
             ? CommandFormat.CompareFixedBytes + NumberAt(lengths, 0)
             : 0;
 
-    // Returns the encoded length of a plain put, a single-key delete or a read, and 0 for any other operation. Reads
-    // are cheap for apply, because the member that responds runs them afterwards.
+    // Returns the encoded length of a cheap operation, and 0 for any other. The cheap ones are a put without
+    // IgnoreValue, a single-key delete, and a read. Apply does not run reads: the member that responds to the client
+    // runs them afterwards.
     private static long MeasureBriefOperation(ReadOnlySpan<byte> operation) => operation switch
     {
         [CommandFormat.Put, _, _, _, _, .. var put] when IsPlainPut(put) => MeasureOperation(operation),

@@ -68,8 +68,9 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
     }
 
     /// <summary>
-    /// Frees the removed blocks that no reader can reach. Blocks that were still in use are rechecked only when the
-    /// oldest version being read changes or their number has doubled, so the amortized cost per block is constant.
+    /// Frees the removed blocks that no reader can reach. Blocks that an earlier sweep had to keep are rechecked only
+    /// when the oldest version being read changes, or when the number of kept blocks has doubled. This keeps the
+    /// amortized cost per block constant.
     /// </summary>
     public void Sweep(PinTable pins)
     {

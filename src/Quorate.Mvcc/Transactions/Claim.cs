@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
 /// <summary>A transaction's active compaction pin or key reservation.</summary>
-/// <param name="Terms">What was granted; its revision is never 0.</param>
+/// <param name="Terms">The claim command as it was granted. Its revision is never 0.</param>
 /// <param name="GrantedAt">The log index of the grant. The TTL counts from when that entry was applied.</param>
 public sealed record Claim(ClaimCommand Terms, ulong GrantedAt);

@@ -57,7 +57,10 @@ public sealed class ClaimTable : ReplicatedTable
         return table;
     }
 
-    /// <summary>These commands touch keys too, and are applied by <see cref="TransactionApplier"/>.</summary>
+    /// <summary>
+    /// True for commit, claim and release commands. They involve keys as well as this table, so
+    /// <see cref="TransactionApplier"/> applies them on the table's behalf.
+    /// </summary>
     internal override bool Applies(byte kind) =>
         kind is CommandFormat.Commit or CommandFormat.Claim or CommandFormat.Release;
 

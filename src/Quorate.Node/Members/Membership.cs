@@ -83,7 +83,7 @@ internal sealed class Membership
     public RefusalReason Explain(RefusalReason reason) =>
         reason == RefusalReason.NoLeader && ComputeState() == NodeState.Removed ? RefusalReason.Removed : reason;
 
-    /// <summary>Called when a peer's directory id has been persisted.</summary>
+    /// <summary>Notifies the bootstrap that this node has persisted the id of a peer's data directory.</summary>
     public void Met(NodeId peer) => _bootstrap.Met(peer);
 
     /// <summary>Handles a change from a local caller.</summary>
@@ -118,7 +118,10 @@ internal sealed class Membership
     /// <summary>Called when an entry that this member proposed appears in its log.</summary>
     public void Placed(in EntryHeader entry) => _queue.Placed(entry);
 
-    /// <summary>Handles the result of an address probe.</summary>
+    /// <summary>
+    /// Passes the result of probing a node's address to the change queue or, if the queue does not claim it, to the
+    /// reconciler.
+    /// </summary>
     public void InquiryEnded(NodeInput.InquiryEnded ended)
     {
         if (!_queue.InquiryEnded(ended.Token, ended.Result))
@@ -137,7 +140,10 @@ internal sealed class Membership
         }
     });
 
-    /// <summary>Handles the host's request to change this node's identity.</summary>
+    /// <summary>
+    /// Handles the host's request to leave the cluster and take a new identity. The callback gets true if the node has
+    /// left.
+    /// </summary>
     public void LeaveAsked(Action<bool> told) => Leave(hasLeft => _context.Completions.Add(told, hasLeft));
 
     /// <summary>
@@ -189,7 +195,10 @@ internal sealed class Membership
     public ConfigProposal? NextProposal() =>
         _wentBack || _isCorrupt ? null : _reconciler.NextProposal() ?? _queue.NextProposal();
 
-    /// <summary>Passes the core's result to the component that planned the proposal.</summary>
+    /// <summary>
+    /// Reports whether the Raft core accepted a proposed configuration to the component that planned it: the change
+    /// queue or the reconciler.
+    /// </summary>
     public void Proposed(in ConfigProposal proposal, in ConfigOutcome outcome)
     {
         if (proposal.Proposal == ProposalId.None)
@@ -220,7 +229,8 @@ internal sealed class Membership
         NoteApplied();
         _standing.State = ComputeState();
 
-        // A corrupt member's core is frozen, and its last role must not attract clients.
+        // A corrupt member's Raft core no longer runs, so its role is stale. Report it as a follower without a leader,
+        // so that clients do not mistake it for the leader.
         var status = _core.Status();
         _status.Publish(
             _isCorrupt ? status with { Role = RaftRole.Follower, Leader = NodeId.None, Followers = [] } : status);
@@ -271,11 +281,12 @@ internal sealed class Membership
         Reach(roster);
     }
 
-    // Sets the peers to dial. Announced members are skipped, because they have not started yet.
+    // Sets the peers to dial, except for members that are registered but have not started yet (IsAnnounced).
     private void Reach(Roster roster) =>
         _link.SetPeers([.. roster.Members.Where(static member => !member.IsAnnounced)]);
 
-    // Blocks new log entries, waits for those in flight, and then reports whether the node is empty.
+    // Leaves the current cluster if this node is empty, and reports to the callback whether it has left. To decide
+    // whether the node is empty, it blocks new log entries and waits for those in flight.
     private void Leave(Action<bool> told)
     {
         NoteApplied();

@@ -81,7 +81,9 @@ public interface IWaiter
 /// </summary>
 public interface IProposalWaiter : IWaiter
 {
-    /// <summary>Whether the waiter completes and disposes <see cref="ApplyResult.Pending"/> itself.</summary>
+    /// <summary>
+    /// Whether the waiter itself runs the deferred reads in <see cref="ApplyResult.Pending"/>, and then disposes it.
+    /// </summary>
     internal bool OwnsPendingResult => false;
 
     /// <summary>Called with the outcome.</summary>

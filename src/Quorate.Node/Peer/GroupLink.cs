@@ -4,9 +4,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Sends one group's messages over the process's peer links. The messages of one node loop iteration are buffered until
-/// <see cref="FlushTurn"/>. The <c>…Now</c> and snapshot methods may be called on any thread. A send returns false if
-/// the link is down or full; the message is then dropped and counted.
+/// Sends one Raft group's messages over the process's peer connections (links). The messages of one node loop iteration
+/// are buffered until <see cref="FlushTurn"/>. The <c>…Now</c> and snapshot methods may be called on any thread. A send
+/// returns false if the link is down or its buffer is full; the message is then discarded and counted as dropped.
 /// </summary>
 public sealed class GroupLink
 {
@@ -21,20 +21,29 @@ public sealed class GroupLink
         _self = self;
     }
 
-    /// <summary>Sees the Raft messages that are sent; null except under <c>quorate dev</c>.</summary>
+    /// <summary>Is notified of outgoing Raft messages; null except under <c>quorate dev</c>.</summary>
     internal IRaftObserver? Observer { get; set; }
 
-    /// <summary>Sets the group's peers, ignoring this member. Only the peers of some group are dialed.</summary>
+    /// <summary>
+    /// Sets the group's peers; this member is ignored if it is listed. A node is dialed only if at least one group has
+    /// it as a peer.
+    /// </summary>
     public void SetPeers(IReadOnlyList<MemberInfo> peers) => _hub.Follow(_group, group => group.Peers = peers);
 
-    /// <summary>Sets the invited and removed members, according to the committed configuration.</summary>
+    /// <summary>
+    /// Sets which members may be invited to join the cluster and which have been removed from it. Both lists come from
+    /// the committed configuration.
+    /// </summary>
     public void SetStanding(IReadOnlyList<NodeId> invited, IReadOnlyList<NodeId> removed) =>
         _hub.Follow(_group, group => (group.Invited, group.Removed) = (invited, removed));
 
     /// <summary>Closes every link, so that peers learn this node's new state from the next handshake.</summary>
     public void MeetAgain() => _hub.MeetAgain();
 
-    /// <summary>A tick of the group has passed.</summary>
+    /// <summary>
+    /// Advances the timers of the peer connections by one tick. The connections are shared, so only the ticks of the
+    /// first registered group have an effect.
+    /// </summary>
     public void Tick() => _hub.TickWith(_group);
 
     /// <summary>Whether a link with this peer is up.</summary>
@@ -102,7 +111,7 @@ public sealed class GroupLink
     internal bool SendVitals(NodeId to, Vitals vitals) =>
         _hub.OutputOf(to) is { } output && output.AddVitals(_group, to, vitals);
 
-    /// <summary>Sends a request for values, or the response to one, at once.</summary>
+    /// <summary>Immediately sends a request for copies of damaged values, or the response to one.</summary>
     internal bool SendValues(NodeId to, ValueMessage message) =>
         _hub.OutputOf(to) is { } output && output.SendValues(_group, _self, to, message);
 

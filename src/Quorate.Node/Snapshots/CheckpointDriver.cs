@@ -4,8 +4,9 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// The apply loop's part in checkpoints: it decides when one is due, begins it, adopts the result, and holds apply back
-/// when values arrive faster than the disk takes them. Unless noted, only the apply loop calls it.
+/// Drives checkpoints from the apply loop: it starts one when it is due, and hands the finished checkpoint to the state
+/// machine. It also pauses apply when values arrive faster than they can be written to disk. Unless noted, only the
+/// apply loop calls it.
 /// </summary>
 /// <param name="options">The settings of the member.</param>
 /// <param name="state">The state in use.</param>
@@ -43,18 +44,23 @@ internal sealed class CheckpointDriver(
     public bool HasWork => _isWanted || _isCheckDue || snapshots.HasFinished;
 
     /// <summary>
-    /// Whether apply must wait for a checkpoint. It does not wait for failing checkpoints; the size of the log is then
-    /// the only limit. Thread-safe.
+    /// Whether apply must wait for a checkpoint because too many unflushed values are in memory. Apply does not wait
+    /// while checkpoints are failing; only the size of the log then limits those values. Thread-safe.
     /// </summary>
     public bool IsThrottling => _isOverLimit && (snapshots.IsFlushing || snapshots.HasFinished);
 
     /// <summary>Whether disk space is still being reclaimed after a compaction. Thread-safe.</summary>
     public bool IsReclaiming => !snapshots.IsFailing && (IsReclaimDue(state.Machine) || snapshots.MayHaveGarbage);
 
-    /// <summary>Asks for a checkpoint before the next batch, if one may begin. Thread-safe.</summary>
+    /// <summary>
+    /// Requests a checkpoint before the next batch is applied, subject to the conditions of <c>BeginIfDue</c>.
+    /// Thread-safe.
+    /// </summary>
     public void Want() => _isWanted = true;
 
-    /// <summary>Asks for the periodic check of an idle member. Thread-safe.</summary>
+    /// <summary>
+    /// Requests the periodic check of whether the member is idle and has values to save in a checkpoint. Thread-safe.
+    /// </summary>
     public void Check() => _isCheckDue = true;
 
     /// <inheritdoc cref="SnapshotSchedule.Applied"/>
@@ -95,7 +101,10 @@ internal sealed class CheckpointDriver(
         return true;
     }
 
-    /// <summary>Begins a checkpoint if one is due and may begin.</summary>
+    /// <summary>
+    /// Begins a checkpoint if one is due, unless another is being written or the backoff after a failure has not
+    /// passed.
+    /// </summary>
     public void BeginIfDue(bool isWanted = false)
     {
         var machine = state.Machine;

@@ -5,7 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// An open snapshot. It is a checkpoint, or one file with the whole state, as before directory format 4.
+/// An open snapshot: either a checkpoint, or a single file with the whole state. Data directories older than format 4
+/// use the single file.
 /// </summary>
 /// <param name="Metadata">The snapshot's last entry and configuration.</param>
 /// <param name="Checkpoint">The checkpoint; null for a whole state.</param>
@@ -14,8 +15,8 @@ internal sealed record StoredState(SnapshotMetadata Metadata, Checkpoint? Checkp
     : IDisposable
 {
     /// <summary>Opens the snapshot in a file, and takes ownership of the file.</summary>
-    /// <exception cref="DamageException">The root is damaged, or a segment is missing.</exception>
-    /// <exception cref="StateFormatException">It is intact, but from a later version.</exception>
+    /// <exception cref="DamageException">The checkpoint's root file is damaged, or a segment is missing.</exception>
+    /// <exception cref="StateFormatException">The snapshot is intact, but a later version wrote it.</exception>
     public static StoredState Open(SnapshotReader reader, StateMachineOptions options)
     {
         var isWhole = false;

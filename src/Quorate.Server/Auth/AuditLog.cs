@@ -104,8 +104,8 @@ internal sealed partial class AuditLog : IAsyncDisposable
     [LoggerMessage(2260, LogLevel.Error, "Cannot write the audit log; events are lost until this is fixed: {Reason}")]
     private static partial void LogWriteFailed(ILogger logger, string reason);
 
-    // The number of dropped events is normally reported with the next event, which may never come. So this writes the
-    // last dropped event, together with the number of other dropped events.
+    // The number of dropped events is normally logged with the next event, but there may never be one. To get the
+    // number logged, this writes the last dropped event after all, with the count of the others.
     private void FlushDropped(bool isFinal)
     {
         lock (_gate)

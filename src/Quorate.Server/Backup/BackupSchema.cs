@@ -31,7 +31,9 @@ internal static class BackupSchema
 
     /// <summary>Converts a view of the store to etcd's buckets. The view must stay open while they are read.</summary>
     /// <param name="view">The state.</param>
-    /// <param name="isOutline">Whether the keys' entries only need the right lengths. That reads no file.</param>
+    /// <param name="isOutline">
+    /// Whether to replace the values with placeholders of the same length, which avoids reading them from disk.
+    /// </param>
     /// <param name="cancellationToken">Ends the enumerations.</param>
     public static BoltBucket[] BucketsOf(ReadView view, bool isOutline, CancellationToken cancellationToken) =>
         BucketsOf(
@@ -60,7 +62,9 @@ internal static class BackupSchema
             ? (new Revision(revision), (uint)sub)
             : throw new InvalidDataException("it contains an invalid revision");
 
-    /// <summary>Whether an entry of the key bucket is what etcd's restore writes for a bumped revision.</summary>
+    /// <summary>
+    /// Whether an entry of the key bucket is the empty marker that etcd's restore writes to raise the store's revision.
+    /// </summary>
     public static bool IsBumpMarker(BoltEntry entry) => entry.Value.IsEmpty && entry.Key.Length == RevisionBytes;
 
     /// <exception cref="InvalidDataException">The entry is not a valid key version.</exception>
@@ -88,7 +92,7 @@ internal static class BackupSchema
         return new Lease(saved.ID, saved.TTL, RenewedAt: 1);
     }
 
-    /// <exception cref="InvalidDataException">The value is not such a message.</exception>
+    /// <exception cref="InvalidDataException">The entry's value is not a valid protobuf message of type T.</exception>
     public static T Parse<T>(MessageParser<T> parser, BoltEntry entry)
         where T : IMessage<T>
     {

@@ -64,7 +64,7 @@ internal sealed class Admission(MemoryAccount account, Failure? rejection, Actio
     public MemoryAccount Account => account;
 
     /// <summary>
-    /// Null if the connection was admitted. Otherwise its requests get this error, and it is closed soon.
+    /// The error returned to requests on a rejected connection, which is closed soon; null if it was admitted.
     /// </summary>
     public Failure? Rejection => rejection;
 

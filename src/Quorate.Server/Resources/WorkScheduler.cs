@@ -35,7 +35,10 @@ internal abstract class WorkScheduler
     /// <summary>
     /// Runs a function as the given kind of work, and then resumes the caller as <see cref="WorkKind.Brief"/> work.
     /// </summary>
-    /// <remarks>It can be cancelled only until it starts, so it never outlives the task.</remarks>
+    /// <remarks>
+    /// Cancellation has no effect once the function has started, so the returned task never completes while the
+    /// function is running.
+    /// </remarks>
     public async Task<T> RunAsync<T>(WorkKind kind, Func<T> work, CancellationToken cancellationToken)
     {
         var done = new TaskCompletionSource<T>();

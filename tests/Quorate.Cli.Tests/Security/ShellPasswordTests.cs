@@ -82,7 +82,7 @@ public sealed class ShellPasswordTests(SecuredNode node) : IClassFixture<Secured
     [Theory]
     [InlineData("a script cannot ask for a password", "user add eve")]
     [InlineData("--read-only", "user add eve --interactive=false", "--read-only")]
-    public async Task A_script_stops_instead_of_running_an_unread_password_line_as_a_command(
+    public async Task A_script_stops_when_a_command_fails_before_reading_its_password_line(
         string message, string line, params string[] flags)
     {
         var run = await node.RunWithAsync($"{line}\ns3cret\nuser list\n", ["shell", .. flags]);

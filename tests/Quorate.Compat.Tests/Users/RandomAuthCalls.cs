@@ -113,7 +113,8 @@ internal sealed class RandomAuthCalls(Random random)
 
     private DeleteRangeRequest Delete() => new() { Key = Key(out var end), RangeEnd = end, PrevKv = Chance(2) };
 
-    // To avoid duplicate keys, a transaction either puts distinct keys or, if keys is null, deletes.
+    // A transaction must not write a key twice, so it never mixes puts and deletes. Each put takes a different key from
+    // the queue; if the queue is null, deletes are generated instead.
     private TxnRequest Txn(int depth, Queue<string>? keys) => new()
     {
         Compare = { UpTo(1, () => new Compare { Key = Key(out var end), RangeEnd = Chance(3) ? end : Nothing }) },

@@ -18,7 +18,7 @@ public sealed class StoreLimitTests
     [InlineData(false, (101 * GiB) + 12345, 50 * GiB)]
     [InlineData(true, GiB, GiB / 2)]
     [InlineData(true, 64 * GiB, 2 * GiB)]
-    public void Default_quota_is_half_of_the_disk_or_memory(bool inMemory, long size, long quota)
+    public void Default_quota_is_derived_from_the_disk_size_or_memory_limit(bool inMemory, long size, long quota)
     {
         using var cluster = new TestCluster();
         var node = cluster.Add(1);
@@ -94,7 +94,7 @@ public sealed class StoreLimitTests
     }
 
     [Fact]
-    public void Memory_may_grow_by_ten_percent_while_tombstones_cannot_be_compacted()
+    public void Memory_alarm_allows_ten_percent_growth_while_tombstones_cannot_be_compacted()
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
         var monitor = new MemoryMonitor(options, GiB, new LineLogger());
@@ -115,7 +115,7 @@ public sealed class StoreLimitTests
     [InlineData(false, 16 * MiB, false)]
     [InlineData(true, 16 * MiB, true)]
     [InlineData(false, 512 * MiB, true)]
-    public void Value_cache_and_in_memory_segments_count_as_used(bool inMemory, long cacheBytes, bool isShort)
+    public void Value_cache_and_in_memory_segments_count_as_used_memory(bool inMemory, long cacheBytes, bool isShort)
     {
         var options = new MemberOptions
         {

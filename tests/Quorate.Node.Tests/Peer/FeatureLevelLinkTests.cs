@@ -31,7 +31,7 @@ public sealed class FeatureLevelLinkTests
         one.Link.SetPeers([before.Info]);
         _network.Tick(5, one, before);
 
-        // The previous process has exited without closing its connection.
+        // Member 2 restarts at a lower feature level, while the connection of its previous process is still open.
         var after = new HubMember(_network, 2, options => Knowing(options, 3));
         after.Link.SetPeers([one.Info]);
         _network.Tick(5, after);

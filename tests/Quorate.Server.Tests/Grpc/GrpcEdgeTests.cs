@@ -119,7 +119,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Apply_backlog_rejects_writes_but_not_renewals()
+    public async Task Member_with_a_large_apply_backlog_rejects_writes_but_accepts_lease_renewals()
     {
         var tooMany = (StatusCode.Unknown, "etcdserver: too many requests");
         var put = new PutRequest { Key = Bytes("a") };

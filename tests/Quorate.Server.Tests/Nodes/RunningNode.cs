@@ -182,7 +182,8 @@ internal sealed class RunningNode(
     {
         if (ElectionTimeout == StableElectionTimeout && _server is { } server)
         {
-            // A graceful stop could wait an election timeout for a stopped member to take over.
+            // A graceful stop could try to transfer leadership to a member that has already stopped, and would then
+            // wait for an election timeout.
             await server.StopAsync("the test", isGraceful: false);
         }
 

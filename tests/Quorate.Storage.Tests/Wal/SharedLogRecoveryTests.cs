@@ -85,7 +85,7 @@ public sealed class SharedLogRecoveryTests
     }
 
     [Fact]
-    public void Hard_state_slot_includes_groups_that_were_not_part_of_the_last_write()
+    public void Saved_hard_state_includes_groups_that_were_not_part_of_the_last_write()
     {
         var log = Started();
         log.Begin(A, 1).Add(A, 2, 1).Write();
@@ -122,7 +122,8 @@ public sealed class SharedLogRecoveryTests
         return log;
     }
 
-    // Frame 1 is synced. The callback chooses what survives of the frame in flight.
+    // Crashes after frame 1 is synced but before frame 2 is, and checks that the log recovers and accepts writes. The
+    // callback chooses which bytes of frame 2 survive.
     private static void CheckCut(ulong vote, Func<UnsyncedWrite, byte[]> keep)
     {
         var log = Started();

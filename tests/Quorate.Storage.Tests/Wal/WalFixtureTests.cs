@@ -59,7 +59,7 @@ public sealed class WalFixtureTests
     }
 
     [Fact]
-    public void Directory_of_format_1_is_left_as_it_was_until_its_log_is_opened()
+    public void Opening_a_format_1_directory_reports_that_it_needs_migration_and_leaves_it_unchanged()
     {
         var disk = FormatOne();
 

@@ -12,12 +12,16 @@ internal enum RecordEncoding
     Consul,
 }
 
-/// <summary>Detects the encoding of records that do not state it. Words such as "name" are valid base64 too.</summary>
+/// <summary>
+/// Detects the encoding of records that do not state it. Checking for valid base64 is not enough, because plain words
+/// such as "name" are valid base64 too.
+/// </summary>
 internal static class RecordEncodings
 {
     private const int SampleRecords = 1000;
 
-    // Shorter words, such as "city", often decode to printable text by chance.
+    // The minimum length at which decoding to printable text is good evidence of base64. Shorter words, such as "city",
+    // often decode to printable text by chance.
     private const int ConvincingLength = 12;
 
     /// <summary>Whether a record is very unlikely to be plain text.</summary>

@@ -28,6 +28,6 @@ internal sealed record ForeignSetting(string Name)
 }
 
 /// <summary>An unsupported feature that is not safe to ignore.</summary>
-/// <param name="What">The feature, to follow the words "asks for".</param>
+/// <param name="What">The feature, phrased to follow "asks for" in the error message.</param>
 /// <param name="Remedy">What to do instead.</param>
 internal sealed record ForeignDemand(string What, string Remedy);

@@ -8,10 +8,10 @@ internal static class GrpcCallers
     /// <summary>The metadata key in which etcd's clients send their token.</summary>
     public const string Token = "token";
 
-    /// <summary>The alternative to <see cref="Token"/>.</summary>
+    /// <summary>The metadata key that is checked for credentials if the <see cref="Token"/> key is absent.</summary>
     public const string Authorization = "authorization";
 
-    /// <summary>The credentials in the metadata and the connection of a call.</summary>
+    /// <summary>Returns the credentials from a call's metadata and from its connection.</summary>
     public static Credentials CredentialsOf(ServerCallContext context)
     {
         if (context is OwnContext own)

@@ -11,8 +11,8 @@ using Quorate.Server.Api.Http;
 namespace Quorate.Server;
 
 /// <summary>
-/// One of the node's paths as an endpoint of the host. It moves the prefix of the route group to the path base before
-/// the node sees a request.
+/// Exposes one of the node's HTTP paths as an endpoint of the host application. Before the node sees a request, the
+/// route group's prefix is moved from <c>Path</c> to <c>PathBase</c>.
 /// </summary>
 /// <param name="node">The node that handles the requests.</param>
 /// <param name="path">An exact path, or one that ends with a slash and covers all paths below it.</param>
@@ -34,14 +34,15 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
     private readonly int _segments = path.Count('/');
 
     /// <summary>
-    /// The API paths, except those that stop or reset the node, and except the balsa-compatible routes. The latter
-    /// write on GET, so a link could trigger a write with a signed-in user's cookie.
+    /// The API paths, without those that stop or reset the node and without the balsa-compatible routes. The balsa
+    /// routes write on GET, so following a hyperlink could trigger a write with a signed-in user's cookie.
     /// </summary>
     public static IEnumerable<string> SafePaths =>
         Router.Beginnings.Except(["/kill", "/shutdown", "/init", "/setup", "/info", "/set", "/get", "/remove"]);
 
     /// <summary>
-    /// Maps the paths. A node without client URLs publishes the host's URLs once the host has started.
+    /// Maps the paths as endpoints of the host. Once the host has started, a node that has no client URLs of its own
+    /// advertises the host's URLs.
     /// </summary>
     public static void MapAll(IEndpointRouteBuilder endpoints, IEnumerable<string> paths)
     {

@@ -7,7 +7,7 @@ internal sealed class SettingInput(RawSetting raw, SettingValues values)
 
     public string Text => raw.Text;
 
-    /// <summary>The settings parsed so far, from earlier rows of the setting table.</summary>
+    /// <summary>The values parsed so far: those of the settings that are declared before this one.</summary>
     public SettingValues Values => values;
 
     public IReadOnlyList<string> Items =>

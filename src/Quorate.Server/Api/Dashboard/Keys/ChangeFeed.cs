@@ -4,9 +4,10 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Dashboard;
 
 /// <summary>
-/// Sends <c>changes</c> events for the prefix in the <c>changes</c> parameter, starting after the revision in
-/// <c>changes_after</c>, or else with the most recent ones. It polls this member's history instead of watching, so
-/// writes do no work for it, and it sends at most one bounded event per interval.
+/// Streams key changes to the dashboard as <c>changes</c> events. The <c>changes</c> parameter gives the key prefix.
+/// The stream starts after the revision in <c>changes_after</c>, or by default with the most recent changes. The feed
+/// polls this member's history instead of using a watch, so it adds no cost to writes. It sends at most one event of
+/// bounded size per polling interval.
 /// </summary>
 internal sealed class ChangeFeed(ServiceLayer services, TimeProvider time) : IEventSource
 {
