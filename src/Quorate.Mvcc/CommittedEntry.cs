@@ -12,8 +12,8 @@ public readonly record struct CommittedEntry(
     bool WantsResult)
 {
     /// <summary>
-    /// For a configuration entry, its member ids in ascending order. The published attributes of all other members are
-    /// deleted. If this is empty, none are.
+    /// For a configuration entry, its member ids in ascending order. Applying the entry deletes the published
+    /// attributes of members that are not listed. An empty list deletes nothing.
     /// </summary>
     public ReadOnlyMemory<ulong> Members { get; init; }
 

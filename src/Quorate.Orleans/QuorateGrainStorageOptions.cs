@@ -2,7 +2,7 @@ using Orleans.Storage;
 
 namespace Quorate.Orleans;
 
-/// <summary>Options for grain storage. They are named after their storage provider.</summary>
+/// <summary>Options for grain storage. These are named options, whose name is that of the storage provider.</summary>
 public sealed class QuorateGrainStorageOptions : QuorateProviderOptions
 {
     /// <summary>Gets or sets the serializer of grain state.</summary>

@@ -137,7 +137,7 @@ public sealed partial class RaftCore
         }
         else
         {
-            // The last entry sent has been trimmed since, so no append can refer to it. Only a snapshot helps now.
+            // An append needs the term of the preceding entry, which has been trimmed from the log. Offer a snapshot.
             OfferSnapshot(peer);
         }
     }

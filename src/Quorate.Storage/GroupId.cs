@@ -1,8 +1,9 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Identifies a Raft group. Each has its own log, configuration and state, and all share the process's disk and links.
-/// There is one today, but the WAL and peer formats allow more. The Raft core is unaware of groups.
+/// Identifies a Raft group. Each group has its own log, configuration and state, and all share the process's disk and
+/// peer connections. Only one group exists today, but the WAL and peer formats allow more. The Raft core is unaware of
+/// groups.
 /// </summary>
 public readonly record struct GroupId(uint Value) : IComparable<GroupId>
 {

@@ -39,7 +39,7 @@ public sealed class WordTests
     [InlineData("localhost:80", "localhost:80")]
     [InlineData("[::1]:2379", "[::1]:2379")]
     [InlineData(" a:1 , b:2 ", "a:1 b:2")]
-    public void Endpoints_are_hosts_and_ports(string text, string expected)
+    public void Endpoint_list_is_parsed_into_hosts_and_ports(string text, string expected)
     {
         Assert.True(Client.EndpointList.TryParse(text, out var endpoints, out _));
 

@@ -21,7 +21,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
     }
 
     [Fact]
-    public async Task View_loads_all_pages_and_applies_a_transaction_at_once()
+    public async Task View_loads_all_pages_and_applies_a_transaction_atomically()
     {
         foreach (var chunk in Enumerable.Range(0, 2100).Chunk(100))
         {

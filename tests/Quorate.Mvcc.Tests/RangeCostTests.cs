@@ -1,7 +1,8 @@
 namespace Quorate.Mvcc.Tests;
 
 /// <summary>
-/// A read's cost depends only on its result. The index is corrupted outside the page, so any access there is detected.
+/// Checks that a paged read does not visit the rest of its range. The tests corrupt the index outside the requested
+/// page of keys, so that any access there throws.
 /// </summary>
 public sealed unsafe class RangeCostTests : IDisposable
 {
@@ -24,7 +25,7 @@ public sealed unsafe class RangeCostTests : IDisposable
     [Theory]
     [InlineData(SortOrder.None, 5_000)]
     [InlineData(SortOrder.Descend, 5_000 - PageKeys + 1)]
-    public void Page_visits_only_its_own_keys_and_the_next_one(SortOrder order, int first)
+    public void Paged_read_visits_only_the_returned_keys_and_the_next_key(SortOrder order, int first)
     {
         using var view = _store.State.OpenView();
         var cursor = order == SortOrder.Descend ? Key(5_000) + "\0" : Key(5_000);
@@ -78,7 +79,7 @@ public sealed unsafe class RangeCostTests : IDisposable
     }
 
     [Fact]
-    public void Page_of_a_long_range_is_expensive_only_if_the_range_is_counted()
+    public void Paged_read_of_a_long_range_is_expensive_only_if_it_requests_the_total_count()
     {
         using var view = _store.State.OpenView();
         var page = Between(0, Keys) with { Limit = PageKeys };
@@ -88,7 +89,7 @@ public sealed unsafe class RangeCostTests : IDisposable
     }
 
     [Fact]
-    public void Count_leaves_out_deleted_keys_wherever_the_range_ends_in_a_leaf()
+    public void Count_excludes_deleted_keys_for_any_range_end()
     {
         var before = _store.State.CurrentRevision.Value;
         _store.Delete(Key(50), Key(200));

@@ -3,7 +3,10 @@ using FsCheck.Fluent;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Compares the store with a reference model under random commands, batches and local rewriting.</summary>
+/// <summary>
+/// Compares the store with a reference model under random commands, with varied batching and interleaved compaction
+/// steps.
+/// </summary>
 public sealed class StoreTwinTests
 {
     [Fact]
@@ -60,7 +63,7 @@ public sealed class StoreTwinTests
         SnapshotsAgree(twin, store, other);
     }
 
-    // Runs the transaction outside the log. The result must equal that of applying it.
+    // Runs a read-only transaction directly on a view. The result must equal that of applying it as a log entry.
     private static ApplyResult ReadNow(StoreDriver store, TxnCommand txn)
     {
         using var view = store.State.OpenView();

@@ -14,7 +14,7 @@ public sealed class SerializabilityTests
         Assert.Null(Judge(FoundEmpty("b", puts: "a", 2), FoundEmpty("a", puts: "b", 2, TxnEnd.Conflict)));
 
     [Fact]
-    public void Phantom_is_rejected() =>
+    public void History_with_a_phantom_read_is_rejected() =>
         Assert.Contains("at its turn", Judge(FoundEmpty("r/", puts: "r/1", 2), FoundEmpty("r/", puts: "r/2", 3)));
 
     [Fact]

@@ -86,7 +86,7 @@ public sealed class MemoryFileSystemTests
     }
 
     [Fact]
-    public void Wrong_calls_are_rejected_as_on_a_disk()
+    public void Invalid_file_operations_fail_as_on_a_real_file_system()
     {
         _files.CreateDirectory("d");
         _files.Create("d/f").Dispose();

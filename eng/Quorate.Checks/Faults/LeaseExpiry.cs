@@ -119,7 +119,7 @@ internal sealed class LeaseExpiry(CheckContext context) : ICheck
         }
         catch (RpcException e) when (e.StatusCode is StatusCode.Cancelled)
         {
-            // The caller counts the keys that are left.
+            // The watch timed out. The caller fails the check for the keys that have not expired.
         }
 
         return late;

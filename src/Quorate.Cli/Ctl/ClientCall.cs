@@ -71,7 +71,10 @@ internal sealed class ClientCall : IAsyncDisposable
     public Task<T> AskAsync<T>(Func<IQuorateClient, Task<T>> ask, CancellationToken cancellationToken) =>
         AskAsync(ask, isAboutThisNode: false, cancellationToken);
 
-    /// <summary>Makes a call with retries. With <c>isAboutThisNode</c>, it does not wait for an election.</summary>
+    /// <summary>
+    /// Makes a call with retries. Set <c>isAboutThisNode</c> if the request concerns the contacted node's own role.
+    /// Retries then end with <c>--wait</c>, and get no extra time for an election to finish.
+    /// </summary>
     public Task<T> AskAsync<T>(
         Func<IQuorateClient, Task<T>> ask, bool isAboutThisNode, CancellationToken cancellationToken) =>
         Retry.RunAsync(
@@ -215,8 +218,8 @@ internal sealed class ClientCall : IAsyncDisposable
         }
         catch (QuorateException diagnosis)
         {
-            // The diagnosis may replace an unknown outcome only if the port is not a client port, because the write
-            // then cannot have been applied.
+            // For a write with an unknown outcome, report the probe's error only if it shows that the port is not a
+            // client port. Only then is it certain that the write was not applied.
             return isUnreachable || (isBrokenWrite && diagnosis.Reason == QuorateErrorReason.Unsupported)
                 ? diagnosis
                 : fault;

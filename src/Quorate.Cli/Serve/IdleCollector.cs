@@ -29,7 +29,10 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
     /// <summary>Abstracts the garbage collector.</summary>
     internal interface IManagedHeap
     {
-        /// <summary>The bytes ever allocated, and the sizes as of the last collection.</summary>
+        /// <summary>
+        /// Returns the total bytes allocated so far, and two sizes as of the last collection: the committed memory and
+        /// the surviving small objects.
+        /// </summary>
         (long Allocated, long Committed, long SmallObjects) Measure();
 
         /// <summary>Collects all garbage and returns the free memory to the system.</summary>

@@ -1,7 +1,8 @@
 namespace Quorate.Client;
 
 /// <summary>
-/// The locks that a client holds or waits for, indexed by key. Holds with the same lock name and lease share a key.
+/// The locks that a client holds or waits for. Each is a <c>Hold</c>, indexed by its key in the lock's queue. Holds
+/// with the same lock name and lease share a key.
 /// </summary>
 internal sealed class HoldTable
 {
@@ -14,7 +15,7 @@ internal sealed class HoldTable
     /// </summary>
     public Lock Gate { get; } = new();
 
-    /// <summary>Adds a hold, and returns the other holds that have the same key.</summary>
+    /// <summary>Registers a held or awaited lock, and returns those already registered with the same key.</summary>
     public Hold[] Add(Hold hold)
     {
         lock (Gate)

@@ -14,7 +14,7 @@ internal sealed class TransactionCalls(Caller caller)
     /// <summary>The limits that a member last reported, or null.</summary>
     public TransactionLimits? Limits { get; private set; }
 
-    /// <summary>A recent revision that is committed.</summary>
+    /// <summary>The revision of a recent response, which is a lower bound for the store's revision.</summary>
     public long HeardRevision => caller.HeardRevision;
 
     /// <inheritdoc cref="Caller.CleanupTimeout"/>
@@ -69,7 +69,7 @@ internal sealed class TransactionCalls(Caller caller)
         };
     }
 
-    /// <summary>Reads a page.</summary>
+    /// <summary>Reads one page of keys from a transaction's snapshot.</summary>
     public async Task<ReadResponse> ReadAsync(
         BasisAnswer basis, ReadRequest request, CancellationToken cancellationToken)
     {
@@ -94,7 +94,7 @@ internal sealed class TransactionCalls(Caller caller)
         };
     }
 
-    /// <summary>Waits until all entries in a snapshot are committed.</summary>
+    /// <summary>Waits until all log entries that a transaction's snapshot includes are committed.</summary>
     public Task ConfirmAsync(BasisAnswer basis, CancellationToken cancellationToken) => AskAsync(
         (at, call) => at.ConfirmAsync(new ConfirmRequest { Basis = basis.ToWire() }, call), cancellationToken).AsTask();
 
@@ -106,7 +106,10 @@ internal sealed class TransactionCalls(Caller caller)
         return BasisOf(await AskAsync((at, call) => at.PinAsync(pin, call), cancellationToken).ConfigureAwait(false));
     }
 
-    /// <summary>Reserves keys for as long as the cluster allows.</summary>
+    /// <summary>
+    /// Reserves key ranges for a transaction, so that other writers wait. The reservation gets the longest TTL that the
+    /// cluster allows.
+    /// </summary>
     public async Task<BasisAnswer> ReserveAsync(
         ulong id, string label, IntervalSet keys, CancellationToken cancellationToken)
     {
@@ -147,7 +150,7 @@ internal sealed class TransactionCalls(Caller caller)
             told.LastLinearizableUnixMs is > 0 and var last ? DateTimeOffset.FromUnixTimeMilliseconds(last) : null);
     }
 
-    /// <summary>The conflicts that a member has seen.</summary>
+    /// <summary>Requests one member's statistics on transaction conflicts, and its most recent conflicts.</summary>
     public async Task<ConflictsAnswer> GetConflictsAsync(CancellationToken cancellationToken)
     {
         var (told, from) = await AskAsync(
@@ -173,7 +176,7 @@ internal sealed class TransactionCalls(Caller caller)
     private BasisAnswer BasisOf(Answered<ClaimResponse> claim) =>
         new(caller.HeaderOf(claim.From, claim.Value.Header), Isolation.Linearizable, claim.Value.Revision);
 
-    // A call that a member serves locally does not need a leader.
+    // Removes the header that requires a leader, for a call that a member serves from its local state.
     private static CallOptions Local(CallOptions call) => Caller.WithoutLeader(call);
 
     // Rounds up, so that a very short time does not become 0, which means "no bound".

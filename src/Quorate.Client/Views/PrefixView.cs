@@ -96,11 +96,11 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         await _following.ConfigureAwait(false);
     }
 
-    /// <summary>Reads the keys and starts to follow them.</summary>
+    /// <summary>Loads the keys, and starts the watch that keeps them current.</summary>
     /// <param name="client">The client.</param>
     /// <param name="keys">The keys.</param>
     /// <param name="resyncInterval">How often to read the keys again although the watch seems to work.</param>
-    /// <param name="onStatus">Receives each failure, and null after each later read. It must not block.</param>
+    /// <param name="onStatus">Receives each failure, and null after each successful reload. It must not block.</param>
     /// <param name="cancellationToken">Cancels the first read.</param>
     internal static async Task<PrefixView> OpenAsync(
         IQuorateClient client, KeyRange keys, TimeSpan resyncInterval, Action<QuorateException?> onStatus,
@@ -197,7 +197,7 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         }
         catch (OperationCanceledException) when (!_closed.IsCancellationRequested)
         {
-            // It is time to read the keys again.
+            // The resync interval has elapsed. The caller now reloads the keys.
         }
         finally
         {

@@ -60,7 +60,8 @@ internal sealed class Term(LeaderContext context, ILogger logger, CancellationSi
         await service.StartAsync(token).ConfigureAwait(false);
         await (lifecycle?.StartedAsync(token) ?? Task.CompletedTask).ConfigureAwait(false);
 
-        // This task continues on the signal's thread, so StopAsync is called even if the thread pool is starved.
+        // The continuation of this task runs inline on the thread that delivers the `end` signal. StopAsync is
+        // therefore called even if the thread pool is starved.
         var ended = new TaskCompletionSource();
         using var registration = end.OnSet(ended.SetResult);
         if (service is BackgroundService { ExecuteTask: { } running })
@@ -106,7 +107,7 @@ internal sealed class Term(LeaderContext context, ILogger logger, CancellationSi
         }
         catch (OperationCanceledException) when (end.IsSet)
         {
-            // The term has ended.
+            // Cancellation is expected once the leadership term has ended, so it is not a service failure.
         }
         catch (Exception error)
         {

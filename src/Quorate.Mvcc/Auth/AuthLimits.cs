@@ -1,6 +1,9 @@
 namespace Quorate.Mvcc;
 
-/// <summary>The limits of the <see cref="AuthTable"/>. Apply enforces them, so they are part of the format.</summary>
+/// <summary>
+/// The limits of the <see cref="AuthTable"/>. They are enforced when log entries are applied, so they are part of the
+/// log format: changing one could change the result of an existing entry.
+/// </summary>
 internal static class AuthLimits
 {
     /// <summary>The longest name of a user or role, in UTF-8.</summary>
@@ -19,9 +22,13 @@ internal static class AuthLimits
     /// <summary>The maximum total size of all permissions; see <see cref="KeyPermission.Bytes"/>.</summary>
     public const int PermissionBytesMax = 32 << 20;
 
-    /// <summary>The most simple tokens of one user. A further login evicts that user's oldest token.</summary>
+    /// <summary>
+    /// The maximum number of simple (non-JWT) tokens per user. A further login evicts that user's oldest token.
+    /// </summary>
     public const int TokensPerUserMax = 10_000;
 
-    /// <summary>The most simple tokens of all users. A further login evicts the oldest token.</summary>
+    /// <summary>
+    /// The maximum number of simple (non-JWT) tokens across all users. A further login evicts the oldest token.
+    /// </summary>
     public const int TokensMax = 50_000;
 }

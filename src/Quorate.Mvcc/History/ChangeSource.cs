@@ -3,7 +3,8 @@ namespace Quorate.Mvcc;
 /// <summary>Finds the retained changes of a set of keys, newest revision first. The view must stay open.</summary>
 internal static class ChangeSource
 {
-    // Merging a key's versions with those of other keys costs about as much as scanning this many records.
+    // The estimated cost of reading one key's history through the index, as a number of scanned records. It is used to
+    // choose between the index and a scan.
     private const int VisitsPerKey = 8;
 
     /// <summary>
@@ -25,7 +26,10 @@ internal static class ChangeSource
     public static unsafe bool IsFinal(KeptVersion change) =>
         Volatile.Read(ref change.Record->SupersededAt) != change.Revision;
 
-    /// <summary>The key's last change up to a revision, including a delete.</summary>
+    /// <summary>
+    /// Walks back from a version to its key's last put or delete at or before a revision, or to null if there is none.
+    /// Adds the number of steps to <c>visits</c>.
+    /// </summary>
     public static KeptVersion? Rewind(KeptVersion? version, long revision, ref long visits)
     {
         for (; version?.Revision > revision; visits++)

@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>Tracks where the log holds the large values that were applied since the last checkpoint.</summary>
 internal sealed class LoggedValues(StateMachineOptions options)
 {
-    // A value is large if it takes at least this fraction of a segment, which is 16 KiB by default.
+    // A value is large if its size is at least the segment size divided by this. The threshold is 16 KiB by default.
     private const int LargeShare = 1024;
 
     private readonly int _bytesMin = options.LinksAllValues ? 1 : options.SegmentBytes / LargeShare;
@@ -15,7 +15,10 @@ internal sealed class LoggedValues(StateMachineOptions options)
     /// <summary>The total length of the tracked values.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Tracks a new value if it is large and is part of the entry. A computed value is not.</summary>
+    /// <summary>
+    /// Tracks a new value if it is large and its bytes lie in the current log entry. A value that was computed during
+    /// apply is not in the log, so it is ignored.
+    /// </summary>
     public void Add(long row, ReadOnlySpan<byte> value)
     {
         if (value.Length >= _bytesMin && Entry.Payload.Span.Overlaps(value, out var offset))

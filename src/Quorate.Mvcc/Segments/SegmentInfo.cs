@@ -2,13 +2,13 @@ using System.Numerics;
 
 namespace Quorate.Mvcc;
 
-/// <summary>What a checkpoint says about one segment file; see docs/format/segment.md.</summary>
-/// <param name="Id">The file.</param>
+/// <summary>A checkpoint's metadata for one segment file; see docs/format/segment.md.</summary>
+/// <param name="Id">The file's id.</param>
 /// <param name="Rows">How many versions it holds.</param>
 /// <param name="IndexOffset">Where the values end and the index begins.</param>
 /// <param name="IndexBytes">The length of the index, which ends the file.</param>
-/// <param name="IndexChecksum">The CRC-32C of the index, which in turn has that of each value.</param>
-/// <param name="LiveBytes">The bytes in the file of the versions that are not dead.</param>
+/// <param name="IndexChecksum">The CRC-32C of the index, which contains each value's checksum.</param>
+/// <param name="LiveBytes">The file space used by the versions that compaction has not removed.</param>
 internal sealed record SegmentInfo(
     ulong Id, int Rows, int IndexOffset, int IndexBytes, uint IndexChecksum, long LiveBytes)
 {
@@ -23,7 +23,7 @@ internal sealed record SegmentInfo(
     /// <summary>The length of the segment, including any values in a linked WAL file.</summary>
     public long FileBytes => (long)IndexOffset + IndexBytes;
 
-    /// <summary>How many versions are not dead.</summary>
+    /// <summary>The number of versions that compaction has not removed.</summary>
     public int LiveRows => Rows - Dead.Sum(static bits => BitOperations.PopCount(bits));
 
     /// <summary>Whether compaction has removed the version at this place.</summary>

@@ -29,7 +29,7 @@ internal static class TransactionApplier
             return error;
         }
 
-        // Copy the spans, because the entry's bytes are valid only during apply.
+        // Copy the key ranges, because they point into the log entry, whose bytes are valid only during apply.
         var terms = claim with
         {
             Revision = claim.Revision == Revision.None ? batch.Revision : claim.Revision,

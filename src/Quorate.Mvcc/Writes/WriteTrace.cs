@@ -1,12 +1,14 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The parts of a write's result that do not follow from its command: the branch of each transaction and the count of
-/// each delete, in execution order, as LEB128 numbers.
+/// Records the parts of a write's result that cannot be derived from its command: which branch each transaction took,
+/// and how many keys each delete removed. They are stored as LEB128 numbers, in execution order.
 /// </summary>
 internal sealed class WriteTrace
 {
-    /// <summary>A longer trace is not kept. This is part of the format.</summary>
+    /// <summary>
+    /// The maximum size of a stored trace; a longer one is discarded. This limit is part of the on-disk format.
+    /// </summary>
     public const int BytesMax = 256;
 
     private readonly List<byte> _bytes = [];

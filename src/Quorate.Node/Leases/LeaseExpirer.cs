@@ -14,7 +14,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
     // after the leader has applied the renewal.
     private const int MarginMs = 50;
 
-    // Keeps the expiries in flight well below the apply backlog at which client writes are rejected.
+    // The maximum number of pending expiry proposals. Client writes are rejected when too many entries wait to be
+    // applied, so this stays well below that threshold.
     private const int InFlightMax = 2048;
     private const int LeasesPerTick = 8192;
     private const int RetryMs = 250;
@@ -32,7 +33,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
     /// <summary>Queues a new lease for expiry. Call it once the grant is visible in the state. Thread-safe.</summary>
     public void OnGranted(long id)
     {
-        // The barrier ensures that either this thread sees IsActive, or the new leader's first scan sees the lease.
+        // This member may be becoming the leader concurrently. The barrier ensures that the lease is not missed: either
+        // this thread sees IsActive and queues it, or the first scan of all leases finds it.
         Interlocked.MemoryBarrier();
         if (IsActive)
         {
@@ -61,8 +63,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
         var state = store.Root;
         var (leases, checkpoints) = (state.Tables.Leases, state.Tables.LeaseCheckpoints);
 
-        // Rebuild the queue in a new term, after an outage, or when revoked leases outnumber the live ones. Otherwise a
-        // revoked lease stays queued until it is due.
+        // Rebuild the queue in a new term or after an outage. Also rebuild it when it holds mostly revoked leases,
+        // because only a rebuild removes a revoked lease before its expiry time.
         var outageMs = clock.IsRunning ? clock.TakeOutageMs(checkpoints) : 0;
         if (isNewTerm || outageMs >= 1000 || _queue.Count > (2 * leases.Leases.Count) + SpareEntries)
         {

@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>Routes messages and events from the peer hub to the loop that handles them.</summary>
+/// <summary>Routes messages and events from the peer connections to the loop that handles them.</summary>
 internal sealed class PeerReceiver(
     Inbox inbox, PeerNotes notes, SnapshotCoordinator snapshots, GroupBackground background, ValueExchange values)
     : IPeerSink, IGroupSink

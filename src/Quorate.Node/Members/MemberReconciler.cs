@@ -3,9 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Makes automatic membership changes. The leader promotes learners that have caught up, adds announced members when
-/// they respond, and records directory ids. Every member keeps its own address up to date. It starts at most one change
-/// per heartbeat. Owned by the node loop.
+/// Makes automatic membership changes, at most one per heartbeat. The leader promotes learners that have caught up,
+/// adds announced members (registered but not yet reached) when they respond, and records the ids of members' data
+/// directories. Every member keeps its own address up to date. Owned by the node loop.
 /// </summary>
 internal sealed class MemberReconciler
 {
@@ -62,8 +62,8 @@ internal sealed class MemberReconciler
     };
 
     /// <summary>
-    /// Returns the next configuration to propose. It returns a second one in the same heartbeat only if the core
-    /// rejected the first.
+    /// Returns the next configuration to propose, or null. Within one heartbeat interval, it returns another one only
+    /// if the Raft core rejected the previous one.
     /// </summary>
     public ConfigProposal? NextProposal()
     {
@@ -215,13 +215,14 @@ internal sealed class MemberReconciler
         var later = Now + (MoveRetryTimeouts * _context.Options.ElectionTicks);
         if (self.PeerUrls.Order(StringComparer.Ordinal).SequenceEqual(urls.Order(StringComparer.Ordinal)))
         {
-            // The recorded address is correct, so restart the delay before the next automatic update. An operator who
-            // records a new address then has time to stop this member before it reverts that change.
+            // The recorded address is correct, so keep postponing the next automatic update. If an operator records a
+            // new address, the delay leaves time to stop this member, which would otherwise restore its old address.
             _nextMove = later;
         }
         else if (MemberRules.DropsTls(self.PeerUrls, urls))
         {
-            // Usually `member update` has recorded a TLS URL, and this member has not been restarted with it yet.
+            // Do not replace a recorded TLS URL with a plaintext one. Usually `member update` has recorded the TLS URL,
+            // and this member has not been restarted with it yet.
             if (!_isTlsMismatchLogged)
             {
                 _isTlsMismatchLogged = true;

@@ -22,7 +22,7 @@ internal static class PeerFrame
     /// <summary>The version of handshake frames, which must never change.</summary>
     public const byte HandshakeVersion = 0;
 
-    /// <summary>The version of all other frames that this build writes and reads.</summary>
+    /// <summary>The version of non-handshake frames that this build writes and reads.</summary>
     public const byte ProtocolVersion = 1;
 
     /// <summary>The maximum body length until the handshake is complete.</summary>
@@ -158,7 +158,7 @@ internal static class PeerFrame
         return BinaryPrimitives.ReadUInt16LittleEndian(body[2..]) != 0 ? "a frame with reserved bytes set" : null;
     }
 
-    // The checksum's own four bytes are left out.
+    // Computes the CRC-32C of the length field and the body, skipping the checksum field between them.
     private static uint Checksum(ReadOnlySpan<byte> frame) =>
         Crc32C.Finish(Crc32C.Append(Crc32C.Append(Crc32C.Start, frame[..sizeof(uint)]), frame[EnvelopeBytes..]));
 }

@@ -12,8 +12,9 @@ internal sealed class SnapshotTaker(
     CheckpointStore store, StateInUse state, DiskSpace space, PurgeEraser eraser, ValueLinker linker,
     MemberOptions options, Inbox inbox, GroupLogger facts) : IDisposable
 {
-    // Rewriting segments needs more free space than a plain checkpoint, so it backs off longer after a failure.
-    // The delay has a low cap, because a repaired value stays only in memory until its segment is rewritten.
+    // The initial delay, in election timeouts, before a failed segment rewrite is retried. It is longer than for a
+    // plain checkpoint, because a rewrite needs more free space. It doubles only a few times, because the repaired copy
+    // of a damaged value exists only in memory until its segment is rewritten.
     private const int RewriteBackOffElections = 10;
 
     private readonly BackOff _backOff = new(options.ElectionTicks);
@@ -54,7 +55,8 @@ internal sealed class SnapshotTaker(
         space.OnCheckpointBegun();
         eraser.OnBegun(checkpoint);
 
-        // When disk space is low, the WAL must be able to reuse its files.
+        // A checkpoint can refer to large values in WAL files instead of copying them, which keeps the WAL from reusing
+        // those files. So copy the values when disk space is low.
         checkpoint.Links = linker.Choose(space.Pressure == DiskPressure.None ? checkpoint.LargeValues : []);
     }
 
@@ -171,7 +173,8 @@ internal sealed class SnapshotTaker(
         }
     }
 
-    // Frees the checkpoints and the WAL before the newest checkpoint. This needs no write, so it works on a full disk.
+    // Frees all checkpoints and WAL files older than the newest checkpoint, provided that it is intact. This needs no
+    // write, so it works on a full disk.
     private void KeepOnlyNewest()
     {
         var applied = new LogIndex(state.Root.Applied.Index);
@@ -192,7 +195,7 @@ internal sealed class SnapshotTaker(
         }
         catch (StorageException)
         {
-            // The scrubber reports the damage.
+            // Reporting the damage is left to the scrubber, which verifies stored files in the background.
             return false;
         }
     }

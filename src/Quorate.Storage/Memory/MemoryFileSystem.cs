@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Files that live as long as this object: the storage of an in-memory node. There is nothing to sync, since nothing
-/// outlives the process. Any thread may call.
+/// The file system of an in-memory node. Its files last only as long as this object, so there is nothing to sync.
+/// Thread-safe.
 /// </summary>
 public sealed class MemoryFileSystem : IFileSystem
 {

@@ -30,8 +30,8 @@ public sealed class GroupLog
     public LogStore Store { get; }
 
     /// <summary>
-    /// An index known to be committed. It is written to the empty frames that seal an idle log, because those have no
-    /// <see cref="WalBatch"/> to supply one.
+    /// An index known to be committed. A frame normally takes its commit index from a <see cref="WalBatch"/>. This
+    /// value is used when there is no batch, as in the empty frame that is appended when the log becomes idle.
     /// </summary>
     public LogIndex CommitHint { get; set; }
 
@@ -47,7 +47,10 @@ public sealed class GroupLog
     /// <summary>For example, <c>g0 t3 vote=n1</c>.</summary>
     public override string ToString() => $"{Id} {HardState}";
 
-    /// <summary>Plans this group's part of the next frame and gives its records to the builder.</summary>
+    /// <summary>
+    /// Adds this group's records to the next WAL frame, which all groups share, and returns the metadata of the group's
+    /// part of that frame.
+    /// </summary>
     internal PartPlan Plan(WalBatch? batch, FrameBuilder builder)
     {
         Invariant.Holds(batch is null || batch.UpTo > _upTo, "hand-overs are written in order");
@@ -74,7 +77,9 @@ public sealed class GroupLog
         return _plan;
     }
 
-    /// <summary>Called when the frame with the planned part has been built.</summary>
+    /// <summary>
+    /// Records the term, vote and write position from the last <c>Plan</c> call, once its WAL frame has been built.
+    /// </summary>
     internal void Framed()
     {
         HardState = _plan.Part.HardState;
@@ -82,7 +87,8 @@ public sealed class GroupLog
     }
 
     /// <summary>
-    /// The entry before the first record. If there is no record, the group's last entry after this frame.
+    /// Returns the id of the log entry that precedes the batch's first entry. For a batch without entries, returns the
+    /// id at which the group's log will end once the frame is written.
     /// </summary>
     private EntryId BaseOf(WalBatch? batch, InstallMarker? marker, EntryId mark)
     {

@@ -9,7 +9,7 @@ public sealed class TraceTests
     private static readonly NodeId Self = new(1), Peer = new(2);
 
     [Fact]
-    public void A_flood_of_messages_is_sampled_and_every_message_is_counted()
+    public void Tracer_samples_a_flood_of_messages_and_includes_the_skipped_ones_in_its_counts()
     {
         var (clock, lines) = (new Clock(), new List<TraceLine>());
         var tracer = new RaftTracer("n1", clock, lines.Add);

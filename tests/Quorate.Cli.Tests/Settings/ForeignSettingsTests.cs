@@ -35,7 +35,7 @@ public sealed class ForeignSettingsTests : IDisposable
     }
 
     [Fact]
-    public void Etcd_settings_are_accepted_silently_if_their_values_enable_nothing()
+    public void Etcd_settings_with_off_or_default_values_are_accepted_silently()
     {
         var (settings, faults) = StartLineRun.Of(
             "--client-cert-auth=false --quota-backend-bytes=0 --host-whitelist=* --cert-file=",

@@ -80,7 +80,7 @@ public sealed class RaftdbLineTests
     }
 
     [Fact]
-    public void Joining_node_with_only_a_raft_port_advertises_it_first_with_its_host_name_and_then_without()
+    public void Raft_address_without_a_host_yields_two_join_addresses_with_and_without_the_host_name()
     {
         var (settings, _) = StartLineRun.Of("-raddr :7151 -join h:1,:2 d");
 

@@ -106,7 +106,7 @@ public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
     [InlineData("expired", "expired at")]
     [InlineData("usage", "not valid for server authentication")]
     [InlineData("impostor", "unknown authority")]
-    public async Task An_intermediate_is_a_trust_anchor_only_for_valid_certificates(string kind, string? expected)
+    public async Task Trusting_an_intermediate_CA_still_rejects_invalid_certificates(string kind, string? expected)
     {
         using var other = new TestCertificates();
         var (issuer, now) = (node.Certificates.Intermediate(), DateTimeOffset.UtcNow);

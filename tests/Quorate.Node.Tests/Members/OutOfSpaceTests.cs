@@ -89,9 +89,9 @@ public sealed class OutOfSpaceTests
         cluster.Until(() => Rot.FilesOf(node, "snapshots", ".snap").Length == 1);
     }
 
-    // If recording peers were required, the member would exit at every startup while the disk is full.
+    // A failure to write the peers file must not be fatal, or the member could not start while its disk is full.
     [Fact]
-    public void Member_starts_on_a_full_disk_and_records_its_peers_once_there_is_space()
+    public void Member_starts_on_a_full_disk_and_writes_its_peers_file_once_there_is_space()
     {
         using var cluster = TestCluster.OfList(2);
         cluster.UntilLed();

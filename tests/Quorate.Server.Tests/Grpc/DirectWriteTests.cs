@@ -5,7 +5,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>Writes share pooled buffers, but never each other's bytes.</summary>
+/// <summary>Checks that concurrent writes, which reuse pooled buffers, do not corrupt each other's data.</summary>
 [Collection("real nodes")]
 public sealed class DirectWriteTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
@@ -28,7 +28,7 @@ public sealed class DirectWriteTests(GrpcNode node) : IClassFixture<GrpcNode>
         List<ByteString> written = [];
         for (var round = 0; round < 5; round++)
         {
-            // The larger transactions wait for the thread pool before they are encoded.
+            // Vary the size, to also cover large transactions, which are encoded later on the thread pool.
             var puts = Enumerable.Range(0, 1 + (8 * round)).Select(at => PutOf($"k/{writer}/{round}/{at}")).ToList();
             var txn = node.Kv.TxnAsync(new() { Success = { puts.Select(put => new RequestOp { RequestPut = put }) } });
             var failing = node.Kv.PutAsync(new PutRequest { Key = puts[0].Key, Lease = 7 });

@@ -38,7 +38,7 @@ public sealed class PermissionTests(SecuredNode node) : IClassFixture<SecuredNod
     }
 
     [Fact]
-    public async Task Write_permission_reveals_no_value()
+    public async Task User_with_only_write_permission_cannot_request_previous_values()
     {
         var user = await node.AddUserAsync("drop", PermissionType.Write);
 

@@ -65,7 +65,7 @@ public sealed class MemberIdentityTests : IDisposable
     [Theory]
     [InlineData("127.0.0.1", true)]
     [InlineData("127.0.0.2", false)]
-    public async Task Certificate_host_name_is_resolved_only_for_peer_only_requests(string resolved, bool mayJoin)
+    public async Task Certificate_host_name_is_not_resolved_until_a_join_request(string resolved, bool mayJoin)
     {
         var lookups = 0;
         _peer.Context.Verifier.Names = new PeerNames((_, _) =>

@@ -123,7 +123,7 @@ internal sealed class ChangeBook
 /// <summary>A requested membership change and its reported outcome.</summary>
 /// <param name="change">The requested change.</param>
 /// <param name="rostersBefore">
-/// The position, among the committed rosters, of the one that was current at the request.
+/// The index, in the history of committed member lists, of the list that was current when the request was made.
 /// </param>
 internal sealed class AskedChange(MemberChange change, int rostersBefore)
 {

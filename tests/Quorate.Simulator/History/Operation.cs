@@ -59,16 +59,16 @@ internal sealed record Operation
     /// <summary>Put and MultiPut: what is written. Txn: what is written if all guards hold.</summary>
     public IReadOnlyList<Pair> Writes { get; init; } = [];
 
-    /// <summary>Txn: what must hold.</summary>
+    /// <summary>For a transaction, the comparisons that must all be true for it to succeed.</summary>
     public IReadOnlyList<Guard> Guards { get; init; } = [];
 
-    /// <summary>Txn: what is written otherwise.</summary>
+    /// <summary>For a transaction, the pairs to write if any comparison fails.</summary>
     public IReadOnlyList<Pair> Otherwise { get; init; } = [];
 
-    /// <summary>Delete and reads, also in a transaction: from this key, included.</summary>
+    /// <summary>The inclusive start of the key range to read or delete, alone or within a transaction.</summary>
     public string Low { get; init; } = "";
 
-    /// <summary>Delete and reads, also in a transaction: up to this key, not included.</summary>
+    /// <summary>The exclusive end of the key range to read or delete, alone or within a transaction.</summary>
     public string High { get; init; } = "";
 
     /// <summary>
@@ -80,16 +80,22 @@ internal sealed record Operation
     /// <summary>Put and MultiPut: the lease to attach, or 0. Lease operations: the lease ID.</summary>
     public long Lease { get; init; }
 
-    /// <summary>LeaseRenew, as read from the log: the entry, if it is a batch.</summary>
+    /// <summary>
+    /// For a lease renewal decoded from the log, its command if that is a batch of renewals; otherwise null.
+    /// </summary>
     public LeaseRenewBatchCommand? Batch { get; init; }
 
     /// <summary>LeaseGrant: the TTL in seconds.</summary>
     public long TimeToLive { get; init; }
 
-    /// <summary>LeaseRevoke: the log index that the last renewal must have; 0 to revoke unconditionally.</summary>
+    /// <summary>
+    /// For a lease revocation: revoke only if the lease was last renewed at this log index. 0 revokes unconditionally.
+    /// </summary>
     public ulong RenewedAt { get; init; }
 
-    /// <summary>Keyless: a command that changes no key and no lease, whatever its result.</summary>
+    /// <summary>
+    /// For a <c>Keyless</c> operation, the encoded command. It changes no key or lease, whatever its result.
+    /// </summary>
     public byte[]? Command { get; init; }
 
     public OperationOutcome Outcome { get; set; }
@@ -105,10 +111,10 @@ internal sealed record Operation
     /// <summary>Delete: the number of deleted keys.</summary>
     public long Deleted { get; set; }
 
-    /// <summary>Txn: whether the client was told that the guards hold.</summary>
+    /// <summary>For a transaction, whether the response reported that all comparisons were true.</summary>
     public bool Succeeded { get; set; }
 
-    /// <summary>Reads, also in a transaction: what was seen.</summary>
+    /// <summary>The pairs that a read returned, alone or within a transaction.</summary>
     public IReadOnlyList<Pair> Seen { get; set; } = [];
 
     /// <summary>Reads: the error, if any.</summary>

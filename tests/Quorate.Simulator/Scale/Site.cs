@@ -1,6 +1,8 @@
 namespace Quorate.Simulator;
 
-/// <summary>Machines and a network, and what the model of docs/performance.md expects of them.</summary>
+/// <summary>
+/// A deployment's disk and network speeds, and the performance that the model in docs/performance.md predicts for it.
+/// </summary>
 /// <param name="Name">The name of the deployment.</param>
 /// <param name="RoundTripUs">The round-trip time between any two members.</param>
 /// <param name="SyncUs">The time to write and sync a log frame of any size.</param>

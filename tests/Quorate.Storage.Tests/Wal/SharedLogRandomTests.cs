@@ -9,7 +9,7 @@ namespace Quorate.Storage.Tests;
 public sealed class SharedLogRandomTests
 {
     [Fact]
-    public void Each_group_recovers_its_acknowledged_writes_and_at_most_the_frame_in_flight()
+    public void Each_group_recovers_all_acknowledged_writes_plus_at_most_one_unacknowledged_frame()
     {
         for (var seed = 1; seed <= 15; seed++)
         {
@@ -75,7 +75,8 @@ public sealed class SharedLogRandomTests
             }
         }
 
-        // The snapshot ends at an existing entry, which keeps later entries, or beyond the end of the log.
+        // Installs a random snapshot. It ends either beyond the end of the log, or at an existing entry, in which case
+        // the later entries are kept.
         private void Install(GroupId group)
         {
             var model = _log.HandedOver[group];

@@ -33,7 +33,7 @@ internal sealed class PutStatistics
         _slowest = Math.Max(_slowest, seconds);
     }
 
-    /// <summary>A line for each kind of error; none when there was none.</summary>
+    /// <summary>Returns a FAIL heading and a line for each kind of error, or no lines if no put failed.</summary>
     public string[] DescribeErrors() => HasErrors
         ? ["FAIL: too many errors", .. _errors.Select(static error => $"FAIL: ERROR({error.Key}) -> {error.Value}")]
         : [];

@@ -25,7 +25,10 @@ internal static class AdminCalls
             call.AskAsync(client => change(client.Admin), cancellationToken),
             $"check with `quorate member list`; {SafeToRepeat}");
 
-        /// <summary>With <c>isAboutThisNode</c>, an error about the node's role is final and is not retried.</summary>
+        /// <summary>
+        /// Requests a leadership change. Set <c>isAboutThisNode</c> if it concerns the contacted node's own role, so
+        /// that a "not leader" error is not retried beyond <c>--wait</c>.
+        /// </summary>
         public Task<LeaderInfo> ChangeLeaderAsync(
             Func<IAdminClient, Task<LeaderInfo>> change, bool isAboutThisNode, CancellationToken cancellationToken) =>
             WithAdviceAsync(

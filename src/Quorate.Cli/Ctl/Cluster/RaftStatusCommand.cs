@@ -9,7 +9,7 @@ using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
-/// <summary><c>raft-status</c>: one node in Permazen's layout.</summary>
+/// <summary><c>raft-status</c>: prints one node's Raft state, formatted as the Permazen database does.</summary>
 internal static class RaftStatusCommand
 {
     public static RaftVerb Create(Func<ITransaction?>? open)

@@ -6,7 +6,9 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>Writes one JSON record per line, on its own or in an array. <see cref="JsonRecords"/> reads them.</summary>
+/// <summary>
+/// Writes a dump with one record per line, as JSON Lines or as a JSON array. <see cref="JsonRecords"/> reads the dump.
+/// </summary>
 internal static class JsonDump
 {
     public static async Task WriteAsync(IAsyncEnumerable<KeyValue> pairs, Stream file, DumpWriter options)

@@ -4,7 +4,7 @@ using Quorate.Cli.Ctl.Printing;
 
 namespace Quorate.Cli.Ctl.Keys;
 
-/// <summary>What <c>get</c> prints of the keys that it reads.</summary>
+/// <summary>The output options of <c>get</c>: <c>--print-value-only</c> and <c>--raw</c>.</summary>
 internal sealed class DisplayOptions(ReadOptions reads)
 {
     private readonly Option<bool> _valueOnly = new("--print-value-only")

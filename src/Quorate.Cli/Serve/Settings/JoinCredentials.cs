@@ -3,8 +3,8 @@ using System.Net;
 namespace Quorate.Cli.Serve.Settings;
 
 /// <summary>
-/// Reads the user that <c>--join</c> authenticates as. The password has no flag, because every local user can read a
-/// command line, and no message repeats it.
+/// Reads the credentials that <c>--join</c> authenticates with. The password has no flag, because every local user can
+/// read a command line. Error messages never include the password.
 /// </summary>
 internal static class JoinCredentials
 {

@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node;
 
-/// <summary>The place of a version in the history.</summary>
+/// <summary>Identifies a version of a key by its revision and its position within that revision.</summary>
 internal readonly record struct VersionId(long Revision, uint Sub)
 {
     public static VersionId Of(in KvRow row) => new(row.ModRevision, row.SubRevision);

@@ -28,7 +28,10 @@ internal sealed record SettingType<T>(string Placeholder, Func<SettingInput, T> 
 
     public SettingType<T> ZeroIs(T meaning) => Then((_, value) => IsZero(value) ? meaning : value);
 
-    /// <summary>Uses another parser for .NET configuration, where a convention of etcd does not apply.</summary>
+    /// <summary>
+    /// Uses a different parser for values from .NET configuration, where etcd's flag conventions, such as 0 for the
+    /// default, do not apply.
+    /// </summary>
     public SettingType<T> InConfiguration(Func<SettingInput, T> parse) =>
         this with { Parse = input => input.Raw.IsFromConfiguration ? parse(input) : Parse(input) };
 

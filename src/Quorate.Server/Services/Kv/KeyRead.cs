@@ -19,7 +19,8 @@ internal readonly struct KeyRead(byte[] key) : IRead<Found>
     public ValueTask<Outcome<Found>> RunAsync(ReadContext context) =>
         context.View.IsCold(new RangeQuery(key)) ? RunColdAsync(context) : CopyAsync(context, isCold: false);
 
-    // Disk threads can copy values faster than the responses are built, so the memory is reserved first.
+    // Reserves memory before reading the value from disk. Disk threads can copy values faster than responses are built,
+    // so the copies would otherwise pile up.
     private async ValueTask<Outcome<Found>> RunColdAsync(ReadContext context)
     {
         var length = context.View.History.Latest(key)?.ValueLength ?? 0;

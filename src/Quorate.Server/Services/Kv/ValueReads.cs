@@ -6,8 +6,8 @@ using Quorate.Storage;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Runs every read of stored values. A request may be on an I/O thread or inside the node loop, so a read stays there
-/// only if its values are in memory. A value that cannot be read becomes a <see cref="Failure"/>.
+/// Runs every read of stored values. The caller may be on an I/O thread or in the node loop, which must not block, so a
+/// read runs inline only if its values are in memory. An unreadable value is returned as a <see cref="Failure"/>.
 /// </summary>
 /// <param name="scheduler">Runs the reads that cannot run inline.</param>
 /// <param name="time">Limits how often errors are logged.</param>
@@ -38,7 +38,10 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
                 KeysOnly = query.KeysOnly && query.OrderBy != SortTarget.Value,
             });
 
-    /// <summary>Whether any value is on disk; for reads that cannot say in advance which ones they need.</summary>
+    /// <summary>
+    /// Whether the view has any segment files, so that a read may have to wait for the disk. Used for reads that do not
+    /// know in advance which values they need.
+    /// </summary>
     public static bool MayBeCold(ReadView view) => view.Root.Segments is { Files.Length: > 0 };
 
     /// <summary>Reserves the memory for a response, and waits briefly for it. Returns null, or the rejection.</summary>
@@ -134,7 +137,8 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
     private async ValueTask<Outcome<T>> RunColdAsync<TState, T>(
         TState state, Func<TState, Outcome<T>> read, CallOptions options)
     {
-        // Count the response in the send backlog now, or all reads of a connection would start before the first ends.
+        // Add the expected response size to the connection's send backlog before reading. Otherwise backpressure would
+        // begin only when the first read ends, and all of the connection's reads could have started by then.
         var expected = options.Memory?.Bytes ?? 0;
         options.Unsent?.CountDiskRead(1, options.IsLarge, expected);
         try

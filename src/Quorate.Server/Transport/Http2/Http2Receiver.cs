@@ -6,7 +6,7 @@ namespace Quorate.Server.Transport.Http2;
 /// <summary>Processes one connection's frames in order, and dispatches its requests to handlers (RFC 9113).</summary>
 internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
 {
-    // For larger requests, the overhead that the fast path saves is insignificant.
+    // The largest request body that is buffered for the gRPC fast path. Larger requests gain little from that path.
     private const int DirectBytesMax = 64 << 10;
 
     private readonly Http2Sender _sender = client.Sender;
@@ -221,7 +221,8 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
         }
     }
 
-    // The handler finds the error when it reads the body, and responds in the format of its API.
+    // Rejects a request body that exceeds the memory budget. The handler gets the error when it reads the body, so it
+    // can respond in the error format of its own API.
     private void RejectBody(Http2Stream stream)
     {
         if (stream.IsOverBudget)
