@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The replicated table of members: the last committed configuration, as opaque bytes, and what each member has
-/// published. Immutable; every change makes a new one.
+/// The replicated table of members: the last committed configuration, as opaque bytes, and the name and client URLs
+/// that each member has published. Immutable; every change creates a new table.
 /// </summary>
 public sealed class MemberTable : ReplicatedTable
 {
@@ -33,7 +33,7 @@ public sealed class MemberTable : ReplicatedTable
     /// <summary>The payload of the last committed configuration entry.</summary>
     public ReadOnlyMemory<byte> ConfigBytes { get; }
 
-    /// <summary>What the members have published, by ascending id.</summary>
+    /// <summary>The name and client URLs that each member has published, by ascending member id.</summary>
     public IReadOnlyList<MemberAttributes> Members => _members;
 
     /// <inheritdoc/>
@@ -42,7 +42,7 @@ public sealed class MemberTable : ReplicatedTable
     /// <inheritdoc/>
     internal override int Rows => _members.Length + (ConfigIndex == 0 ? 0 : 1);
 
-    /// <summary>What one member has published, or null.</summary>
+    /// <summary>Returns the name and client URLs that a member has published, or null.</summary>
     public MemberAttributes? Find(ulong id)
     {
         var at = PlaceOf(id);

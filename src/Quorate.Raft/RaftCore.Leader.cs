@@ -186,7 +186,8 @@ public sealed partial class RaftCore
 
     private void OnRefused(Progress peer, Message.AppendResponse response)
     {
-        // A rejection is stale if its index is already matched, or if it is not for the probe in flight.
+        // Ignore a rejection for an index that the follower has already acknowledged. While probing, also ignore one
+        // that does not respond to the latest probe.
         var isStale = peer.State switch
         {
             ProgressState.Probe => response.Index.Next != peer.Next || response.Index <= peer.Match,
@@ -200,8 +201,8 @@ public sealed partial class RaftCore
         }
     }
 
-    // The logs may match at the follower's hint, or earlier if our term at that index is higher; see
-    // docs/raft/probing.md.
+    // Returns the next index to send after a rejection. Searches our log backward from the follower's conflict hint,
+    // skipping entries with a higher term than the hint's, which cannot match; see docs/raft/probing.md.
     private LogIndex NextAfterRefusal(Message.AppendResponse response)
     {
         var upTo = LogIndex.Min(response.Conflict.Index, response.Index);
@@ -280,8 +281,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Advances the commit index to what a quorum has persisted, even if our own write is pending. Peers and read
-    /// rounds use this index.
+    /// Advances the commit index to what a quorum has persisted, even if our own write is pending. This is the index
+    /// that is sent to peers and used for linearizable reads.
     /// </summary>
     private void RecomputeCommit(RoleState.Leader leader)
     {

@@ -38,7 +38,7 @@ public sealed class HttpResponseTests
     [InlineData("HTTP/1.1 abc OK\r\n\r\n")]
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: -4\r\n\r\n")]
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n")]
-    public void Malformed_response_is_reported(string text)
+    public void Malformed_response_throws_InvalidDataException(string text)
     {
         var bytes = Encoding.ASCII.GetBytes(text);
 

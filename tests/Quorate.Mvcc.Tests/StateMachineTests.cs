@@ -83,7 +83,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Client_errors_are_results_and_change_nothing()
+    public void Client_errors_are_returned_instead_of_thrown_and_change_nothing()
     {
         using var store = new StoreDriver();
         store.Put("k", "v");
@@ -170,7 +170,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void An_unknown_kind_of_entry_stops_the_node_too()
+    public void An_unknown_entry_kind_throws_UnknownCommandException()
     {
         using var store = new StoreDriver();
         store.Gather((CommittedKind)9, default);
@@ -245,7 +245,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void A_full_table_of_members_rejects_more()
+    public void A_full_member_table_rejects_new_members_but_accepts_updates()
     {
         var table = MemberTable.Empty;
         for (var id = 1UL; id <= MemberTable.MembersMax; id++)

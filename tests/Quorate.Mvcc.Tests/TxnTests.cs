@@ -88,7 +88,7 @@ public sealed class TxnTests : IDisposable
     }
 
     [Fact]
-    public void An_invalid_put_fails_only_on_the_branch_taken()
+    public void An_invalid_put_fails_the_transaction_only_if_its_branch_is_taken()
     {
         var bad = new TxnOperation.Put(new PutCommand(Bytes("x"), default, Lease: 1));
         var missing = new TxnOperation.Put(new PutCommand(Bytes("x"), default, IgnoreLease: true));
@@ -134,7 +134,7 @@ public sealed class TxnTests : IDisposable
     }
 
     [Fact]
-    public void Nested_results_keep_their_position()
+    public void Result_of_a_nested_transaction_is_at_the_index_of_its_operation()
     {
         var inner = new TxnCommand(
             [Compare("k", CompareTarget.Version, CompareRelation.Greater, 0)], [], [Put("k", "v")]);
@@ -148,7 +148,7 @@ public sealed class TxnTests : IDisposable
     }
 
     [Fact]
-    public void An_invalid_transaction_does_no_harm_if_it_is_committed()
+    public void Committed_transaction_with_duplicate_keys_applies_its_writes_in_order()
     {
         var result = _store.Apply(new TxnCommand(
             [],

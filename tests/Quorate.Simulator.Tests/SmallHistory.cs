@@ -6,7 +6,10 @@ namespace Quorate.Simulator.Tests;
 /// </summary>
 internal static class SmallHistory
 {
-    /// <summary>Returns a random history for the search, and whether the linear-time checker accepts it.</summary>
+    /// <summary>
+    /// Returns a random history as input for the linearizability search, and whether the linear-time checker accepts
+    /// the same history.
+    /// </summary>
     public static (IReadOnlyList<RegisterOperation> Register, bool IsAccepted) Draw(SimRandom random)
     {
         var register = new List<RegisterOperation>();

@@ -5,8 +5,9 @@ using System.Text;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Loads random pairs of 1 KiB as JSON lines, saves them as XML, loads that over the wiped store, and saves JSON lines
-/// again, in a shell whose heap is smaller than the data. The last file must equal the first.
+/// Round-trips random 1 KiB key/value pairs through a shell whose heap is smaller than the data: it loads them from
+/// JSON lines, saves them as XML, wipes the store, loads the XML, and saves JSON lines again. The last file must equal
+/// the first.
 /// </summary>
 internal sealed class Dumps(CheckContext context) : ICheck
 {
@@ -71,7 +72,7 @@ internal sealed class Dumps(CheckContext context) : ICheck
         }
         catch (InvalidOperationException)
         {
-            // The process exited between the two calls.
+            // The process exited after WaitForExit timed out and before PeakWorkingSet64 was read.
             await shell.WaitForExitAsync();
         }
 

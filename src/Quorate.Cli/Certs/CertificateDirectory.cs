@@ -31,7 +31,10 @@ internal sealed class CertificateDirectory(string path)
 
     public string KeyFile(string stem) => System.IO.Path.Join(Path, $"{stem}.key");
 
-    /// <summary>The nodes and then the clients that have a certificate here, without their hosts.</summary>
+    /// <summary>
+    /// Lists the subjects that have a certificate in this directory: nodes first, then clients. The host lists of the
+    /// returned nodes are empty.
+    /// </summary>
     public IReadOnlyList<CertificateSubject> List() =>
     [
         .. Names(CertificateSubject.NodePrefix).Select(name => CertificateSubject.Node(name, [])),
@@ -64,7 +67,8 @@ internal sealed class CertificateDirectory(string path)
         var written = new List<PemFile>();
         try
         {
-            // New files come first, because replacing a certificate cannot be undone.
+            // Write new files first: if a later write fails they can be deleted, but a replaced certificate cannot be
+            // restored.
             foreach (var file in files.OrderBy(file => file.Replaces))
             {
                 Directory.CreateDirectory(Path);

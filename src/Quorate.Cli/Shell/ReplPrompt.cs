@@ -7,7 +7,7 @@ namespace Quorate.Cli.Shell;
 
 /// <summary>
 /// The prompt. <c>n1(leader) t7 r1042 tx&gt; </c> shows the connected member, its role, term and revision, and that a
-/// transaction is open. Permazen's mode has a fixed prompt and queries no member.
+/// transaction is open. In Permazen compatibility mode the prompt is fixed, and no member is queried.
 /// </summary>
 internal sealed class ReplPrompt(ReplSession session)
 {
@@ -66,8 +66,8 @@ internal sealed class ReplPrompt(ReplSession session)
     {
         try
         {
-            // Use the session's own client, so that the prompt shows the node that commands go to. --wait does not
-            // apply.
+            // Use the session's own client, so that the prompt shows the node that commands go to. Limit the query to
+            // the request timeout, even if --wait lets commands wait longer.
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(_call.Options.Wait > TimeSpan.Zero ? _call.Options.Timeout : Timeout.InfiniteTimeSpan);
             var status = await _call.Client.Admin.GetStatusAsync(endpoint: null, limit.Token);

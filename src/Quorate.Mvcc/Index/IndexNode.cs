@@ -37,10 +37,11 @@ internal struct BlockHead
 }
 
 /// <summary>
-/// A node of the B+tree. The keys of a node share <see cref="Prefix"/>; <see cref="Heads"/> holds, big endian, the 8
-/// bytes after it, so that a search mostly compares numbers. A leaf's value is a record position whose lowest bit says
-/// "tombstone"; its keys are read from the records. An inner node's child i holds the keys from separator i on, child 0
-/// those below separator 1. A leaf block ends before <see cref="Separators"/>.
+/// A node of the B+tree. All its keys start with <see cref="Prefix"/>. <see cref="Heads"/> holds the next 8 bytes of
+/// each key as a big-endian number, so that a search mostly compares numbers.
+/// In a leaf, each value is a record position whose lowest bit marks a tombstone, and the full keys are read from the
+/// records. A leaf is allocated without the <see cref="Separators"/> field.
+/// In an inner node, child i holds the keys starting at separator i, and child 0 those below separator 1.
 /// </summary>
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct IndexNode
@@ -87,7 +88,7 @@ internal unsafe struct IndexNode
             return BinaryPrimitives.ReadUInt64BigEndian(suffix);
         }
 
-        // Two overlapping reads cover four to seven bytes.
+        // For a suffix of 4 to 7 bytes, combine its first four and its last four bytes, which overlap.
         if (suffix.Length >= sizeof(uint))
         {
             return ((ulong)BinaryPrimitives.ReadUInt32BigEndian(suffix) << 32)

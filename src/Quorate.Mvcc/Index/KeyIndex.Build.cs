@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>Bulk loading, from the leaves up.</summary>
 internal sealed unsafe partial class KeyIndex
 {
-    // Leaves space for later keys, since the first insert would split a full node.
+    // Fill nodes to only 7/8, because the first insert would split a full node.
     private const int BuiltCount = IndexNode.EntriesMax * 7 / 8;
 
     /// <summary>Fills an empty tree from leaf values whose keys are unique and ascending.</summary>

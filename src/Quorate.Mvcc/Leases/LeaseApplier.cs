@@ -86,7 +86,9 @@ internal static class LeaseApplier
     }
 
     // Ignores a checkpoint from an earlier term: a deposed leader may forward one, and its lease clock is unrelated to
-    // the new leader's. batch.Applied.Term is this entry's term too, because every term begins with a no-op.
+    // the new leader's.
+    // batch.Applied is the previous entry. It has the same term as this entry, because a term always begins with a
+    // no-op, never with a command.
     private static ApplyResult Checkpoint(WriteBatch batch, LeaseCheckpointCommand checkpoint, ulong index)
     {
         var table = batch.Tables.LeaseCheckpoints;

@@ -1,6 +1,9 @@
 namespace Quorate.Mvcc;
 
-/// <summary>An open segment file, and where in it the value of each <see cref="Record.Row"/> is. Immutable.</summary>
+/// <summary>
+/// An open segment file, with the file offset of each key version's value. A version is identified by its row number
+/// (<see cref="Record.Row"/>). Immutable.
+/// </summary>
 /// <param name="File">The file.</param>
 /// <param name="Info">Its entry in the newest checkpoint.</param>
 /// <param name="FirstRevision">The revision of its first version.</param>
@@ -10,23 +13,26 @@ namespace Quorate.Mvcc;
 internal sealed record Segment(
     ISegmentFile File, SegmentInfo Info, long FirstRevision, long FirstRow, long[]? Rows, int[] Offsets)
 {
-    /// <summary>The batch of the first root that uses the file; 0 until the writer has adopted it.</summary>
+    /// <summary>
+    /// The number of the first write batch whose published state uses the file; 0 until the writer has added the
+    /// segment to its state.
+    /// </summary>
     public long BornIn { get; init; }
 
-    /// <summary>The row number of its last version.</summary>
+    /// <summary>The row number (<c>Record.Row</c>) of the last key version in the segment.</summary>
     public long LastRow => Rows is null ? FirstRow + Offsets.Length - 1 : Rows[^1];
 
     /// <summary>The disk space that the segment takes.</summary>
     public long DiskBytes => Info.FileBytes + (File.UnusedLinkedBytes ?? 0);
 
     /// <summary>
-    /// Whether the segment predates the last purge and may still hold purged values, either as dead versions or in the
-    /// other log entries of a linked WAL file.
+    /// Whether the segment predates the last purge and may still hold purged values. They can remain in versions that
+    /// are only marked as dead, or in the unused parts of a WAL file that the segment hard-links.
     /// </summary>
     public bool MayHoldPurged(ulong firstCleanId) =>
         Info.Id < firstCleanId && (Info.Dead.Length > 0 || File.UnusedLinkedBytes is not null);
 
-    /// <summary>The place of a version in the file.</summary>
+    /// <summary>The zero-based position in this segment of the key version with the given row number.</summary>
     public int OrdinalOf(long row)
     {
         var ordinal = Rows is null ? row - FirstRow : Array.BinarySearch(Rows, row);

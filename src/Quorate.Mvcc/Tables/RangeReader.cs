@@ -33,7 +33,7 @@ internal static class RangeReader
         return walk.Run(current);
     }
 
-    /// <summary>Checks that a revision is readable. As in etcd, the compact revision itself is.</summary>
+    /// <summary>Checks that a revision is readable. As in etcd, a read at the compact revision is allowed.</summary>
     public static ReadError Judge(long revision, Revision current, Revision compact)
     {
         if (revision <= 0)

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The writer's working state, which is published as the next <see cref="StoreRoot"/>. Changes of one entry share one
-/// revision, counted by sub-revisions; an entry that changes nothing takes no revision.
+/// The writer's working state, which is published as the next <see cref="StoreRoot"/>. All changes of one log entry
+/// share one revision and get consecutive sub-revisions. An entry that changes nothing creates no revision.
 /// </summary>
 internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions options)
 {
@@ -99,19 +99,19 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <summary>Replaces the replicated leases.</summary>
     public void Replace(LeaseTable leases) => Replace(at: 2, leases);
 
-    /// <summary>Replaces the replicated request ids.</summary>
+    /// <summary>Replaces the table that deduplicates commands by request id.</summary>
     public void Replace(SessionTable sessions) => Replace(at: 3, sessions);
 
     /// <summary>Replaces the replicated compaction pins and key reservations.</summary>
     public void Replace(ClaimTable claims) => Replace(at: 4, claims);
 
-    /// <summary>Replaces the replicated ages of leases.</summary>
+    /// <summary>Replaces the lease checkpoints, which record the ages of leases.</summary>
     public void Replace(LeaseCheckpoints checkpoints) => Replace(at: 6, checkpoints);
 
     /// <summary>Replaces the replicated users and roles.</summary>
     public void Replace(AuthTable auth) => Replace(at: 7, auth);
 
-    /// <summary>Replaces the replicated write ids.</summary>
+    /// <summary>Replaces the table that deduplicates writes by write id.</summary>
     public void Replace(WriteSlots slots) => Replace(at: 8, slots);
 
     /// <summary>Replaces the replicated policies.</summary>
@@ -170,10 +170,10 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         _command = default;
     }
 
-    /// <summary>Mixes an effect other than a record into the hash.</summary>
+    /// <summary>Adds a number to the state hash, for an effect that is not stored as a key version.</summary>
     public void HashEffect(ulong number) => _hash.Add(number);
 
-    /// <summary>Mixes an effect other than a record into the hash.</summary>
+    /// <summary>Adds bytes to the state hash, for an effect that is not stored as a key version.</summary>
     public void HashEffect(ReadOnlySpan<byte> bytes) => _hash.Add(bytes);
 
     /// <summary>The newest version of a key, changes of this entry included; null when it does not exist.</summary>
@@ -256,8 +256,9 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         _hash.Add(_lastChange, value: []);
     }
 
-    // Returns the time and author of a change, and advances the store's time on an entry's first change. A command
-    // proposed just before the feature level enabled these fields gets the previous time and an unknown author.
+    // Returns the time and author to record with a change. An entry's first change also advances the store's time.
+    // A command carries neither field if it was proposed before the feature level enabled them. Its changes get the
+    // store's last recorded time and an unknown author.
     private Stamp TakeStamp()
     {
         var stamp = FeatureLevel < Stamp.FirstLevel ? default : CommandHead.StampOf(_command.Span);

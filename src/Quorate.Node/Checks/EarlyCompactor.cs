@@ -18,7 +18,10 @@ internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IPr
     private (long Tick, long Revisions) _next;
     private volatile bool _isUnderWay;
 
-    /// <summary>The command to propose now, or null. Use this object as the proposal's waiter.</summary>
+    /// <summary>
+    /// Returns the compaction to propose now, or null. Pass this object as the proposal's waiter, because it returns no
+    /// further command until it is notified of the outcome.
+    /// </summary>
     public CompactCommand? Next(ClusterVitals cluster, ReadView view)
     {
         var compact = view.Root.LastCompaction;

@@ -1,8 +1,9 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// The clock for leases, and for transactions' compaction pins and key reservations. Counting ticks would be wrong:
-/// after a process pause the missed ticks are replayed, and entries applied meanwhile would be dated in the past.
+/// The clock that expires leases, and the compaction pins and key reservations of transactions. It uses real elapsed
+/// time if available, because the tick count lags after a process pause until the missed ticks are replayed. Entries
+/// applied during that lag would get a time in the past.
 /// </summary>
 /// <param name="time">The clock; null for a member that is driven by ticks alone.</param>
 /// <param name="ticks">The member's ticks.</param>

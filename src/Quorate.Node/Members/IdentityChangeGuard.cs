@@ -1,12 +1,12 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Allows an identity change only if the node has no data. To find out, it blocks new log entries and waits for those
-/// in flight. Owned by the node loop.
+/// Lets a node change its identity, for example to join another cluster, only if it has no data. Before checking for
+/// data, it blocks new log entries and waits for those in flight. Owned by the node loop.
 /// </summary>
 internal sealed class IdentityChangeGuard(GroupContext context, CoreView core)
 {
-    // After this many election timeouts the change is abandoned. An inviting cluster will retry.
+    // After this many election timeouts the change is abandoned. A cluster that is adding this node will retry.
     private const int TimeoutsMax = 3;
     private Action<bool>? _told;
     private long _ends;

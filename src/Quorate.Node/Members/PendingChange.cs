@@ -16,7 +16,7 @@ internal sealed class PendingChange(
 
     public long DeadlineTick { get; } = deadlineTick;
 
-    /// <summary>The local caller; null for a forwarded change.</summary>
+    /// <summary>The ticket on which a local caller awaits the result; null if the change was forwarded.</summary>
     public ChangeTicket? Ticket { get; init; }
 
     /// <summary>The URLs to probe before the change is proposed.</summary>
@@ -37,13 +37,13 @@ internal sealed class PendingChange(
     /// <summary>The id to assign if the change adds a member.</summary>
     public NodeId NewId { get; set; }
 
-    /// <summary>The affected member, according to the latest plan.</summary>
+    /// <summary>The member that the change affects, as determined when the change was last planned.</summary>
     public NodeId Member { get; set; }
 
     /// <summary>Whether a quorum has confirmed this member's leadership since the change was requested.</summary>
     public bool IsLeadConfirmed { get; set; }
 
-    /// <summary>The tick at which to retry that confirmation.</summary>
+    /// <summary>The tick at which to ask a quorum again to confirm this member's leadership.</summary>
     public long ConfirmAgainAt { get; set; }
 
     /// <summary>Why the change is still waiting. This becomes the error if it times out.</summary>

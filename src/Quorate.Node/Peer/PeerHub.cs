@@ -121,8 +121,9 @@ public sealed partial class PeerHub
     }
 
     /// <summary>
-    /// Whether a round trip to this peer takes longer than a local disk write would, as between data centers. An
-    /// unmeasured peer counts as far, which costs extra work but no latency.
+    /// Whether the round-trip time to this peer exceeds <c>NearLine</c>, as it does between data centers. A peer that
+    /// has not been measured counts as far: appends to it are then pipelined instead of batched, which costs extra work
+    /// but adds no latency.
     /// </summary>
     public bool IsFar(NodeId peer)
     {
@@ -373,7 +374,10 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>Handles a group's tick. Only the first registered group drives the links' time.</summary>
+    /// <summary>
+    /// Called on every Raft group's tick. Only the first registered group advances the hub's clock, so that timeouts do
+    /// not depend on the number of groups.
+    /// </summary>
     internal void TickWith(GroupId group)
     {
         if (_groups[0].Group == group)
@@ -438,7 +442,7 @@ public sealed partial class PeerHub
         Volatile.Write(ref _links, Array.FindAll(_links, static link => !link.IsForgettable));
     }
 
-    // Sorted by id and replaced as a whole: senders read it without the lock.
+    // Needs no lock, because the _links array (sorted by id) is only ever replaced as a whole.
     private PeerLink? Find(NodeId id)
     {
         foreach (var link in Volatile.Read(ref _links))

@@ -19,7 +19,9 @@ public sealed class PeerHubOptions
     /// <summary>This member's directory id.</summary>
     public required UInt128 DirectoryId { get; init; }
 
-    /// <summary>A random number chosen at startup; 0 for none.</summary>
+    /// <summary>
+    /// A random number chosen at startup, by which peers tell two processes of one member apart; 0 for none.
+    /// </summary>
     public ulong BootNonce { get; init; }
 
     /// <summary>The URLs at which peers reach this member.</summary>
@@ -134,20 +136,21 @@ public sealed class PeerHubOptions
         }
     }
 
-    /// <summary>Times round trips to peers; null sends no probes.</summary>
+    /// <summary>The clock that measures round-trip times to peers. If null, no round-trip probes are sent.</summary>
     internal TimeProvider? Stopwatch { get; init; }
 
-    /// <summary>Exchanges clock reports with peers; null sends and reads none.</summary>
+    /// <summary>Exchanges clock reports with peers. If null, no reports are sent or read.</summary>
     internal ClusterClock? ClusterClock { get; init; }
 
-    /// <summary>The token that this member was bootstrapped with; empty if it did not start from a list.</summary>
+    /// <summary>The cluster token, if this member was bootstrapped from a member list; otherwise empty.</summary>
     internal string BootstrapToken { get; init; } = "";
 
     /// <summary>The members of the current configuration. Called on any thread.</summary>
     internal Func<IReadOnlyList<MemberInfo>> Members { get; init; } = static () => [];
 
     /// <summary>
-    /// If another process of the same member connects, a link that has been silent this long is considered dead.
+    /// When a second process connects as the same member, the connection to the first process is considered dead once
+    /// it has been silent for this many ticks.
     /// </summary>
     internal int SuccessionTicks => KeepAliveTicks * 3 / 2;
 

@@ -42,7 +42,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         AwaitingVerdict,
         Up,
 
-        // An HTTP client has been pointed to the client port, and is expected to read that and disconnect.
+        // An HTTP client connected to the peer port and was sent a response that points it to the client port. The
+        // session is waiting for that client to disconnect.
         Redirected,
         Ended,
     }
@@ -111,7 +112,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else
         {
-            // The dial took too long, and the hub has given it up meanwhile.
+            // The session timed out and was closed while the dial was still in progress.
             connection.Close();
         }
     }
@@ -252,7 +253,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
                 OnAccept(body);
                 break;
 
-            // A rejection can arrive when the link is already up here, because the peer may check our Accept last.
+            // Refuse is valid even in the Up phase: the peer may send its own Accept first, and only then check and
+            // reject ours.
             case Phase.AwaitingHello when kind == PeerFrameKind.Refuse && IsDialed:
             case Phase.AwaitingVerdict or Phase.Up when kind == PeerFrameKind.Refuse:
                 OnRefuse(body);
@@ -326,7 +328,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else if (TryEnter(Phase.Up))
         {
-            // Send the clock report before any Raft message, so that a member that knows a leader also knows the time.
+            // Send the clock report before any Raft message, so that the peer already has our time when it learns from
+            // us who the leader is.
             SendClock();
             _hub.OnUp(this);
         }
@@ -387,7 +390,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
     private void OnFrameOfGroup(PeerFrameKind kind, ReadOnlySpan<byte> body)
     {
-        // Check this first, because only the header of an unknown frame can be parsed.
+        // Check the frame's kind and group before reading its sender and recipient, because only the header of an
+        // unknown frame can be parsed.
         if (_hub.FindTaker(this, kind, body) is not { } group)
         {
             return;

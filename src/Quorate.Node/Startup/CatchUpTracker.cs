@@ -13,14 +13,14 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
 {
     private const int ReadBytesMax = 48 * 1024;
 
-    // A sole voter need not wait until it has published its name: its own log has every committed entry, and with a
-    // full disk it could not publish anything.
+    // A member is normally caught up only once it has applied the entry that publishes its name. A sole voter is
+    // exempt: its own log has every committed entry, and with a full disk it could never write the name entry.
     private readonly bool _isSoleVoter =
         atStartup.Config is { IsJoint: false, Voters: [var only] } && only == atStartup.Self;
 
     private volatile bool _isDone;
 
-    /// <summary>What the member still has to apply.</summary>
+    /// <summary>The member's current catch-up phase.</summary>
     public CatchUp Current => _isDone ? CatchUp.Done : Update();
 
     /// <summary>
@@ -63,14 +63,16 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
         }
         catch (ObjectDisposedException)
         {
-            // The member has stopped, or is being replaced by one that starts with a replay.
+            // The state is disposed: the member has stopped, or is being replaced by a new instance that will first
+            // replay its log.
             return CatchUp.Replaying;
         }
     }
 
-    // Entry ids compare by term first, so an awaited entry that a later leader discarded does not block catch-up. A
-    // member has finished joining once its own name is in the state. It proposes that entry itself, so the entry
-    // follows everything that was committed before the member reached a leader.
+    // A later leader may have discarded the entries lastHeld and lastAuthChange. That does not block catch-up: entry
+    // ids compare by term first, so applying any entry of the later term ends the wait.
+    // A member has finished joining once it has applied the entry that publishes its name. It proposes that entry
+    // itself, so the entry follows everything that was committed before the member reached a leader.
     private CatchUp Compute(StoreRoot root)
     {
         var applied = new EntryId(new Term(root.Applied.Term), new LogIndex(root.Applied.Index));

@@ -10,8 +10,8 @@ using SavedPermission = Quorate.Protocol.Permission;
 namespace Quorate.Server;
 
 /// <summary>
-/// Users, roles and the auth state in the buckets of etcd's snapshot file; see docs/format/backup.md. Simple tokens are
-/// never saved.
+/// Converts users, roles and the auth state to and from the buckets of etcd's snapshot file; see docs/format/backup.md.
+/// Login tokens (etcd's "simple" tokens) are never saved.
 /// </summary>
 internal static class BackupAuth
 {
@@ -35,7 +35,7 @@ internal static class BackupAuth
         new(Users, auth.Users.Select(Encode)),
     ];
 
-    /// <summary>Builds the table from the two values of the state bucket and the entries of the other two.</summary>
+    /// <summary>Builds the auth table from a backup's enabled flag, auth revision, roles and users.</summary>
     /// <exception cref="InvalidDataException">A value is damaged.</exception>
     /// <exception cref="StateFormatException">A name is invalid, or a limit is exceeded.</exception>
     public static AuthTable Decode(
@@ -61,7 +61,7 @@ internal static class BackupAuth
                 new KeyPermission((KeyAccess)saved.PermType, saved.Key.ToByteArray(), saved.RangeEnd.ToByteArray())),
         ]);
 
-    // The file does not record when a user or password changed, so both count as changed at its auth revision.
+    // A backup does not record when a user or a password last changed, so use the backup's auth revision for both.
     private static AuthUser DecodeUser(BoltEntry entry, ulong revision)
     {
         var saved = BackupSchema.Parse(SavedUser.Parser, entry);

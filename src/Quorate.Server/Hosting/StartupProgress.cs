@@ -11,7 +11,7 @@ internal sealed class StartupProgress : IDisposable
     private volatile HealthCalls? _loaded;
     private volatile int _percent;
 
-    /// <summary>Starts logging, until the replay is complete or this is disposed.</summary>
+    /// <summary>Logs progress periodically until log replay is complete or this object is disposed.</summary>
     public StartupProgress(ILogger logger, TimeProvider time)
     {
         _timer = new PeriodicTimer(LogInterval, time);

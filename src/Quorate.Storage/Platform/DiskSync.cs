@@ -57,7 +57,7 @@ internal static partial class DiskSync
         }
     }
 
-    /// <summary>Syncs the names in a directory.</summary>
+    /// <summary>Syncs a directory, which makes file creations, renames and deletions in it durable.</summary>
     public static void Directory(string path)
     {
         if (OperatingSystem.IsWindows())
@@ -90,7 +90,8 @@ internal static partial class DiskSync
             FileShare.ReadWrite | FileShare.Delete, security: 0, FileMode.Open, BackupSemantics, template: 0);
     }
 
-    // Network shares cannot flush a directory, and a parent directory may be read-only or held by another program.
+    // Ignores the errors that mean that the directory cannot be flushed at all: network shares do not support it, and a
+    // parent directory may be read-only or held open by another program.
     private static void DirectoryOnWindows(string path)
     {
         const int invalidFunction = 1, accessDenied = 5, inUse = 32, notSupported = 50, invalidParameter = 87;
@@ -128,7 +129,7 @@ internal static partial class DiskSync
     }
 
     // Returns false on a file system without F_FULLFSYNC, such as SMB, exFAT or FUSE; each has its own errno for that.
-    // An I/O error must not fall back to fsync, which would then succeed.
+    // Throws on an I/O error, because a fallback to fsync would succeed and hide the error.
     private static bool TryFullSync(SafeFileHandle file)
     {
         while (FileControl(file, FullSyncMac) < 0)
@@ -144,7 +145,7 @@ internal static partial class DiskSync
         return true;
     }
 
-    // After EINTR nothing was attempted. Any other failure of a sync is final.
+    // Only EINTR is safe to retry, because the call did nothing. A sync that failed otherwise must not be retried.
     private static void ThrowUnlessInterrupted()
     {
         var error = Marshal.GetLastPInvokeError();

@@ -4,7 +4,7 @@ namespace Quorate.Storage;
 
 /// <summary>
 /// Stores the number of purges whose key versions have been erased from the data directory; see
-/// docs/format/directory.md. If the number is lost, the erasure is only repeated.
+/// docs/format/directory.md. Losing the number is harmless: the erasure just runs again.
 /// </summary>
 internal static class ErasedPurges
 {

@@ -35,7 +35,7 @@ public sealed class SettingInputTests : IDisposable
     [InlineData(" {0} ")]
     [InlineData("\"{0}\"\r")]
     [InlineData("'{0}'")]
-    public void Variables_from_env_files_lose_whitespace_and_quotes(string form)
+    public void Whitespace_and_quotes_around_variable_values_are_trimmed(string form)
     {
         (string Variable, string Value)[] clean =
         [
@@ -65,7 +65,7 @@ public sealed class SettingInputTests : IDisposable
     }
 
     [Fact]
-    public void Variable_name_in_the_wrong_letter_case_is_reported() => Assert.Contains(
+    public void Lowercase_variable_is_ignored_with_a_hint_at_the_correct_name() => Assert.Contains(
         "etcd_data_dir is ignored; did you mean ETCD_DATA_DIR?",
         Assert.Single(StartLineRun.Of("", ("etcd_data_dir", "d"), ("quorate_home", "x")).Settings.Notes));
 

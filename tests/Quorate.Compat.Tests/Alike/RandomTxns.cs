@@ -78,7 +78,8 @@ internal sealed class RandomTxns(Random random, Seen seen)
     /// <summary>Half of the transactions are nested. A few exceed the operation limit.</summary>
     public TxnRequest Txn()
     {
-        // etcd 3.4 panics if a transaction deletes a key and then puts it with ignore_lease, so none does both.
+        // etcd 3.4 panics if a transaction deletes a key and then puts it with ignore_lease, so each generated
+        // transaction may use only one of the two.
         _mayKeep = Chance(2);
         var txn = Txn(depth: Chance(2) ? 0 : DepthMax);
         if (Chance(100))

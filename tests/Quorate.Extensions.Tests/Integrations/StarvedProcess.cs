@@ -49,7 +49,7 @@ internal static class StarvedProcess
         var leader = await client.Election.CampaignAsync("election", "starved", new() { Lease = lease });
         var handle = await new QuorateDistributedLock("handle", client, new() { LeaseDuration = ttl }).AcquireAsync();
 
-        // A callback that blocks on one token must not delay the cancellation of the tokens that depend on that token.
+        // Block in these tokens' callbacks, to check that the tokens derived from them are still cancelled on time.
         lease.Lost.Register(Block);
         run.Context.Lost.Register(Block);
         return (new()

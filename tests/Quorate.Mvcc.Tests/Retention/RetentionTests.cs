@@ -5,7 +5,8 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 namespace Quorate.Mvcc.Tests;
 
 /// <summary>
-/// A policy keeps 30 days of key "a", which is written at revisions 2 and 4. All five revisions are compacted.
+/// Each test starts with a store that is compacted at revision 5. A policy retains 30 days of history for key "a",
+/// which was written at revisions 2 and 4.
 /// </summary>
 public sealed class RetentionTests : IDisposable
 {
@@ -57,7 +58,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void Start_of_the_retention_window_resolves_to_a_revision_even_if_that_was_compacted()
+    public void Time_at_the_start_of_the_retention_window_still_maps_to_a_revision_after_compaction()
     {
         Run(PolicyCommand.ForPrefix(Bytes("a"), 10), afterMs: 15_000);
         Run(new PutCommand(Bytes("b"), default), afterMs: 15_000);
@@ -96,7 +97,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void A_restricted_view_hides_kept_history()
+    public void View_without_read_permission_hides_retained_history()
     {
         using var view = _store.State.OpenView();
 

@@ -6,7 +6,10 @@ using static Quorate.Node.Tests.Store.StoreSteps;
 
 namespace Quorate.Node.Tests.Store;
 
-/// <summary>Checkpoints leave large values in their WAL files. These tests use real files and hard links.</summary>
+/// <summary>
+/// A checkpoint hard-links the WAL files that hold large values instead of copying those values. These tests use real
+/// files and hard links.
+/// </summary>
 public sealed class LinkedValueTests : IDisposable
 {
     private const int FileBytes = 256 << 10;
@@ -60,7 +63,7 @@ public sealed class LinkedValueTests : IDisposable
             Restart();
         }
 
-        // Pauses cause small checkpoints, which link nothing.
+        // Pause after each half file of writes, so that every checkpoint is too small to hard-link a WAL file.
         for (var round = 0; round < 12; round++)
         {
             PutLarge(KeysPerFile / 2);

@@ -46,7 +46,7 @@ public sealed class UnreadableValueTests(ColdCluster.OfOne cluster) : IClassFixt
     }
 
     [Fact]
-    public async Task Write_that_must_read_a_damaged_value_is_rejected_but_an_equality_compare_succeeds()
+    public async Task Damaged_value_fails_a_less_than_compare_and_an_ignore_value_put_but_not_an_equality_compare()
     {
         var (key, value) = (Bytes("page/07"), Bytes("page-7.".PadRight(4096)));
         var equal = new Compare { Key = key, Target = Compare.Types.CompareTarget.Value, Value = value };

@@ -194,7 +194,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Theory]
     [MemberData(nameof(Reads))]
     [Trait("Tier", "System")]
-    public async Task Reads_that_queue_for_a_slow_disk_also_wait_for_a_stalled_reader(string way)
+    public async Task Backpressure_from_a_stalled_client_applies_to_reads_queued_for_a_slow_disk(string way)
     {
         var (slow, disk) = (new GrpcNode(), new SlowDisk());
         (slow.Node.Files, slow.Node.SnapshotCount) = (disk, 10);
@@ -316,7 +316,8 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         Assert.Empty(missing);
     }
 
-    // Response headers are not flow-controlled, so they show how many responses were built.
+    // Asserts that a small range completes while large responses are stalled. It counts HEADERS frames to learn how
+    // many responses the server has built, because flow control does not hold those frames back.
     private static async Task AssertSmallRangePassesAsync(Http2Wire wire)
     {
         const int Stream = 10_001, Crowd = (int)(SendBacklog.CrowdedBytes >> 20);

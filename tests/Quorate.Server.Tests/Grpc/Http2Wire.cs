@@ -33,7 +33,7 @@ public sealed partial class Http2Wire : IDisposable
         wire._stream = wire._socket.GetStream();
         await wire.SendAsync(Encoding.ASCII.GetBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
 
-        // Without an HPACK table every header is a literal, so a byte search can find it.
+        // Set the HPACK table size to 0, so that the server sends headers as literals that a byte search can find.
         byte[] settings = [0, 1, 0, 0, 0, 0, 0, 4, 0, 0, 0, 0];
         BinaryPrimitives.WriteInt32BigEndian(settings.AsSpan(8), window);
         await wire.SendAsync(Frame(Settings, 0, 0, settings));

@@ -123,7 +123,7 @@ public sealed class JoinAskerTests : IDisposable
     }
 
     [Fact]
-    public async Task Rejection_is_logged_and_retried_until_the_node_stops()
+    public async Task Rejected_join_is_logged_once_and_retried_until_the_node_stops()
     {
         using var target = new JoinTarget(int.MaxValue, 409, "{\"message\":\"name taken\"}", () => { });
         var asking = AskAsync([target.Address], ["me:12000"]);

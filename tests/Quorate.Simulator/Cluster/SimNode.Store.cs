@@ -16,7 +16,9 @@ internal sealed partial class SimNode
     private bool? _crashKeepsPower;
     private long _diskErrorsBefore;
 
-    /// <summary>Whether a call to its disk has failed since the process started, or a file has ever rotted.</summary>
+    /// <summary>
+    /// Whether a disk call has failed since the process started, or any of the node's files was ever corrupted.
+    /// </summary>
     public bool HasMetDiskError => _isDamaged || DiskFaults.Errors > _diskErrorsBefore;
 
     /// <summary>Reads the state as a client would. Returns false if that is not possible now.</summary>
@@ -99,8 +101,9 @@ internal sealed partial class SimNode
         }
     }
 
-    // Reads are skipped, because a crash before a read leaves the same files as one before the next write. Snapshot
-    // installs are the exception, because they make very few writes.
+    // Returns the store phase that a disk call belongs to, or null if the call is not used as a crash point. Reads are
+    // not used, because a crash before a read leaves the same files as a crash before the next write. Reads during a
+    // snapshot install are the exception, because an install has very few writes at which to crash.
     private StorePhase? PhaseOf(StoreCall call)
     {
         if (_isStarting)

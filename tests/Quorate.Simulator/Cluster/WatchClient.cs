@@ -28,7 +28,10 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
         ActLater(++_round);
     }
 
-    /// <summary>Switches to a healed machine, and requests progress notifications until it has caught up.</summary>
+    /// <summary>
+    /// Connects to one of the given healthy machines, and requests progress notifications until all watchers have
+    /// reached the latest revision.
+    /// </summary>
     public void CatchUp(IReadOnlyList<SimNode> core)
     {
         _core = core;
@@ -65,7 +68,10 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
     public void Changed(Watcher watcher, IReadOnlyList<WatchEvent> changes, long upTo) =>
         Find(watcher)?.Heard.Changed(changes, upTo);
 
-    /// <summary>Handles a progress notification for one watcher, or for all confirmed ones.</summary>
+    /// <summary>
+    /// Handles a progress notification. If the watcher is null, it applies to every watcher whose creation the member
+    /// has confirmed.
+    /// </summary>
     public void Reached(Watcher? watcher, long revision)
     {
         cluster.Table.Count(FaultKind.WatchProgress);
@@ -230,14 +236,14 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
 
     private Entry? Find(Watcher watcher) => _entries.Find(entry => entry.Watcher == watcher);
 
-    /// <summary>One logical watch, which gets a new watcher at each machine.</summary>
+    /// <summary>One logical watch. It gets a new watcher each time the client reconnects.</summary>
     private sealed class Entry(WatchChecker heard)
     {
         public WatchChecker Heard => heard;
 
         public Watcher? Watcher { get; set; }
 
-        /// <summary>Whether the client has received the confirmation.</summary>
+        /// <summary>Whether the member has confirmed that it created the watcher.</summary>
         public bool IsAdded { get; set; }
     }
 }

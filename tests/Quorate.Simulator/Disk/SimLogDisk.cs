@@ -55,7 +55,7 @@ internal sealed class SimLogDisk(
         }
         catch (StorageException)
         {
-            // The disk failed first, and the process ends all the same.
+            // A disk error occurred before the injected crash. Ignore it, because the process is being killed anyway.
         }
     }
 

@@ -48,7 +48,7 @@ public sealed record TxnProgram(string Name, TxnSpan[] Reads, Action<TxnRecord> 
 
     private static TxnProgram Count(string counter, int by) => new("count", [], txn => txn.Adjusts.Add((counter, by)));
 
-    // A transaction that reads a counter must conflict with concurrent blind increments.
+    // Reads and removes a counter. This must conflict with concurrent increments, even though they read nothing.
     private static TxnProgram Drain(string counter) => new("drain", [TxnSpan.Key(counter)], txn =>
     {
         txn.Removes.Add(TxnSpan.Key(counter));

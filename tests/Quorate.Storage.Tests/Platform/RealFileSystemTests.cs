@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>The disk of the machine that runs the tests.</summary>
+/// <summary>Tests <c>RealFileSystem</c> against the local disk.</summary>
 public sealed class RealFileSystemTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("quorate-").FullName;
@@ -62,7 +62,7 @@ public sealed class RealFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void Directory_is_synced_itself_if_its_parent_is_unreadable()
+    public void CreateDirectory_syncs_the_new_directory_if_access_to_its_parent_is_denied()
     {
         var synced = new List<string>();
         var files = new RealFileSystem(path =>
@@ -80,7 +80,7 @@ public sealed class RealFileSystemTests : IDisposable
     }
 
     [Fact]
-    public void Directory_is_for_its_owner_only()
+    public void Created_directory_is_accessible_only_to_its_owner()
     {
         var path = PathOf("outer/inner");
 

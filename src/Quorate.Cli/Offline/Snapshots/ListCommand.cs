@@ -81,6 +81,6 @@ internal static class ListCommand
             json.WriteNumber("bytes", backup.Bytes);
         });
 
-    // Only the name of a scheduled backup has a revision.
+    // Revision comes from the file name. Only scheduled backups have it in their name, so it is null for others.
     private sealed record Backup(string Path, string Time, long? Revision, long Bytes);
 }

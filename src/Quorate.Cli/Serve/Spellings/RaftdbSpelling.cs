@@ -38,7 +38,8 @@ internal sealed class RaftdbSpelling : Spelling
         draft.IsNamedByAddress = true;
         draft.GuessesHost = true;
 
-        // Only this style's own flags enable remote setup. A directory argument with etcd's flags must not.
+        // Accept /join, /setup and /shutdown from any host only if one of the flags above was given. A DIR argument
+        // also selects this flag style, but must not open those endpoints when it is used with etcd's flags.
         draft.AllowsRemoteSetup = given.FirstOf(Flags) is not null;
         RefuseStartList(given, draft);
     }

@@ -59,7 +59,7 @@ internal sealed class KvLoadCommand : ReplCommand
             (count, bytes) = (count + 1, bytes + reader.SizeOf(pair));
         }
 
-        // An empty file is more likely a failed export than the dump of an empty store.
+        // Do not wipe the store for an empty file, which is more likely a failed export than a real dump.
         if (wipe is not [] && count == 0)
         {
             throw reader.Fault("it is empty (no key/value pairs); to delete all keys, use `kvremove -range \"\"`");

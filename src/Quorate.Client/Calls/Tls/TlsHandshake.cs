@@ -51,7 +51,9 @@ internal sealed partial class TlsHandshake(EndpointAddress address, TlsSettings 
         }
     }
 
-    /// <summary>Explains an alert, or a connection that the member closed right after the handshake.</summary>
+    /// <summary>
+    /// Builds the error for a member that sent a TLS alert, or closed the connection right after the handshake.
+    /// </summary>
     public TlsFailure ExplainRejection(Exception? cause)
     {
         var alert = AlertOf(cause);

@@ -11,8 +11,9 @@ using Lock = System.Threading.Lock;
 namespace Quorate.Server.Api.Grpc;
 
 /// <summary>
-/// One watch stream. The responses of all its watchers share one queue. While that is full, further events stay in the
-/// store until the hub offers them again, and no request is read, because each would add a response.
+/// One watch stream. The responses of all its watchers share one queue. While the queue is full, further events stay in
+/// the store until the watch hub offers them again. No client request is read during that time either, because each
+/// request would add a response.
 /// </summary>
 /// <param name="session">The source of events.</param>
 /// <param name="calls">Creates response headers.</param>
@@ -65,7 +66,7 @@ internal sealed class WatchStream(
         }
     }
 
-    /// <summary>Whether the stream has ended because a change is unreadable.</summary>
+    /// <summary>Whether the stream has failed because an event could not be read from the store.</summary>
     public bool IsUnreadable { get; private set; }
 
     private bool IsScarce => unsent is { IsScarce: true } || reservation is { Account.Budget.IsTight: true };
@@ -82,7 +83,8 @@ internal sealed class WatchStream(
             responses.WriteOptions = unflushed > 0 ? MoreFollows : null;
             OnLeftQueue(answer);
 
-            // Release the events' memory charge before the write if our HTTP/2 listener will charge for its own copy.
+            // If the connection tracks its unsent responses, it charges the memory budget for its own copy of the
+            // events. Release our charge before the write, so that the events are not counted twice.
             var handedOver = unsent is null ? 0 : answer.EventBytes;
             _memory?.Add(-handedOver);
             await responses.WriteAsync(toMessage(answer), cancellationToken);
@@ -250,8 +252,8 @@ internal sealed class WatchStream(
     /// <inheritdoc/>
     public void Reached(Watcher? watcher, Revision revision)
     {
-        // A null watcher means all watchers. A watcher that is not found has been cancelled, so its progress
-        // notification is dropped; it must not be sent with the id for all watchers.
+        // A null argument means that the notification is for all watchers. If a specific watcher is not found, it has
+        // been cancelled: drop its notification, and never fall back to the AllWatchers id.
         if ((watcher is null ? AllWatchers : Find(watcher)?.Id) is { } id)
         {
             Send(new WatchResponse { Header = calls.HeaderAt(revision), WatchId = id });
@@ -342,7 +344,7 @@ internal sealed class WatchStream(
         }
     }
 
-    // Notifies the client that the hub or the session has removed one of its watchers.
+    // Sends a cancel response for a watcher that the watch hub or the session has already removed.
     private bool CancelRemoved(Watcher watcher, string reason)
     {
         if (Find(watcher) is not { Id: var id } || Forget(id) is null)

@@ -9,14 +9,17 @@ namespace Quorate.Server.Api.Http;
 /// </summary>
 internal static class HttpAudit
 {
-    /// <summary>The parameters and JSON fields that name a target. Others may hold a value or a password.</summary>
+    /// <summary>
+    /// The query parameters and JSON fields that identify what a request acts on. Only these go into the audit log,
+    /// because others may hold a value or a password.
+    /// </summary>
     public static IReadOnlyList<string> TargetNames { get; } =
     [
         "key", "prefix", "start", "end", "changes", "name", "id", "nodeId", "to", "address", "peerUrls", "leaderId",
         "clientIds", "user", "prefixBase64",
     ];
 
-    /// <summary>Records a request that has ended, if it belongs in the log.</summary>
+    /// <summary>Audits a completed request if it was an admin request or an edit, or if it was denied.</summary>
     public static void Record(AuditLog log, HttpContext http, Route route, Verb verb, int status)
     {
         var (error, caller) = (http.Features.Get<ApiError>(), http.Features.Get<Caller>());

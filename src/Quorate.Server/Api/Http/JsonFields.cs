@@ -27,7 +27,10 @@ internal sealed class JsonFields
             ? $"unknown field \"{unknown}\"; valid fields: {string.Join(", ", _asked)}"
             : null);
 
-    /// <summary>Reads the body, and notes its audit target. An empty body is an object without fields.</summary>
+    /// <summary>
+    /// Reads the body, and saves the fields that identify the request's target for the audit log. An empty body is
+    /// treated as an empty object.
+    /// </summary>
     public static async ValueTask<JsonFields> ReadAsync(HttpContext http)
     {
         using var body = await RequestBody.RequireAsync(http.Request, BodyBytesMax, http.RequestAborted);

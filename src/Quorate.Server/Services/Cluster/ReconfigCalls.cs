@@ -11,7 +11,10 @@ namespace Quorate.Server.Services;
 internal sealed class ReconfigCalls(
     IHostedMember member, ClusterCalls cluster, KvCalls kv, ClientLimits limits, TimeProvider time)
 {
-    /// <summary>This member's status, with a member list at the requested read level.</summary>
+    /// <summary>
+    /// Returns this member's status. Unless a stale read is requested, it first waits as a key read would, so that the
+    /// member list has the requested consistency.
+    /// </summary>
     public async ValueTask<Outcome<MemberStatus>> ListAsync(CallOptions options)
     {
         if (options.Level != ReadLevel.Stale)
@@ -27,7 +30,7 @@ internal sealed class ReconfigCalls(
         return member.Status;
     }
 
-    /// <summary>Announces a member, which joins when it first responds at its URLs.</summary>
+    /// <summary>Registers a member that need not be running yet. It joins when it first responds at its URLs.</summary>
     public async ValueTask<Outcome<MemberInfo>> AddAsync(IEnumerable<string> urls, bool isLearner, CallOptions options)
     {
         string[] sorted = [.. urls.Select(static url => url.Trim()).Order(StringComparer.Ordinal)];
@@ -89,7 +92,8 @@ internal sealed class ReconfigCalls(
                 $"{voter} was already added as a voter and is promoted automatically once it has caught up");
         }
 
-        // The leader waits for a lagging learner. Halve its timeout, so that a rejection reaches the caller in time.
+        // The leader waits for a lagging learner to catch up. Give the leader only half of the remaining time, so that
+        // its rejection arrives before the caller's deadline.
         var sooner = options with { Deadline = Deadline.After(time, options.Deadline.Left / 2) };
         if ((await cluster.ChangeAsync(new MemberChange.Promote(id), force: false, sooner)).Refused is { } refused)
         {

@@ -38,7 +38,8 @@ internal sealed class GatewayCall(GatewayMethod method, InProcessContext context
                 unforeseen(exception);
             }
 
-            // If the input was valid and the client is still connected, cancellation means that the deadline expired.
+            // Invalid input, a client disconnect and the deadline all cancel the call. The first two are handled
+            // separately below, so treat cancellation as a timeout here.
             var isLate = context.CancellationToken.IsCancellationRequested;
             var status = (_badInput ?? context.Fail(isLate ? new TimeoutException() : exception)).Status;
             if (!callerGone.IsCancellationRequested)
