@@ -1,7 +1,7 @@
 #:property PublishAot=false
 // Run this before every commit: `dotnet run eng/verify.cs`, or `make verify`. It never modifies a source file. It
-// checks formatting, builds, and runs the tests (including the link check) and 200 seeds. It continues after a failure
-// so that one run reports everything, and exits with 1 if anything failed.
+// checks formatting, builds, runs the tests (which also check the links in the docs), and runs the simulator with 200
+// seeds. It continues after a failure so that one run reports everything, and exits with 1 if anything failed.
 
 using System.Diagnostics;
 

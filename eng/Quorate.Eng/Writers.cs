@@ -49,7 +49,10 @@ public sealed class Writers(Cluster cluster, int connections, string prefix)
 
     public void Resume() => _gate.Open();
 
-    /// <summary>The longest gap between acknowledged writes, starting at the last one before a given time.</summary>
+    /// <summary>
+    /// The longest interval between two consecutive write acknowledgements. Intervals that had ended by the given
+    /// timestamp are ignored.
+    /// </summary>
     public TimeSpan LongestGapSince(long moment)
     {
         var times = _acknowledgedAt.Order().ToList();

@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>Receives the results of a range read one at a time, in the requested order.</summary>
 public interface IRangeSink
 {
-    /// <summary>What the sink needs of each value. Reading one may wait for the disk.</summary>
+    /// <summary>Whether the sink needs each value's bytes, which may take a disk read, or less than that.</summary>
     internal ValueUse Values => ValueUse.Bytes;
 
     /// <summary>
@@ -23,8 +23,8 @@ internal enum ValueUse
     Length,
 
     /// <summary>
-    /// Only whether reading the value would wait for the disk. <see cref="StoredKeyValue.UnreadLength"/> is 0 if it
-    /// would not.
+    /// The sink only needs to know whether reading the value would wait for the disk.
+    /// <see cref="StoredKeyValue.UnreadLength"/> is 0 if the read would not wait.
     /// </summary>
     Prefetch,
 

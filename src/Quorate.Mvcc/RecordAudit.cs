@@ -5,7 +5,9 @@ namespace Quorate.Mvcc;
 /// misses because it is computed at write time. For a given compact revision, the hash up to a revision is equal on all
 /// replicas and in all passes.
 /// </summary>
-/// <remarks>It holds no view between its steps, so a slow run keeps no memory from being freed.</remarks>
+/// <remarks>
+/// The audit holds no read view between steps, so a slow audit does not prevent memory from being freed.
+/// </remarks>
 public sealed class RecordAudit
 {
     private readonly Stack<ulong> _stops = new();
@@ -83,8 +85,9 @@ public sealed class RecordAudit
             }
             else if (view.Root.Floors.Keeps(record))
             {
-                // History that only a policy keeps can expire while the compact revision stays the same. So it is left
-                // out of the hash, and only its checksums are verified.
+                // This record survives compaction only because of a retention policy, and can expire while the compact
+                // revision stays the same. Hashes for the same compact revision must match, so do not hash the record.
+                // Read it only to verify its checksums.
                 _ = values.Read(record);
             }
         }

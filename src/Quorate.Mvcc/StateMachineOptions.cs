@@ -3,8 +3,8 @@ using System.Numerics;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// How the state machine uses this process's memory. These settings never affect a response, hash or snapshot; limits
-/// that apply enforces are in the replicated state.
+/// How the state machine uses this process's memory. These settings never affect a response, hash or snapshot. Limits
+/// that are enforced when a command is applied are part of the replicated state instead.
 /// </summary>
 public sealed class StateMachineOptions
 {
@@ -17,15 +17,15 @@ public sealed class StateMachineOptions
     private const int SegmentBytesMin = 256;
     private const int SegmentBytesMax = 256 << 20;
 
-    /// <summary>Bytes of one chunk of records: a power of two from 1 KiB to 1 MiB.</summary>
+    /// <summary>The size of each block of memory that holds records: a power of two from 1 KiB to 1 MiB.</summary>
     public int ChunkBytes { get; init; } = ChunkBytesMax;
 
     /// <summary>
-    /// The size of a segment file, from 256 B to 256 MiB. This many new bytes also cause a checkpoint.
+    /// The size of a segment file, from 256 B to 256 MiB. It is also the amount of new data that triggers a checkpoint.
     /// </summary>
     public int SegmentBytes { get; init; } = 16 << 20;
 
-    /// <summary>How many retired index nodes accumulate before the next attempt to free them.</summary>
+    /// <summary>How many obsolete nodes of the key index accumulate before the next attempt to free them.</summary>
     public int RetiredNodesMax { get; init; } = 512;
 
     /// <summary>The highest feature level that this build supports. Tests change it to simulate other builds.</summary>
@@ -51,7 +51,10 @@ public sealed class StateMachineOptions
     /// <summary>For tests: freed memory is overwritten and never used again, so that a late reader is caught.</summary>
     internal bool PoisonFreedMemory { get; init; }
 
-    /// <summary>For tests: checkpoints link WAL files for values of any size, however much space that wastes.</summary>
+    /// <summary>
+    /// For tests: checkpoints refer to even small values in their WAL files instead of copying them, however much disk
+    /// space it wastes to keep those files.
+    /// </summary>
     internal bool LinksAllValues { get; init; }
 
     /// <summary>Throws one exception that lists all invalid settings.</summary>

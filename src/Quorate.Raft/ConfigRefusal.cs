@@ -20,7 +20,7 @@ public enum ConfigRefusal : byte
     /// <summary>Another change is not finished; one at a time.</summary>
     ChangeUnderWay = 4,
 
-    /// <summary>Too much is waiting for disk, quorum or apply.</summary>
+    /// <summary>The leader has too large a backlog of entries to persist, commit or apply.</summary>
     Overloaded = 5,
 
     /// <summary>The change would leave no voter.</summary>

@@ -113,6 +113,6 @@ internal sealed class DotNext(CheckContext context) : ICheck
         report.End();
     }
 
-    /// <summary>One of the two systems, with its results for each row.</summary>
+    /// <summary>Quorate or DotNext, with its results for each workload in <c>Rows</c>.</summary>
     private sealed record Side(string Name, Cluster Cluster, List<LoadReport>[] Runs);
 }

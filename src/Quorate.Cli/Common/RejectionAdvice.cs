@@ -2,7 +2,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>The next step after an error, for the errors whose own message does not name one.</summary>
+/// <summary>Advice on what to do next, which is appended to error messages that give none themselves.</summary>
 internal static class RejectionAdvice
 {
     /// <summary>Appended when none of the endpoints that the user gave can be reached.</summary>

@@ -60,7 +60,8 @@ internal sealed class ClientOptions
         Describe(_dialTimeout, "The timeout for connecting to a node", "DIAL_TIMEOUT", "2s");
         _usualForm = FromEnvironment(context, "WRITE_OUT")?.ToLowerInvariant();
 
-        // QUORATE_DISCOVERY_SRV is not read: it is a node's setting, and its domain may have no records for clients.
+        // Read only the ETCDCTL_ variables. QUORATE_DISCOVERY_SRV configures a server, and the domain that it names may
+        // have no SRV records for clients.
         _usualDomain = (
             context.Environment("ETCDCTL_DISCOVERY_SRV")?.Trim(),
             context.Environment("ETCDCTL_DISCOVERY_SRV_NAME")?.Trim());
@@ -83,7 +84,9 @@ internal sealed class ClientOptions
     /// <inheritdoc cref="ConnectionOptions.FailsOverEarly"/>
     public bool FailsOverEarly { get; init; }
 
-    /// <summary>The shared options, which may also precede the command, and whether each has a value.</summary>
+    /// <summary>
+    /// Maps the name of each shared option to whether it takes a value. These options may also precede the command.
+    /// </summary>
     public static IReadOnlyDictionary<string, bool> Names { get; } = new Dictionary<string, bool>
     {
         ["--endpoints"] = true,

@@ -136,8 +136,9 @@ public static class KvAtomicExtensions
     /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     /// <exception cref="OverflowException">The result does not fit in 64 bits. Nothing was written.</exception>
     /// <remarks>
-    /// The key keeps its lease. Any other value fails with <see cref="QuorateErrorReason.NotCounter"/>. Concurrent
-    /// increments retry, so prefer the binary counters of <see cref="ITransaction.Adjust"/> for a very busy key.
+    /// The key keeps its lease. If its value is not a decimal integer, the call fails with
+    /// <see cref="QuorateErrorReason.NotCounter"/>. Concurrent increments retry, so prefer the binary counters of
+    /// <see cref="ITransaction.Adjust"/> for a very busy key.
     /// </remarks>
     public static async Task<long> IncrementAsync(
         this IKvClient kv, Bytes key, long delta = 1, CancellationToken cancellationToken = default)

@@ -29,7 +29,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         var request = KvRequests.Of(keys, options);
         if (request.Revision == 0)
         {
-            // A fixed revision lets the scan resume at another member.
+            // Scan at an explicit revision, so that the scan sees the same data if it resumes at another member.
             var now = await GetAsync(
                 keys.Key, new GetOptions { CountOnly = true, IsStaleAllowed = request.Serializable }, cancellationToken)
                 .ConfigureAwait(false);
@@ -75,7 +75,10 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         return TxnAsync(txn, isHarmlessTwice: false, cancellationToken);
     }
 
-    /// <summary>Runs a transaction. An idempotent one is resent even if the cluster has no write ids.</summary>
+    /// <summary>
+    /// Runs a transaction. If it is idempotent (<c>isHarmlessTwice</c>), it may be resent even to a cluster that cannot
+    /// deduplicate writes by request id.
+    /// </summary>
     public Task<TxnAnswer> TxnAsync(Txn txn, bool isHarmlessTwice, CancellationToken cancellationToken) =>
         KvRequests.ChangesNothing(txn)
             ? ReadAsync(txn, cancellationToken)

@@ -109,8 +109,8 @@ public interface ITransaction : ITransactionReader, IAsyncDisposable
     /// </exception>
     /// <exception cref="InvalidOperationException">The transaction is no longer open.</exception>
     /// <remarks>
-    /// The watch outlives the transaction. Transactions that this client begins after it completes see the change at
-    /// every isolation level.
+    /// The watch outlives the transaction. Once the returned task has reported a change, every transaction that this
+    /// client begins sees that change, at any isolation level.
     /// </remarks>
     Task<KeyWatchReason> WatchKeyAsync(Bytes key, CancellationToken cancellationToken = default);
 

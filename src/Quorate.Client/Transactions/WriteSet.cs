@@ -21,10 +21,10 @@ internal sealed class WriteSet
     /// <summary>An empty write set.</summary>
     public static WriteSet Empty { get; } = new(IntervalSet.Empty, [], 0);
 
-    /// <summary>The keys whose stored versions are deleted.</summary>
+    /// <summary>The key ranges that the commit deletes before it applies the puts and counter adjustments.</summary>
     public IntervalSet Removed { get; }
 
-    /// <summary>The number of items in a commit.</summary>
+    /// <summary>The number of removed ranges, puts and counter adjustments that the commit will contain.</summary>
     public int Count => Removed.Items.Count + _writes.Count;
 
     /// <summary>The total size of the buffered keys and values, in bytes.</summary>
@@ -53,7 +53,9 @@ internal sealed class WriteSet
         return new WriteSet(Removed.Add(keys), _writes.RemoveRange(start, count), _writeBytes - freed);
     }
 
-    /// <summary>Whether the buffered writes alone determine the values of these keys.</summary>
+    /// <summary>
+    /// Whether a read of these keys needs nothing from the store, because the buffered writes delete or overwrite them.
+    /// </summary>
     public bool Decides(Interval keys) =>
         Removed.Covers(keys) || (keys.IsOneKey && Find(keys.First) is { Delta: null });
 

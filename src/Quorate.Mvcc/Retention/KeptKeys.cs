@@ -1,6 +1,9 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Finds the retained versions of keys, in either an open view or the writer's unpublished state.</summary>
+/// <summary>
+/// Finds the versions of keys that have not been compacted. It reads either a read view or the writer's latest state,
+/// which is not yet visible to readers.
+/// </summary>
 internal sealed class KeptKeys(KvReader reader, HistoryFloors floors)
 {
     public KvReader Reader => reader;
@@ -8,7 +11,7 @@ internal sealed class KeptKeys(KvReader reader, HistoryFloors floors)
     /// <summary>The published state being read; null when reading the writer's unpublished state.</summary>
     public StoreRoot? Root { get; init; }
 
-    /// <summary>Wraps a record. Returns null if the record is null or has been compacted.</summary>
+    /// <summary>Returns the key version in a record, or null if the record is null or has been compacted.</summary>
     public unsafe KeptVersion? Of(Record* record) =>
         record is not null && floors.Of(Record.Key(record)) is var floor && Record.IsKept(record, floor)
             ? new KeptVersion(this, record, floor)

@@ -1,8 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Writes versions to new segment files, in revision order. It keeps the files open, and so keeps them from being
-/// deleted, until it is disposed or they are taken. After an exception it can only be disposed.
+/// Writes key versions to new segment files, in revision order. The writer keeps the files open, which prevents their
+/// deletion, until it is disposed or <c>ReleaseOwnership</c> passes them to the caller. After an exception it can only
+/// be disposed.
 /// </summary>
 /// <param name="options">The record store, and the size of a segment.</param>
 /// <param name="onSealed">Called with each segment that is complete and durable.</param>
@@ -26,11 +27,12 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
     /// <param name="value">Its value.</param>
     /// <param name="number">Its <see cref="Record.Row"/>.</param>
     /// <param name="link">A copy of the value in a WAL file that may be used instead of writing it.</param>
-    /// <returns>Whether the value was linked.</returns>
+    /// <returns>True if the segment refers to the copy in the WAL file, and false if it stores the value.</returns>
     public bool Add(in SegmentRow row, ReadOnlySpan<byte> value, long number, ValueLink? link = null)
     {
-        // A segment links at most one WAL file. It must also have space for the small values in that file, or it would
-        // end early and the next segment would link the same file.
+        // A segment can refer to large values in only one WAL file, so start a new segment for a different file. Also
+        // start one if the current segment is over half full. Otherwise that file's small values, which are copied,
+        // could fill the segment early, and the next segment would refer to the same WAL file.
         if (link is not null && link.Path != _linked.Path
             && (_linked.Path is not null || _valuesEnd + _index.Length > options.SegmentBytes / 2))
         {

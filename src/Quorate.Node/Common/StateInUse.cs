@@ -20,7 +20,10 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
         set => _isStuck = value;
     }
 
-    /// <summary>Whether memory is waiting to be freed by a compaction, so that views should not be held long.</summary>
+    /// <summary>
+    /// Whether memory is so low that a compaction is needed. Read views should then be held only briefly, because they
+    /// prevent memory from being freed.
+    /// </summary>
     public bool IsMemoryLow
     {
         get => _isMemoryLow;
@@ -39,7 +42,10 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     /// <summary>The replicated members.</summary>
     public MemberTable Members => Look(static store => store.Members);
 
-    /// <summary>The replicated compaction pins and key reservations of transactions.</summary>
+    /// <summary>
+    /// The replicated claims of open transactions: pins, which block compaction, and key reservations, which block
+    /// other writers.
+    /// </summary>
     public ClaimTable Claims => Look(static store => store.Claims);
 
     /// <summary>The cluster's feature level, as applied on this member.</summary>

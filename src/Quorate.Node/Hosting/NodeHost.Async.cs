@@ -8,7 +8,7 @@ public sealed partial class NodeHost
 {
     private CancellationTokenSource _ends = new();
 
-    // The previous member's status, reported during an identity change.
+    // The last status of the old member instance. It is reported while an identity change replaces that instance.
     private MemberStatus _last;
 
     /// <inheritdoc/>
@@ -96,7 +96,7 @@ public sealed partial class NodeHost
         }
         catch (ObjectDisposedException)
         {
-            // The member has stopped since the lease was read.
+            // The member has stopped, so the remaining time is unknown. Report the lease's full TTL.
             return lease.TimeToLive;
         }
     }
@@ -210,7 +210,7 @@ public sealed partial class NodeHost
                     return false;
                 }
 
-                // The next member is starting. The wait continues with it.
+                // A new member instance is replacing this one. Wait for it to start, then check its status instead.
                 await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, _time, either.Token).ConfigureAwait(
                     ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
                 cancellationToken.ThrowIfCancellationRequested();
@@ -268,7 +268,8 @@ public sealed partial class NodeHost
             (ended, _ends) = (_ends, new CancellationTokenSource());
         }
 
-        // Cancel asynchronously. Otherwise the callers would resume in the middle of the identity change.
+        // Cancel asynchronously. Otherwise the waiting callers would resume inline on this thread, in the middle of the
+        // identity change.
         _ = ended.CancelAsync();
     }
 

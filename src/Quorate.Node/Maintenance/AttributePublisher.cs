@@ -4,8 +4,9 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Publishes this member's name and client URLs through the log, retrying until the replicated table has them. If apply
-/// rejects the command it backs off exponentially, because each retry adds an entry to every log.
+/// Publishes this member's name and client URLs through the Raft log, retrying until the replicated member table has
+/// them. If the state machine rejects the command, the publisher backs off exponentially, because each retry adds an
+/// entry to every member's log.
 /// </summary>
 internal sealed class AttributePublisher(MemberAttributes ours, int retryTicks) : IProposalWaiter
 {

@@ -2,7 +2,10 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>The hub's state for one peer. Guarded by the hub's lock, except for <see cref="Output"/>.</summary>
+/// <summary>
+/// The connections to one peer, and what <c>PeerHub</c> knows about that peer. Guarded by the <c>PeerHub</c> lock,
+/// except for <see cref="Output"/>.
+/// </summary>
 /// <remarks>
 /// Two members have up to two connections, one dialed by each. Both are read, but we send only on the first that came
 /// up, until it closes. So frames stay in order, and unsent ones are dropped with their connection.
@@ -60,7 +63,10 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
 
     public bool TimingWasCompared { get; set; }
 
-    /// <summary>Returns true the first time that the peer rejects a frame of this kind or group.</summary>
+    /// <summary>
+    /// Records that the peer rejected a frame of an unknown kind or Raft group. Returns false if this rejection is
+    /// already recorded, or the list is full.
+    /// </summary>
     public bool IsNewRefusal(in FrameRefusal refusal)
     {
         var isNews = _refusedFrames.Count < RefusedFramesMax && !_refusedFrames.Contains(refusal);
@@ -81,8 +87,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     public int RemovedTicks { get; set; }
 
     /// <summary>
-    /// Whether a refused connection should be reported as the peer's process having exited. Set when the link comes up,
-    /// and cleared by that report.
+    /// Whether to report that the peer's process has exited if a dial is refused. Set when the peer becomes connected,
+    /// and cleared when the exit is reported.
     /// </summary>
     public bool IsLossOpen { get; set; }
 
@@ -116,7 +122,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         return [.. Info!.PeerUrls.Concat(others).Distinct(StringComparer.Ordinal)];
     }
 
-    /// <summary>Adds address hints. The newest are tried first.</summary>
+    /// <summary>Adds fallback URLs at which to dial the peer. The newest are tried first.</summary>
     public void AddHints(IReadOnlyList<string> urls)
     {
         if (!urls.All(_hints.Contains))
@@ -134,8 +140,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
             && session.Hello.BootNonce != hello.BootNonce);
 
     /// <summary>
-    /// Checks a process that claims to be this peer while a link to another process appears to be up. Usually the old
-    /// process has exited and its connection has not timed out yet. If it sends more data, both are running.
+    /// Checks whether two processes are running as this peer, when a new one connects while the old one still appears
+    /// connected. Usually the old process has exited and its connection has not timed out yet. If the old process sends
+    /// more data, both are running.
     /// </summary>
     /// <param name="hello">The new process's Hello.</param>
     /// <param name="now">The current tick.</param>
@@ -221,7 +228,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         /// <summary>It is not yet known whether another process is running.</summary>
         Open,
 
-        /// <summary>Another process is running, but the connecting one is older and is accepted.</summary>
+        /// <summary>Two processes are running as this peer. The connecting one is older, so it is accepted.</summary>
         IsOlder,
 
         /// <summary>An older process is running, so the connecting one is rejected.</summary>

@@ -6,7 +6,9 @@ namespace Quorate.Node;
 /// Tracks linearizable reads until their read index is applied. The reads of one node loop iteration share one read
 /// index request. The node loop starts, confirms and rejects them; the apply loop reports its progress.
 /// </summary>
-/// <param name="applied">The applied index at startup, which the apply loop may never report again.</param>
+/// <param name="applied">
+/// The applied index at startup. It is passed in because an idle apply loop may never report an index.
+/// </param>
 /// <param name="readsMax">The maximum number of pending reads.</param>
 internal sealed class PendingReads(LogIndex applied, int readsMax)
 {

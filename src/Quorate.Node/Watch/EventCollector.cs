@@ -12,10 +12,12 @@ internal sealed class EventCollector(int bytesMax)
     // Converts bytes to units of work: examining one record costs about as much as copying this many bytes.
     private const int BytesPerUnit = 64;
 
-    // A lagging watcher keeps scanning the history while at least one record in this many is in its key range.
+    // A lagging watcher stops scanning the history, and is marked as sparse, when fewer than one in this many records
+    // produce an event for it.
     private const int RecordsPerEventMax = 32;
 
-    // A batch is delivered only when all its values have been read, so this bounds the wait on a slow disk.
+    // Limits the events in a batch whose values must be read from disk. A batch is delivered only after all its values
+    // have been read, so this bounds the delay on a slow disk.
     private const int ColdEventsMax = 64;
 
     private readonly List<Watcher> _matches = [];
@@ -34,8 +36,8 @@ internal sealed class EventCollector(int bytesMax)
         var (revision, records, bytes, deliveries, cold) = (0L, 0, 0L, 0L, 0);
         while (changes.MoveNext() && changes.Revision <= last)
         {
-            // The limit on deliveries is generous, so that each of many watchers still gets a large batch. Sending
-            // another response costs far more than adding an event to one.
+            // A delivery is one event for one watcher. Their limit is high, so that each watcher gets a large batch
+            // even if there are many watchers: an extra response costs far more than an extra event in a response.
             if (changes.Revision != revision
                 && (records >= WorkMax || bytes >= bytesMax || deliveries >= 64 * WorkMax || cold >= ColdEventsMax))
             {
@@ -72,7 +74,9 @@ internal sealed class EventCollector(int bytesMax)
     /// <summary>Reads the changes and collects events for a single watcher.</summary>
     /// <param name="changes">The changes to read.</param>
     /// <param name="last">The last revision to read.</param>
-    /// <param name="watcher">The watcher. It is marked as sparse if too few changes are in its range.</param>
+    /// <param name="watcher">
+    /// The watcher. If too few changes are in its key range, the read stops early and sets its <c>IsSparse</c>.
+    /// </param>
     /// <param name="budget">Reduced by the work done.</param>
     /// <returns>The first revision that was not read.</returns>
     public long Collect(ChangeReader changes, long last, Watcher watcher, ref int budget)

@@ -11,8 +11,8 @@ namespace Quorate.Server;
 /// </summary>
 internal sealed class ServerListeners : IDisposable
 {
-    // If startup is faster than this, clients just wait in the accept backlog. It is half of Kubernetes' default probe
-    // timeout.
+    // How long the store may load before the listeners start early to respond to health probes. Until then, clients
+    // wait in the accept backlog. The value is half of Kubernetes' default probe timeout.
     private static readonly TimeSpan ProbeDelay = TimeSpan.FromMilliseconds(500);
     private Router? _router;
     private GrpcApi? _grpc;
@@ -45,7 +45,10 @@ internal sealed class ServerListeners : IDisposable
     /// <summary>The metrics listener; null if there are no metrics URLs.</summary>
     public ClientListener? Metrics { get; }
 
-    /// <summary>Runs the loader, which blocks this thread, and starts the listeners early if it takes long.</summary>
+    /// <summary>
+    /// Runs <c>load</c>, which blocks this thread. If loading takes longer than <c>ProbeDelay</c>, the listeners start
+    /// in the meantime to respond to health probes.
+    /// </summary>
     public async Task<NodeProcess> WhileLoadingAsync(StartupProgress progress, Func<Task<NodeProcess>> load)
     {
         using var loaded = new CancellationTokenSource();

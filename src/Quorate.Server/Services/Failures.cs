@@ -56,7 +56,10 @@ internal static class Failures
         FailureCode.Unreadable,
         "this member failed to read a stored value from its disk; retry or use another member, and see this one's log");
 
-    /// <summary>A write was applied, but its response needs an unreadable value. No client retries this code.</summary>
+    /// <summary>
+    /// A write was applied, but a stored value for its response cannot be read. The code is <c>Internal</c>, so that
+    /// clients do not retry the write.
+    /// </summary>
     public static Failure ResultUnreadable { get; } = new(
         FailureCode.Internal,
         "the write was applied, but this member cannot read the stored values for its response; do not repeat it, and "

@@ -17,7 +17,10 @@ internal sealed class Holders(Side etcd, Side quorate, Seen seen, Findings findi
     public static ByteString KeyOf(ByteString name, long lease) => ByteString.CopyFromUtf8(
         string.Create(CultureInfo.InvariantCulture, $"{name.ToStringUtf8()}/{lease:x}"));
 
-    /// <summary>Requests a lock or leadership, and cancels any call that already waits with the same key.</summary>
+    /// <summary>
+    /// Sends a Lock or Campaign request to both servers. If a call with the same name and lease is already waiting,
+    /// cancels that call instead and sends nothing.
+    /// </summary>
     public async Task EnterAsync(IMessage request, ByteString name, long lease)
     {
         var key = KeyOf(name, lease);
@@ -36,7 +39,9 @@ internal sealed class Holders(Side etcd, Side quorate, Seen seen, Findings findi
         await SettleAsync();
     }
 
-    /// <summary>Waits for the calls that are first in their queues.</summary>
+    /// <summary>
+    /// Awaits and compares both servers' responses to each call that is first in line for its lock or election.
+    /// </summary>
     public async Task SettleAsync()
     {
         foreach (var wait in _waits.ToArray())

@@ -86,7 +86,8 @@ internal sealed class RandomCalls(int seed, Seen seen)
         return request;
     }
 
-    // Use an active or a never-used id: etcd keeps the id of a watcher that a compaction has cancelled.
+    // Picks the id of an active watcher or a new id. Old ids are avoided, because etcd still treats an id as in use
+    // after a compaction has cancelled its watcher.
     private long WatchId() => Chance(3) || seen.Watchers.Count == 0
         ? ++_lastWatchId
         : seen.Watchers[_random.Next(seen.Watchers.Count)];

@@ -69,7 +69,7 @@ public sealed class RandomAuthTests(ITestOutputHelper output)
             output.WriteLine($"{count,8}  {outcome}");
         }
 
-        // A long run must trigger every error and every rule at least once.
+        // A run of 20 or more seeds must produce each expected error and trigger each permission rule in LaterChecks.
         string[] expected = seeds < 20
             ? [LaterChecks.Denied]
             : [.. Errors, .. LaterChecks.Rules, .. tokens == "jwt" ? LaterChecks.JwtOutcomes : []];

@@ -8,8 +8,8 @@ namespace Quorate.Extensions.Tests.Integrations;
 
 public sealed class PartitionTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
 {
-    // The holder uses a follower, which is the harder case: isolating a follower causes no election that would delay
-    // the expiry of the lease.
+    // The lock holder is connected to a follower, which is the harder case. Isolating the leader would cause an
+    // election, which would delay the lease's expiry and give the holder more time to stop.
     [Fact]
     public async Task A_partitioned_holder_is_canceled_before_another_instance_takes_over()
     {

@@ -18,7 +18,7 @@ internal sealed class MemoryPeer : IPeerTransport, IPeerConnection, IRandomSourc
     private Func<IPeerConnection, IPeerConnectionHandler?>? _accept;
     private IPeerConnectionHandler? _handler;
 
-    /// <param name="state">The membership state of member 1.</param>
+    /// <param name="state">The membership state of member 1, whose <c>PeerHub</c> is being fuzzed.</param>
     /// <param name="isDialed">Whether member 1 opens the connection.</param>
     public MemoryPeer(NodeState state, bool isDialed)
     {
@@ -39,7 +39,7 @@ internal sealed class MemoryPeer : IPeerTransport, IPeerConnection, IRandomSourc
         }
     }
 
-    /// <summary>Whether the hub has closed the connection.</summary>
+    /// <summary>Whether the <c>PeerHub</c> under test has closed the connection.</summary>
     public bool IsClosed { get; private set; }
 
     public string Remote => "n2:2380";
@@ -67,7 +67,7 @@ internal sealed class MemoryPeer : IPeerTransport, IPeerConnection, IRandomSourc
         _link.Tick();
     }
 
-    /// <summary>Closes the connection. Returns whether the hub accepted everything that it received.</summary>
+    /// <summary>Closes the connection. Returns whether the <c>PeerHub</c> accepted all the input.</summary>
     public bool Finish()
     {
         var isAccepted = _sink is { WasLinked: true, HasDropped: false } && !IsClosed && _unread.Count == 0;

@@ -55,7 +55,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Node_with_data_keeps_its_identity()
+    public void Node_with_data_rejects_a_reset_to_unconfigured()
     {
         using var cluster = new TestCluster();
         var node = Lone(cluster);
@@ -70,7 +70,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Node_with_a_role_but_no_key_is_not_empty()
+    public void Node_with_an_auth_role_but_no_keys_rejects_a_reset_to_unconfigured()
     {
         using var cluster = new TestCluster();
         var node = Lone(cluster);

@@ -32,7 +32,7 @@ public sealed class LogSizeTests
 
         cluster.Tick(200);
 
-        // Two megabytes were written.
+        // Two megabytes were written, so a WAL of at most one megabyte must have been trimmed.
         Assert.All(cluster.Running, node =>
         {
             var log = Rot.FilesOf(node, "wal", ".wal").Sum(path => node.Files.Open(path, writable: false).Length);

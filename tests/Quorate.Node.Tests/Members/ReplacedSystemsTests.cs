@@ -5,8 +5,8 @@ namespace Quorate.Node.Tests.Members;
 /// </summary>
 public sealed class ReplacedSystemsTests
 {
-    // In EASC raft, servers ran under one name but were added under another. After the leader died, no server found its
-    // own name in the member list, so none was ever elected.
+    // Guards against a bug in EASC raft, a system that Quorate replaces. Its servers ran under one name but were added
+    // under another. After the leader died, no server found its own name in the member list, so none was ever elected.
     [Fact]
     public void Nodes_renamed_when_they_joined_elect_a_new_leader_after_the_leader_stops()
     {
@@ -55,8 +55,8 @@ public sealed class ReplacedSystemsTests
         cluster.Write(moved, "a");
     }
 
-    // In raftdb, a rejoining member was removed and added again, which briefly shrank the quorum. In Permazen, a new
-    // server counted toward the quorum before it had any data.
+    // Guards against bugs in two other systems. In raftdb, a rejoining member was removed and added again, which
+    // briefly shrank the quorum. In Permazen, a new server counted toward the quorum before it had any data.
     [Fact]
     public void Adding_an_existing_member_or_a_node_that_never_catches_up_leaves_the_voters_unchanged()
     {
@@ -68,7 +68,7 @@ public sealed class ReplacedSystemsTests
         Assert.True(again.IsDone);
         Assert.Equal(newest, leader.Member.Raft.ConfigIndex);
 
-        // The new node is added but never joins, so the quorum is still two of the three voters.
+        // The new node stops before it catches up and becomes a voter, so the quorum is still two of three voters.
         var newcomer = cluster.Add(4);
         newcomer.StartUnconfigured();
         cluster.MustChange(leader, new MemberChange.Add("n4", [newcomer.Url], StaysLearner: false));

@@ -26,7 +26,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Any_of_several_equal_logs_can_be_recovered()
+    public void Local_directory_is_accepted_if_another_has_an_equal_log()
     {
         Assert.Equal("n2", Judge(new LeftDirectory(2).Puts(2), new LeftDirectory(1).Puts(2)).Name);
     }
@@ -48,7 +48,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Commit_index_from_another_directory_is_taken_into_account()
+    public void Entry_counts_as_committed_if_another_directory_recorded_its_commit()
     {
         var own = new LeftDirectory(1) { Commit = 2 }.Puts(2, 2, 2);
         var other = new LeftDirectory(2) { Commit = 3 }.Puts(2, 2);
@@ -60,7 +60,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Snapshot_counts_as_committed_and_covers_earlier_entries()
+    public void Entries_up_to_the_snapshot_index_count_as_present_and_committed()
     {
         var own = new LeftDirectory(1) { SnapshotAt = 4 }.Puts(2, 2, 2);
         var other = new LeftDirectory(2) { Commit = 3 }.Puts(2, 2);
@@ -187,7 +187,7 @@ public sealed class RecoveryPlanTests
     [InlineData(2, 3, false)]
     [InlineData(3, 0, false)]
     [InlineData(2, 2, true)]
-    public void Member_that_lost_its_log_counts_toward_a_majority_only_if_the_chosen_log_is_as_up_to_date(
+    public void Member_that_lost_its_log_counts_toward_a_majority_only_if_the_chosen_log_is_not_behind_the_lost_one(
         ulong term, ulong index, bool counts)
     {
         var damaged = new LeftDirectory(2) { LastHeld = new EntryId(new Term(term), new LogIndex(index)) };
@@ -253,7 +253,8 @@ public sealed class RecoveryPlanTests
         Assert.False(Judge(committed, new LeftDirectory(1).Puts(3)).HasMajority);
     }
 
-    // Two disks were replaced, and the nodes were started with their old flags. They have met only each other.
+    // Two nodes got new disks and bootstrapped again with their old flags. They have connected only to each other, so
+    // no surviving member can confirm that their directories are the original ones.
     [Fact]
     public void Freshly_bootstrapped_members_known_only_to_each_other_do_not_form_a_majority()
     {
@@ -274,7 +275,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Removed_member_and_learner_are_told_apart_from_voters()
+    public void Plan_warns_if_the_directory_belongs_to_a_removed_member_or_a_learner()
     {
         var removed = new LeftDirectory(1).Config(2, LeftDirectory.ConfigOf([2, 3], [], removed: [1]));
         var learner = new LeftDirectory(2).Config(3, LeftDirectory.ConfigOf([1, 3], learners: [2], removed: []));

@@ -3,7 +3,10 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node.Tests;
 
-/// <summary>A watcher's cost and latency depend on its own events. Cost is counted in steps, not timed.</summary>
+/// <summary>
+/// A watcher's cost and latency must depend on its own events, not on other keys or watchers. Cost is measured as the
+/// number of steps that <c>WatchHub.Pump</c> takes, not as time.
+/// </summary>
 public sealed class WatchCrowdTests : IDisposable
 {
     private const int History = 60_000;
@@ -82,7 +85,7 @@ public sealed class WatchCrowdTests : IDisposable
     }
 
     [Fact]
-    public async Task Hub_is_not_locked_while_it_reads_and_delivers()
+    public async Task Watchers_can_be_added_and_removed_while_events_are_being_delivered()
     {
         var other = new Watcher(Prefix("b"), new RecordingOwner());
         var counted = new TaskCompletionSource<int>();
@@ -118,13 +121,14 @@ public sealed class WatchCrowdTests : IDisposable
         Assert.Equal([2, 1, 1, 2], owner.Batches.Select(static batch => batch.Count));
     }
 
-    // Small steps make watchers change between the log, the key index and the shared scan all the time.
+    // A small stepBytes makes watchers switch often between the three ways to find events: scanning the history alone,
+    // using the key index, and sharing a scan with other watchers.
     [Theory]
     [InlineData(1, 1)]
     [InlineData(2, 2000)]
     [InlineData(3, 8000)]
     [InlineData(4, 1 << 20)]
-    public void Every_watcher_receives_exactly_its_events_however_the_hub_reads_them(int seed, int stepBytes)
+    public void Every_watcher_receives_exactly_its_events_for_any_step_size(int seed, int stepBytes)
     {
         _hub = new WatchHub(_machine.OpenView, stepBytes);
         var random = new Random(seed);

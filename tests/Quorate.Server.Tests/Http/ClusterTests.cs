@@ -139,7 +139,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Member_lookup_on_an_unconfigured_node_reports_that_state()
+    public async Task Removing_a_member_on_an_unconfigured_node_returns_503_unconfigured()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = FakeMember.StatusOf(leader: 0) with { NodeState = NodeState.Unconfigured, Members = [] };

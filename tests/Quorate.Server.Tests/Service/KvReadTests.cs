@@ -61,7 +61,7 @@ public sealed class KvReadTests
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
-    // Only one key fits, so the read continues on the next page.
+    // A sink that accepts one key and then reports that it is full, so each page of a read has one key.
     private sealed class Page : IRangeSink
     {
         private bool _isFull;

@@ -5,13 +5,13 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Checks that no stream stalls silently. It keeps streams open at one process, as its server would, and checks that
-/// they end when the member is removed, rejected, replaced, corrupt or cut off, and that they are served otherwise.
+/// Checks that no client stream stalls silently, by keeping streams open on one simulated process. The streams must end
+/// when the member is removed, rejected, replaced, corrupt or cut off. Otherwise they must be served.
 /// </summary>
 internal sealed class SilentStreamChecker : IWatchOwner
 {
-    // These limits are in election timeouts. Each is the documented limit plus an allowance for simulated scheduling
-    // delays.
+    // How long a stream may stay open without a leader, without peer traffic, or without progress, in election
+    // timeouts. Each is the documented limit plus an allowance for simulated scheduling delays.
     private const int LeaderlessMax = 3 + 2;
     private const int IsolatedMax = 2 + 3 + 4;
     private const int UnservedMax = 8;
@@ -96,7 +96,7 @@ internal sealed class SilentStreamChecker : IWatchOwner
         Demand(!isGone || HasEnded(_stream), "is no active member and keeps a stream open");
         if (HasEnded(_stream))
         {
-            // A new stream is rejected for as long as the cause lasts, which the next check verifies.
+            // Open a new stream. If the member stays inactive, the next call verifies that this one has ended too.
             _stream = _monitor.Open(StreamNeeds.Membership);
             Demand(isGone || !HasEnded(_stream), "is an active member and rejects streams");
             _watcher = member == _member ? _watcher : null;

@@ -5,7 +5,7 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Simulates an operator. It sends sequential and concurrent membership changes to random members, transfers
-/// leadership, resets removed members, moves machines and wipes disks.
+/// leadership, resets removed members, changes the addresses of machines and wipes disks.
 /// </summary>
 internal sealed class Administrator(SimCluster cluster, SimRandom random)
 {
@@ -36,7 +36,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
     }
 
     /// <summary>
-    /// Removes or replaces permanently lost members of a healed cluster. Returns true once there are none.
+    /// Removes or replaces permanently lost members after fault injection has ended. Returns true once none are left.
     /// </summary>
     public bool HasMendedAll(IReadOnlyList<SimNode> core)
     {
@@ -62,7 +62,10 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         return false;
     }
 
-    /// <summary>Requests a change from a healed cluster, with retries. Returns true once one has succeeded.</summary>
+    /// <summary>
+    /// Checks that the cluster accepts a membership change after fault injection has ended. Each call retries the
+    /// change if it has failed. Returns true once it has succeeded.
+    /// </summary>
     public bool IsServed(IReadOnlyList<SimNode> core)
     {
         if (_last is not { Change: MemberChange.Announce } or { IsTold: true, IsDone: false })
@@ -171,8 +174,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         _ => null,
     };
 
-    // Resets only a removed member, whose entries no longer count toward a quorum, or a wiped machine, which its peers
-    // ignore.
+    // Resets a machine only if that is safe. Either its member was removed, so its log no longer counts toward a
+    // quorum, or its disk was wiped, so its peers already ignore it.
     private void ResetIfLost(SimNode machine)
     {
         var isRemoved = machine is { IsForeign: false, Member: { } member }
@@ -183,8 +186,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         }
     }
 
-    // Moves one member at a time, because members that move together cannot find each other. A member cannot announce
-    // its address until it has read the configuration.
+    // Changes a machine's address, but only if all members are at their configured addresses: two members that move
+    // together cannot find each other. A member must also know the configuration, to announce its new address.
     private void MoveIfAlone(SimNode machine)
     {
         var roster = Roster.Of(cluster.Checker.CommittedConfig);
@@ -213,7 +216,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         }
     }
 
-    // Repeatedly changes an unresponsive member's address while the leader probes a newly added machine's identity.
+    // Makes membership changes overlap. It adds a machine, and while the leader probes that machine's identity, it
+    // repeatedly changes the address of another member, which never responds.
     private void BeginFlurry(SimNode leader)
     {
         var roster = Roster.Of(cluster.Checker.CommittedConfig);
@@ -242,7 +246,7 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
 
     private bool IsNobodys(MemberInfo member) => cluster.Nodes.TrueForAll(node => node.Url != member.PeerUrls[0]);
 
-    // A separate single-node cluster accepts writes and may add other machines.
+    // Makes a machine that has formed its own cluster, separate from the one under test, write or add a member.
     private void AskForeign(FaultKind deed, SimNode machine)
     {
         if (machine is not { IsForeign: true, IsUp: true, IsPaused: false })
@@ -256,8 +260,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
             return;
         }
 
-        // If the checked cluster has a single member, never pick that machine: while it has no data, it would agree to
-        // join the other cluster.
+        // If the cluster under test has a single member (machine 0), never pick it: while it has no data, it would
+        // agree to join the separate cluster.
         var other = cluster.Nodes[random.Between(Math.Min(1, cluster.Plan.Voters - 1), cluster.Nodes.Count - 1)];
         if (other != machine && (cluster.Plan.Voters > 1 || other.Number > 0))
         {

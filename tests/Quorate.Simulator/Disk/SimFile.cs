@@ -61,7 +61,7 @@ internal sealed class SimFile(
             DemandRoomToOverwrite(offset, bytes);
         }
 
-        // The write may be lost without an error.
+        // Fault injection: sometimes write zeros instead of the data, and report no error.
         var isLost = _isInStore && faults.SpoiledSnapshotChance > 0
             && faults.Strikes(faults.SpoiledSnapshotChance, FaultKind.SnapshotSpoiled);
         inode.Write((int)offset, isLost ? new byte[bytes.Length] : bytes);
@@ -151,7 +151,8 @@ internal sealed class SimFile(
         }
     }
 
-    // There are three outcomes: the write fails partway, only its sync fails, or it fits in the last free blocks.
+    // Simulates an overwrite on a full copy-on-write file system. The write fails partway, or only its sync fails, or
+    // it succeeds because it fits in the last free blocks.
     private void DemandRoomToOverwrite(long offset, ReadOnlySpan<byte> bytes)
     {
         if (!faults.Strikes(0.9, FaultKind.NoSpace))

@@ -19,13 +19,15 @@ internal sealed partial class ModelStore
     /// <summary>Everything that has changed, by revision.</summary>
     public ChangeLog Changes { get; } = new();
 
-    /// <summary>How many numbers were added, by commands of the next feature level.</summary>
+    /// <summary>The number of applied <c>Add</c> operations, which simulate a future feature level's command.</summary>
     public ulong Added { get; private set; }
 
-    /// <summary>The sum of the added numbers.</summary>
+    /// <summary>The sum of the numbers in the applied <c>Add</c> operations.</summary>
     public ulong Sum { get; private set; }
 
-    /// <summary>Applies one committed entry; null for one that is not a client's.</summary>
+    /// <summary>
+    /// Applies one committed entry. <c>operation</c> is null if the entry did not come from a client.
+    /// </summary>
     public ModelAnswer Apply(ulong index, Operation? operation)
     {
         if (index != AppliedIndex + 1)
@@ -185,7 +187,7 @@ internal sealed partial class ModelStore
 /// <param name="Deleted">The number of deleted keys.</param>
 /// <param name="IsRejected">Whether the store rejected the command.</param>
 /// <param name="Succeeded">Whether the conditions of a transaction held.</param>
-/// <param name="Ended">The lease that it ended; none if its id is 0.</param>
+/// <param name="Ended">The lease that the entry removed, or a lease with id 0 if it removed none.</param>
 /// <param name="NotRenewed">For a batch of renewals, the ids of the leases that do not exist.</param>
 internal readonly record struct ModelAnswer(
     long Revision, long Deleted, bool IsRejected, bool Succeeded, Lease Ended, long[]? NotRenewed = null);

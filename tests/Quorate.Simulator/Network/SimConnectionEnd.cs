@@ -103,7 +103,8 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
     private bool IsStopped => network.IsBlocked(Other!.Transport.Host, transport.Host)
         || network.HostAt(transport.Host).IsPaused;
 
-    // Frames without faults are delivered together, as in one TCP segment.
+    // Sends frames, and randomly drops, duplicates or reorders some. Consecutive unaffected frames are delivered
+    // together, as in one TCP segment.
     private void SendFrames(ReadOnlySpan<byte> bytes)
     {
         var faults = network.Faults;

@@ -15,7 +15,7 @@ internal sealed record NodeReport(string Endpoint, NodeStatus? Status, QuorateEx
     /// <summary>The member at this endpoint, if it is known.</summary>
     public MemberDetails? Member { get; init; }
 
-    /// <summary>The quorum of that member's cluster.</summary>
+    /// <summary>The quorum status of the cluster that <c>Member</c> belongs to.</summary>
     public QuorumReport? Quorum { get; init; }
 
     /// <summary>Whether another member confirmed that this one is running although it did not respond to us.</summary>
@@ -30,6 +30,9 @@ internal sealed record NodeReport(string Endpoint, NodeStatus? Status, QuorateEx
     /// <summary>Whether the member was added but has not started, so that no response is expected.</summary>
     public bool IsUnstarted => Status is null && Member?.State == "announced";
 
-    /// <summary>Whether the status request failed and that counts as an error.</summary>
+    /// <summary>
+    /// Whether the status request failed. The failure is ignored if the user did not name this endpoint, and the member
+    /// either has not started yet or is running according to another member.
+    /// </summary>
     public bool HasFailed => Fault is not null && (IsGiven || !(IsAliveIndirectly || IsUnstarted));
 }

@@ -3,8 +3,8 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Dumps;
 
 /// <summary>
-/// Writes the difference between a file and the store. If it fits, the comparison and the writes are one transaction,
-/// so concurrent imports never leave a mix of their files.
+/// Compares a file with the store and writes the differences. If the reads and writes fit in one commit, they form one
+/// transaction, so concurrent imports never leave a mix of their files.
 /// </summary>
 internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource source)
 {
@@ -53,8 +53,8 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
             var fitsWithReads = bytes + plan.Reads.Sum(keys => DumpWrite.SizeOf(keys, limits)) <= limits.CommitBytes;
             if (!fitsWithReads)
             {
-                // End the transaction first. If it has priority, it has reserved its keys and would block our own
-                // batches.
+                // Each batch gets its own transaction, so end the reading transaction first. If that one has priority
+                // over other writers, it has reserved its keys and would block the batches.
                 await transaction.DisposeAsync();
             }
 

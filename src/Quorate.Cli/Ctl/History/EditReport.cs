@@ -23,7 +23,8 @@ internal sealed class EditReport(ClientCall call, EditAnswer edit)
             return;
         }
 
-        // Each kind has its own limit, so that a thousand restored keys cannot hide one deletion.
+        // Limit the printed keys separately for each kind of change, so that a thousand restored keys cannot hide one
+        // deletion.
         var keysMax = _printer.Shortens && !isDryRun ? DiffPrinter.KeysMax : int.MaxValue;
         foreach (var group in edit.Differences.GroupBy(ChangeKinds.Of).OrderBy(static group => group.Key))
         {

@@ -7,7 +7,8 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.History;
 
 /// <summary>
-/// <c>quorate purge-history KEY</c>. It is a separate command, because the word after <c>history</c> is a key.
+/// <c>quorate purge-history KEY</c>. It is not a subcommand of <c>history</c>, because <c>history purge</c> would mean
+/// the history of a key named "purge".
 /// </summary>
 internal static class PurgeHistoryCommand
 {

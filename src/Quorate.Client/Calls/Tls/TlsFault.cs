@@ -7,7 +7,7 @@ namespace Quorate.Client.Calls.Tls;
 /// recover.
 /// </summary>
 /// <param name="Failure">The reason.</param>
-/// <param name="IsHttp">Whether it was an admin call.</param>
+/// <param name="IsHttp">Whether the attempt used the HTTP admin API rather than gRPC.</param>
 internal sealed record TlsFault(TlsFailure Failure, bool IsHttp) : ICallFault
 {
     public QuorateErrorReason Reason => QuorateErrorReason.TlsHandshakeFailed;

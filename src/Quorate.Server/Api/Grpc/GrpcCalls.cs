@@ -12,7 +12,8 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>Code shared by all gRPC services: call options, stream lifetimes and response headers.</summary>
 internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
 {
-    // The gRPC library enforces the client's deadline itself, so the server's timeout may expire slightly later.
+    // Added to the client's deadline to get the server's timeout. The call still ends on time, because the gRPC library
+    // enforces the deadline itself.
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(100);
 
     // The member id and cluster id change together when the node gets a new identity.
@@ -30,7 +31,8 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
         context is OwnContext own ? own.Memory : context.GetHttpContext().Features.Get<MemoryReservation>();
 
     /// <summary>
-    /// Builds a call's options. Requests that definitely had no effect are retried until the deadline.
+    /// Builds a call's options. They let the service layer retry a request that definitely had no effect, until the
+    /// call's deadline.
     /// </summary>
     /// <param name="context">The call.</param>
     /// <param name="level">How fresh a read must be.</param>
@@ -102,8 +104,8 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
 
     /// <summary>The error that ends a stream which its caller should resume at another member.</summary>
     /// <remarks>
-    /// etcd sends "no leader" on a stream only with <c>hasleader</c>, and its Go client then gives the watch up. After
-    /// "server stopped" the client reconnects.
+    /// As in etcd, only a caller that sent the <c>hasleader</c> metadata can get "no leader", because that error makes
+    /// etcd's Go client abandon the watch. Other callers get "server stopped", which makes that client reconnect.
     /// </remarks>
     public RpcException StreamError(ServerCallContext context, Failure reason)
     {

@@ -27,7 +27,9 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
         ServerCallContext context) =>
         ServeAsync(requestStream, responseStream, static answer => answer.ToMessage(), context);
 
-    /// <summary>Serves one stream, whose responses are sent as objects or as bytes.</summary>
+    /// <summary>
+    /// Serves one watch stream. <c>T</c> is the response type: a message object or its encoded bytes.
+    /// </summary>
     public Task ServeAsync<T>(
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<T> responseStream,
         Func<EncodedEvents, T> toMessage, ServerCallContext context) => calls.StreamAsync(context, Needs, async ends =>

@@ -16,7 +16,7 @@ internal sealed class StrayMembers(MemberOptions settings, TimeProvider time, IL
     private long? _toldAt;
 
     /// <summary>Checks whether a connection starts with the peer protocol's handshake.</summary>
-    /// <returns>The response; null if the sender is not a member.</returns>
+    /// <returns>The rejection to send, which names the peer address; null if this is not a peer handshake.</returns>
     public byte[]? Judge(ReadOnlySpan<byte> bytes, EndPoint? remote)
     {
         if (StrayHello.NameOf(bytes) is not { } name)

@@ -4,8 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Waits for conditions on the member's status. If the node changes its identity meanwhile, the wait counts as timed
-/// out, and earlier steps stay in effect.
+/// Waits for conditions on the member's status. A wait that is interrupted by a change of the node's identity returns
+/// false, like a timeout. Whatever the caller did before the wait stays in effect.
 /// </summary>
 internal static class MemberWaits
 {

@@ -11,11 +11,11 @@ namespace Quorate.Server.Services;
 /// <param name="time">Orders grants and sweeps.</param>
 internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time)
 {
-    /// <summary>A sweep of this many leases is cheap enough for an I/O thread.</summary>
+    /// <summary>The most leases that can be checked against the lease table cheaply enough for an I/O thread.</summary>
     public const int CheapLeasesMax = 256;
 
-    // The pause after a sweep, per lease. It keeps a user with many leases from costing more than a few percent of a
-    // core in sweeps.
+    // The minimum interval between sweeps of a user's leases is this value times the number of leases. That limits the
+    // sweeps for a user with many leases to a few percent of a core.
     private static readonly TimeSpan RestPerLease = TimeSpan.FromMicroseconds(5);
 
     private readonly Lock _gate = new();
@@ -26,7 +26,10 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
 
     private TimeSpan Now => time.GetElapsedTime(_startedAt);
 
-    /// <summary>The caller's leases and grants in progress, including leases that ended after its last sweep.</summary>
+    /// <summary>
+    /// The number of the caller's leases plus its grants in progress. An expired or revoked lease is included until a
+    /// sweep finds it missing from the lease table.
+    /// </summary>
     public long Of(string name)
     {
         lock (_gate)
@@ -114,7 +117,8 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
 
     private void Sweep(long[] ids)
     {
-        // The time is read first, so the table reflects every grant that had been applied by then.
+        // Read the time before the table. If a lease was granted before that time and is missing from the table, it
+        // must have ended; a later grant may just not be in the table yet.
         var now = Now;
         if (ids.Length == 0 || readTable() is not { } table)
         {

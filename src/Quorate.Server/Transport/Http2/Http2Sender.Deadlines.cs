@@ -1,8 +1,8 @@
 namespace Quorate.Server.Transport.Http2;
 
 /// <content>
-/// Ends direct (fast-path) calls at their <c>grpc-timeout</c>. One timer serves the connection and is set only for the
-/// earliest deadline, so a call that finishes in time costs one comparison.
+/// Enforces <c>grpc-timeout</c> for fast-path calls, which bypass the gRPC library. The connection has one timer, set
+/// for the earliest deadline, so a call that finishes in time costs one comparison.
 /// </content>
 internal sealed partial class Http2Sender
 {

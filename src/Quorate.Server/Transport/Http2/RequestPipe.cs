@@ -9,7 +9,7 @@ namespace Quorate.Server.Transport.Http2;
 /// </summary>
 internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : PipeReader
 {
-    /// <summary>The usual window of a stream.</summary>
+    /// <summary>The default HTTP/2 flow-control window of a stream.</summary>
     public const int NarrowBytes = 128 << 10;
 
     /// <summary>The window for a large message. It fits a request of the default maximum size.</summary>
@@ -18,8 +18,8 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
     // Flow control provides the backpressure, so the socket's reader never waits for this pipe.
     private static readonly PipeOptions NeverFull = new(pauseWriterThreshold: 0, useSynchronizationContext: false);
 
-    // How long to wait for a large-message slot, whose holders may be stalled. After that, only the connection's memory
-    // limit applies.
+    // How long to wait for one of the slots that limit concurrent large messages. The streams that hold them may be
+    // stalled, so after this time the stream continues without a slot, subject only to the connection's memory limit.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly Lock _writing = new();

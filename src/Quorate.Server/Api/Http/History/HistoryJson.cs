@@ -6,7 +6,10 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Writes the fields of history responses. As in a watch, an item that is not UTF-8 becomes base64.</summary>
+/// <summary>
+/// Writes the fields of history responses. As in watch responses, an item is base64-encoded if its key or value is not
+/// valid UTF-8.
+/// </summary>
 internal sealed class HistoryJson(Utf8JsonWriter json, bool isAllBase64)
 {
     public static void WriteStamp(Utf8JsonWriter json, RevisionStamp stamp)
