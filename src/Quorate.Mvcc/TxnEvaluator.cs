@@ -3,8 +3,8 @@ using Step = Quorate.Mvcc.TxnPlan.Step;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Applies one well-formed transaction atomically, in place from its bytes. It first evaluates the compares against the
-/// previous state, then checks the chosen branches for errors, and only then writes.
+/// Applies one well-formed transaction atomically, reading it directly from its encoded bytes. It first evaluates the
+/// compares against the previous state, then checks the chosen branches for errors, and only then writes.
 /// </summary>
 internal struct TxnEvaluator(
     WriteBatch batch, WriteTrace trace, TxnPlan plan, ReadOnlyMemory<byte> body, bool wantsResult)

@@ -7,6 +7,6 @@ namespace Quorate.Raft;
 /// <param name="Vote">The member that it voted for in that term, or <see cref="NodeId.None"/>.</param>
 public readonly record struct HardState(Term Term, NodeId Vote)
 {
-    /// <summary>For example, <c>t3 vote=n1</c>.</summary>
+    /// <summary>Formats the term and vote, such as <c>t3 vote=n1</c>.</summary>
     public override string ToString() => $"t{Term} vote={Vote}";
 }

@@ -32,6 +32,6 @@ public readonly record struct WriteId(ulong Value) : IComparable<WriteId>
     /// </summary>
     public static bool operator >=(WriteId left, WriteId right) => left.Value >= right.Value;
 
-    /// <summary>For example, <c>w7</c>.</summary>
+    /// <summary>Formats the write's sequence number, such as <c>w7</c>.</summary>
     public override string ToString() => $"w{Value}";
 }

@@ -15,7 +15,8 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     /// <summary>The directory format that this program writes. A new one needs a fixture in tests/fixtures.</summary>
     public const uint Version = 5;
 
-    // Formats 1 and 2 hold one copy of the identity. Format 1 also has an older log and older snapshots.
+    // Directory formats 1 and 2 store the identity once, and later formats twice. Format 1 also uses an older layout
+    // for its log and snapshots.
     private const uint Format1 = 1;
     private const uint FirstWithTwoCopies = 3;
     private const int PageBytes = 4096;
@@ -28,7 +29,7 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     /// </summary>
     public EntryId LastHeld { get; init; }
 
-    /// <summary>Whether the log and snapshots that it names are in format 1.</summary>
+    /// <summary>Whether the data directory's log and snapshots are in format 1.</summary>
     public bool IsFormat1 { get; private init; }
 
     private static ReadOnlySpan<byte> Magic => "QUORATID"u8;

@@ -44,7 +44,7 @@ public sealed partial class CliLayersTests
         where used != folder && Layers.GetValueOrDefault(used, int.MaxValue) >= Layers[folder]
         select new Finding(file, line.Index + 1, $"{folder} must not use {used}"));
 
-    // TLS and credentials need to be added in one place only.
+    // If a single file creates all connections, TLS and credentials have to be configured only there.
     [Fact]
     public void Only_one_file_of_the_client_creates_connections() => Finding.AssertNone(Finding.InLines(
         Repository.FilesUnder(".cs", Project, "src/Quorate.Client")

@@ -18,7 +18,7 @@ public sealed partial class HashTablesTests
     }
 
     [Fact]
-    public void The_check_detects_enumeration()
+    public void The_source_check_flags_hash_table_enumeration_but_not_lookups()
     {
         string[] lines =
         [

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Architecture.Tests;
 
-/// <summary>A test that a document cites as evidence exists.</summary>
+/// <summary>Checks that every test that the documentation cites as evidence exists.</summary>
 public sealed partial class NamedTestsTests
 {
     private static readonly Lazy<HashSet<string>> Tests = new(FindTests);

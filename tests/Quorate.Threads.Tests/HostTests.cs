@@ -19,7 +19,7 @@ public sealed class HostTests
 
     [Fact]
     [Trait("Tier", "Simulator")]
-    public void Every_request_completes_under_more_seeds() => RunSeeds(first: 11, last: 150);
+    public void Every_request_completes_in_many_more_thread_orders() => RunSeeds(first: 11, last: 150);
 
     private static void RunSeeds(int first, int last)
     {
@@ -81,7 +81,8 @@ public sealed class HostTests
     {
         for (var at = 0; at < 4; at++)
         {
-            // A large write goes to the apply thread, and the small ones around it must still complete.
+            // Each client makes one write large enough to be handed to the apply thread. The small writes before and
+            // after it must still complete.
             var put = Put(host, $"{client} {at}", valueBytes: at == client ? 40_000 : 100);
             Schedule.WaitUntil(() => put.Times > 0, $"put {at}");
             Assert.True(put.IsDone);

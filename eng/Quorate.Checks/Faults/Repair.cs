@@ -3,8 +3,9 @@ using System.Globalization;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Damages one value of a follower while the third member is stopped, so that every write needs the follower's vote.
-/// The first read must return the value, the file must be replaced, and the members may exchange less than 1 MB.
+/// Damages one value on a follower's disk while the third member is stopped, so that every write needs that follower's
+/// acknowledgement. The first read must return the correct value, the damaged file must be replaced, and the repair
+/// must cause less than 1 MB of peer traffic.
 /// </summary>
 internal sealed class Repair(CheckContext context) : ICheck
 {
@@ -27,7 +28,7 @@ internal sealed class Repair(CheckContext context) : ICheck
         var damaged = followers[0];
 
         // Wait for the followers to catch up, so that leftover replication does not count toward the repair's traffic
-        // limit. Then wait for the first checkpoint, which contains key0.
+        // limit. Then wait for the first checkpoint, which stores the value that will be damaged (key0).
         await cluster.WaitForHealthAsync(Patience);
         await Cluster.WaitAsync("checkpoint", Patience, () => damaged.HasCheckpoint(index: 1));
         await followers[1].StopAsync();

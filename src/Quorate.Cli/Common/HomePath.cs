@@ -16,8 +16,8 @@ internal static class HomePath
         path is ['~' or '$', ..] ? path.Split('/', Path.DirectorySeparatorChar)[0] : null;
 
     /// <summary>
-    /// The path with the home directory in place of <c>~</c>. A path that exists as written is left alone, because
-    /// earlier versions stored data there.
+    /// Replaces a leading <c>~</c> with the home directory. A path that exists with a literal <c>~</c> is left alone,
+    /// because earlier versions did not expand it and may have stored data there.
     /// </summary>
     public static string Expand(string path, Func<string, string?> environment) =>
         ShellPrefix(path) == "~" && !Path.Exists(path) && Home(environment) is { } home

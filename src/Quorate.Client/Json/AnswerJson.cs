@@ -5,7 +5,10 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Quorate.Client;
 
-/// <summary>Metadata for the types that the converters write, which a user's serializer context may not list.</summary>
+/// <summary>
+/// JSON metadata for the types that the client's converters write, because an application's own serializer context may
+/// not include those types.
+/// </summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(GetAnswer))]
 [JsonSerializable(typeof(PutAnswer))]

@@ -13,7 +13,10 @@ internal sealed record LockMode(Bytes Value, Func<IEnumerable<KeyValue>, KeyValu
     /// </summary>
     public static LockMode Exclusive { get; } = Counted(1);
 
-    /// <summary>The exclusive mode of etcd's clients, for which any key under the name counts as a holder.</summary>
+    /// <summary>
+    /// An exclusive lock as etcd's clients implement it: every older key under the lock's prefix blocks the caller,
+    /// even a key that does not end in a lease ID.
+    /// </summary>
     public static LockMode Etcd { get; } = Exclusive with { CountsAllKeys = true };
 
     /// <summary>A write lock, which waits until all older keys in the queue are gone.</summary>
@@ -31,14 +34,16 @@ internal sealed record LockMode(Bytes Value, Func<IEnumerable<KeyValue>, KeyValu
         new("upgradeable", static (others, own) => Older(others, own).Where(key => !IsReader(key)).TakeLast(1));
 
     /// <summary>
-    /// An upgradeable lock that is being upgraded to a write lock. It waits for each reader that may hold the lock,
-    /// meaning that the reader's key was written before the upgrade and is not queued behind a writer. If such a reader
-    /// is in fact still waiting, the reader rewrites its own key to let the upgrade go first.
+    /// An upgradeable lock that is being upgraded to a write lock. It waits for every reader whose key was written
+    /// before the upgrade and is not queued behind a writer, because those readers may hold the lock. If one of them is
+    /// in fact still waiting, it rewrites its key. That key is then newer than the upgrade and no longer blocks it.
     /// </summary>
     public static LockMode Upgraded { get; } = new(Write.Value, static (others, own) => others
         .TakeWhile(key => !IsWriter(key)).Where(key => IsReader(key) && key.ModRevision < own.ModRevision).TakeLast(1));
 
-    /// <summary>Whether keys that do not end in a lease ID block the caller too.</summary>
+    /// <summary>
+    /// Whether any key under the lock's prefix can block the caller. If false, only keys that end in a lease ID can.
+    /// </summary>
     public bool CountsAllKeys { get; private init; }
 
     /// <summary>Whether the values of other keys matter, as they do for a reader-writer lock.</summary>

@@ -59,8 +59,8 @@ internal sealed class TransactionView(
         }
     }
 
-    // Reads the stored keys that the transaction has not removed. Each page asks for more keys than the last, because
-    // the server counts the removed keys against the page's limit.
+    // Reads the stored keys, skipping those that the transaction has removed locally. The server still returns the
+    // removed keys, so a page may yield too few results. Each further page therefore asks for four times as many.
     private async IAsyncEnumerable<KeyValue> StoredAsync(
         Interval rest, ScanOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -30,7 +30,9 @@ internal static class CommandPolicy
     public static bool CanReadLease(UserPermissions user, long lease, ReadView view) =>
         user.IsKnown && user.CoversLease(KeyAccess.Read, view.Root.Leased, lease);
 
-    /// <summary>Authorizes a committed command while authentication is enabled. A put needs no allocation.</summary>
+    /// <summary>
+    /// Authorizes a committed command while authentication is enabled. Checking a put allocates no memory.
+    /// </summary>
     public static ApplyError Authorize(WriteBatch batch, ReadOnlyMemory<byte> payload)
     {
         var headBytes = CommandHead.TryRead(payload.Span, out var head, out var kind, out var principal);
@@ -66,9 +68,9 @@ internal static class CommandPolicy
         };
     }
 
-    // Whether only clients send this kind of command. Such a command has no principal if the proposing member did not
-    // yet know that authentication was enabled. Other kinds, such as compactions and lease revokes, always have a
-    // principal when they come from a client.
+    // Whether only clients send this kind of command, in which case it is rejected if it names no user. That happens
+    // when the proposing member did not yet know that authentication was enabled. Other kinds, such as compactions and
+    // lease revokes, always name a user when a client sends them, so one without a user is internal and allowed.
     private static bool IsOnlySentByClients(byte kind) => kind is CommandFormat.Put or CommandFormat.DeleteRange
         or CommandFormat.Txn or CommandFormat.Commit or CommandFormat.Claim or CommandFormat.LeaseGrant
         or CommandFormat.Downgrade or CommandFormat.Auth or CommandFormat.Policy or CommandFormat.Purge;
@@ -87,8 +89,8 @@ internal static class CommandPolicy
             SharedClaims(batch.Tables.Claims, batch.FeatureLevel));
     }
 
-    // Returns the compaction pins and key reservations whose transaction ids are shared by all users. From
-    // UserIds.Level on, each user has separate ids, so the result is empty.
+    // Returns the transactions' claims (compaction pins and key reservations) that another user could refer to by
+    // transaction id. From feature level UserIds.Level on, each user has separate ids, so there are none.
     private static ClaimTable SharedClaims(ClaimTable claims, uint featureLevel) =>
         featureLevel < UserIds.Level ? claims : ClaimTable.Empty;
 
@@ -163,7 +165,8 @@ internal static class CommandPolicy
                 && CanWriteAll(commit.Removes.Concat(counters)) && CanEndClaims(commit.TransactionId);
         }
 
-        // Knowing the id of another user's transaction must not be enough to end or replace its reservation.
+        // Ending or replacing a key reservation requires write permission on the reserved keys. Merely knowing the id
+        // of another user's transaction must not be enough.
         private readonly bool CanEndClaims(ulong transactionId) =>
             transactionId == 0 || CanWriteAll(claims.ReservedBy(transactionId));
 

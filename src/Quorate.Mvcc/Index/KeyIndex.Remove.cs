@@ -21,7 +21,7 @@ internal sealed unsafe partial class KeyIndex
         Count--;
     }
 
-    // Returns the node, or null when nothing is left of it.
+    // Removes a key from a subtree. Returns the subtree's updated root, or null if the subtree is now empty.
     private IndexNode* RemoveUnder(IndexNode* node, ReadOnlySpan<byte> key)
     {
         node = Own(node);

@@ -93,7 +93,7 @@ internal readonly ref struct Stamp(long unixMs, AuthorKind kind, ReadOnlySpan<by
     /// <summary>Returns a stamp with the same author and another time.</summary>
     public Stamp At(long otherUnixMs) => otherUnixMs > 0 ? new Stamp(otherUnixMs, Kind, Name) : default;
 
-    /// <summary>Compares with <see cref="Author"/>, without allocating.</summary>
+    /// <summary>Whether the given UTF-8 text matches <see cref="Author"/>. Does not allocate.</summary>
     public bool IsBy(ReadOnlySpan<byte> utf8Author)
     {
         Span<byte> hex = stackalloc byte[2 * sizeof(long)];
@@ -106,7 +106,9 @@ internal readonly ref struct Stamp(long unixMs, AuthorKind kind, ReadOnlySpan<by
     public RevisionStamp Copy() => new(UnixMs, Kind, Author);
 }
 
-/// <summary>A copy of a <see cref="Stamp"/> that outlives its view.</summary>
+/// <summary>
+/// A revision's time and author, copied from a <see cref="Stamp"/> so that they stay valid after the read view closes.
+/// </summary>
 internal readonly record struct RevisionStamp(long UnixMs, AuthorKind Kind, string Author)
 {
     public bool IsKnown => UnixMs != 0;

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Finds out whether anything in some spans has changed since a revision. Every version newer than the compact revision
-/// is kept on every node, tombstones too, so the answer does not depend on what a node has reclaimed.
+/// Checks whether any key in a set of ranges has changed since a revision. The result is the same on every node,
+/// whatever each has reclaimed, because all keep every version and tombstone newer than the compact revision.
 /// </summary>
 /// <param name="reader">The state, by key.</param>
 /// <param name="records">The same state, by revision.</param>
@@ -11,8 +11,8 @@ namespace Quorate.Mvcc;
 internal readonly unsafe struct ConflictFinder(
     KvReader reader, RecordSequence records, Revision current, Revision compact)
 {
-    // Walk at least this many keys before switching to a scan by revision, because just starting that scan costs about
-    // as much.
+    // Check at least this many keys one by one before switching to a scan by revision. Just starting that scan costs
+    // about as much as checking this many keys.
     private const int WalkedKeysMin = 4096;
 
     public ApplyResult Judge(Revision since, IReadOnlyList<KeySpan> reads)
@@ -44,8 +44,8 @@ internal readonly unsafe struct ConflictFinder(
         };
     }
 
-    // Walks the keys that were read or, if they outnumber the revisions since the read, scans those revisions. Both
-    // ways find the same record.
+    // Finds the lowest key in the read set that has changed since the given revision. It checks key by key, but
+    // switches to scanning the newer revisions once the keys far outnumber them. Both ways find the same record.
     private Record* FindLeastChanged(SpanSet reads, long since)
     {
         var keysLeft = WalkedKeysMin + current.Value - since;

@@ -6,31 +6,44 @@ public static class TransactionLimits
     /// <summary>The overhead counted for each span, condition, put and adjustment of a commit.</summary>
     public const int ItemBytes = 24;
 
-    /// <summary>The longest label, in bytes of UTF-8.</summary>
+    /// <summary>The maximum length of a transaction's label, in bytes of UTF-8.</summary>
     public const int LabelBytesMax = 128;
 
-    /// <summary>The maximum duration of a reservation, which is well below a write's timeout.</summary>
+    /// <summary>
+    /// The maximum time for which a transaction can reserve keys. It is well below a write's timeout.
+    /// </summary>
     public const int ReservationMsMax = 2000;
 
-    /// <summary>The most spans of one reservation.</summary>
+    /// <summary>The maximum number of key ranges that a transaction can reserve.</summary>
     public const int ReservationSpansMax = 64;
 
-    /// <summary>The most bytes that the spans of one reservation have.</summary>
+    /// <summary>The maximum total size, in bytes, of the key ranges in one reservation.</summary>
     public const int ReservationBytesMax = 64 << 10;
 
-    /// <summary>The most reservations at a time. Apply enforces this, so it is part of the format.</summary>
+    /// <summary>
+    /// The maximum number of concurrent key reservations. It is enforced when entries are applied, so all members must
+    /// use the same value, which makes it part of the format.
+    /// </summary>
     public const int ReservationsMax = 32;
 
-    /// <summary>The maximum duration of a compaction pin that is not renewed: an hour.</summary>
+    /// <summary>
+    /// How long a transaction can pin a revision (protect it from compaction) without renewing the pin: an hour.
+    /// </summary>
     public const int PinMsMax = 3_600_000;
 
-    /// <summary>The most compaction pins at a time. Apply enforces this, so it is part of the format.</summary>
+    /// <summary>
+    /// The maximum number of concurrent pins, each of which protects a revision from compaction. It is enforced when
+    /// entries are applied, so all members must use the same value, which makes it part of the format.
+    /// </summary>
     public const int PinsMax = 1024;
 
     /// <summary>For how long a request id is remembered: ten minutes.</summary>
     public const int RequestIdMs = 600_000;
 
-    /// <summary>The most request ids that are remembered. Apply enforces this, so it is part of the format.</summary>
+    /// <summary>
+    /// The maximum number of remembered request ids. It is enforced when entries are applied, so all members must use
+    /// the same value, which makes it part of the format.
+    /// </summary>
     public const int RequestIdsMax = 200_000;
 
     // The space reserved for a commit's header, label and fixed fields.

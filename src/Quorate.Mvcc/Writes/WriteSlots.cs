@@ -16,7 +16,10 @@ internal sealed class WriteSlots : ReplicatedTable
     /// <summary>The feature level from which commands may carry a write id.</summary>
     public const uint FirstLevel = 7;
 
-    /// <summary>The limit on slots. Apply enforces it, so it is part of the format.</summary>
+    /// <summary>
+    /// The maximum number of client slots. It is enforced when entries are applied, so all members must use the same
+    /// value, which makes it part of the format.
+    /// </summary>
     public const int SlotsMax = 32_768;
 
     public static readonly WriteSlots Empty = new([], evictedUpTo: 0);
@@ -27,7 +30,7 @@ internal sealed class WriteSlots : ReplicatedTable
 
     private WriteSlots(ImmutableList<Row> bySlot, ulong evictedUpTo) => (_bySlot, EvictedUpTo) = (bySlot, evictedUpTo);
 
-    /// <summary>The highest log index of an evicted row.</summary>
+    /// <summary>The highest log index of any write that was evicted from this table.</summary>
     public ulong EvictedUpTo { get; }
 
     /// <inheritdoc/>
@@ -106,7 +109,8 @@ internal sealed class WriteSlots : ReplicatedTable
         return new WriteSlots(_bySlot.Add(write), evictedUpTo: 0);
     }
 
-    // Evicts many rows at once, so that writes need not maintain a second index ordered by age.
+    // Evicts the oldest quarter of the recorded writes. Evicting one at a time would need a second index, ordered by
+    // age, that every write would have to update.
     private WriteSlots Evict()
     {
         var upTo = _bySlot.Select(static row => row.Index).Order().ElementAt((SlotsMax / 4) - 1);
@@ -124,10 +128,12 @@ internal sealed class WriteSlots : ReplicatedTable
     {
         public ApplyError Error { get; init; }
 
-        /// <summary>The limit that rejected the write, if any. Such a write has an empty trace.</summary>
+        /// <summary>The limit that caused the write to be rejected, if any. <c>Trace</c> is then empty.</summary>
         public ExceededLimit? Exceeded { get; init; }
 
-        /// <summary>See <see cref="WriteTrace"/>.</summary>
+        /// <summary>
+        /// The branches that the write took and its delete counts, encoded by <see cref="WriteTrace"/>.
+        /// </summary>
         public byte[] Trace { get; init; } = [];
 
         public int CompareTo(Row? other) => Slot.CompareTo(other!.Slot);

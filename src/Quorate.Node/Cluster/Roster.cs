@@ -43,8 +43,8 @@ public sealed class Roster
     public IReadOnlyList<NodeId> Removed { get; }
 
     /// <summary>
-    /// Reads the roster of a configuration. Skips members that are neither announced nor voters or learners: they left
-    /// when the last joint configuration ended.
+    /// Reads the member list attached to a configuration. It keeps voters, learners and announced members (registered
+    /// but not started). Any other listed member left when the last joint configuration ended, and is skipped.
     /// </summary>
     public static Roster Of(ClusterConfig config)
     {

@@ -48,8 +48,8 @@ internal sealed class EntryAges
         }
     }
 
-    // Drops samples that are close together relative to their age. Their entries are then dated by the next sample,
-    // which understates their age only slightly.
+    // Drops old samples that are close in time; the older the samples, the wider the gap allowed between them. An entry
+    // whose sample is dropped takes the time of the next sample, which understates its age only slightly.
     private void ThinOut(long nowMs)
     {
         var kept = 1;

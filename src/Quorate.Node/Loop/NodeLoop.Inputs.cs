@@ -134,9 +134,9 @@ internal sealed partial class NodeLoop
         _log.TrimPrefix(upTo);
     }
 
-    // Returns the index to trim the log up to when disk space is low. Unless the disk is full, a few entries are kept:
-    // without them a slow follower would need a snapshot, and its disk may be as full as ours. They are limited by
-    // count as well as size, because even a tiny entry may take a whole WAL block.
+    // Returns the index to trim the log up to when disk space is low. Unless the disk is full, a few entries are kept,
+    // so that a slow follower, which may also be low on space, does not need a snapshot. The kept entries are limited
+    // by count as well as size, because even a tiny entry may take a whole WAL block.
     private LogIndex KeepFewUpTo(LogIndex last, DiskPressure pressure)
     {
         var bytes = _context.Options.SegmentBytes / 4;

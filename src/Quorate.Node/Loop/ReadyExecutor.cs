@@ -67,7 +67,7 @@ internal sealed class ReadyExecutor
             _log.Hold(ready.HeldMessages, ready.HeldUntil);
         }
 
-        // Install here, so that the snapshot precedes any later entry in the apply queue.
+        // Queue a received snapshot for installation now, so that it is applied before the committed entries below.
         InstallIfDurable();
         Apply(ready.Committed);
         foreach (var read in ready.Reads)
@@ -192,7 +192,8 @@ internal sealed class ReadyExecutor
             return;
         }
 
-        // If some entries are older than the cache, as after startup, the batch stays empty and apply reads the log.
+        // If some of the entries are not cached, as after startup, the batch carries no records and the apply loop
+        // reads them from the log.
         var batch = _apply.Rent(committed, ++_lastApplyBatch);
         if (_entries.TryResolve(committed, batch.Records))
         {

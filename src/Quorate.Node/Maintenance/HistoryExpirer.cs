@@ -9,8 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class HistoryExpirer(MemberOptions options, ClusterClock clock) : IProposalWaiter
 {
-    // Each command advances the replicated expiry clock by a limited step. The interval is shorter than that step, so
-    // that the clock catches up after an outage.
+    // History expires by a replicated clock, which each command advances by at most ClockStepMsMax. Commands are
+    // proposed six times in that period, so that the clock can catch up with real time after an outage.
     private readonly int _interval = options.Ticks(TimeSpan.FromMilliseconds(FloorApplier.ClockStepMsMax / 6));
     private long _lastTick;
 

@@ -25,8 +25,8 @@ internal sealed class LeaderTransfers(GroupContext context, CoreView core)
     }
 
     /// <summary>
-    /// Completes the callers once the transfer is over: with null if this member is no longer the leader, otherwise
-    /// with a timeout.
+    /// Notifies the waiting callers once the transfer is over. They get null (success) if this member is no longer the
+    /// leader. If it still leads, the transfer timed out, and they get <c>TransferRefusal.UnderWay</c>.
     /// </summary>
     public void Step()
     {

@@ -28,7 +28,9 @@ internal sealed class MembershipState(PeerNotes notes, StateInUse store)
         set => _state = value;
     }
 
-    /// <summary>Whether this member was removed or rolled back, and therefore receives no more entries.</summary>
+    /// <summary>
+    /// Whether this member receives no more entries, because it was removed or has lost writes that it acknowledged.
+    /// </summary>
     public bool HasLeft => _state is NodeState.Removed or NodeState.WentBack;
 
     /// <summary>Whether a client write or a compaction has been applied.</summary>

@@ -68,7 +68,8 @@ public sealed partial class PeerHub
     }
 
     /// <summary>
-    /// Checks that a peer still has everything that it reported as durable before our Hello was sent.
+    /// Rejects a peer that has lost acknowledged writes. It compares the terms and indexes that the peer reports now
+    /// with those that it had reported as durable before we sent our Hello.
     /// </summary>
     internal HandshakeRejection? CheckPromises(PeerSession session, Promise[] known, Promise[] told) =>
         session.Hello is { Damaged: false } hello && Promises.FindBroken(known, told) is not null
@@ -211,7 +212,7 @@ public sealed partial class PeerHub
             case RefusedBecause.WentBack when byPeer:
                 Sink.ToldWentBack();
 
-                // The node loop logs this itself, with recovery instructions.
+                // Do not log here. The node loop logs that this member has lost writes, with recovery instructions.
                 return;
             case RefusedBecause.WentBack:
                 EndLinks(session, "the peer has lost writes that it had acknowledged");
@@ -282,8 +283,8 @@ public sealed partial class PeerHub
         }
     }
 
-    // Whether a rejection should be logged. A rejection of the member itself, rather than of an address, is logged only
-    // once for all connections.
+    // Whether a handshake rejection is new and should be logged. If it concerns the member itself rather than one
+    // address, it is logged only once, however many connections are rejected.
     private bool IsNews(PeerSession session, PeerLink? dialed, in HandshakeRejection refusal, bool byPeer)
     {
         if (refusal.IsOfMember && byPeer)
@@ -329,7 +330,8 @@ public sealed partial class PeerHub
         }
     }
 
-    // Removes a closed session from its link. Returns true if it was the last connection to the peer.
+    // Removes a closed session from the peer's connection state. Returns true if it was the last connection to the
+    // peer.
     private bool Unlink(PeerLink link, PeerSession session, bool wasUp, bool refused)
     {
         var wasLinked = link.IsUp;
@@ -346,8 +348,8 @@ public sealed partial class PeerHub
         }
         else if (refused && !link.IsUp && link.IsLossOpen && link.Info?.PeerUrls.Contains(session.Url) is true)
         {
-            // The host is up but the peer's process is gone. This is reported once per lost link, and only for one of
-            // the member's configured addresses.
+            // A refused connection means that the host is up but the peer's process has exited. Report the exit only
+            // once per disconnection, and only if the refusal came from one of the member's configured addresses.
             link.IsLossOpen = false;
             _news.AddDown(link.Id, refused: true);
         }

@@ -22,7 +22,7 @@ internal sealed class Authenticator(
     private static readonly Failure Behind = new(
         FailureCode.NoLeader, "this member cannot check the credentials until it has caught up; use another member");
 
-    // The hash codes of secrets that have arrived while auth was off.
+    // The checksums of tokens and passwords seen while auth was off, used to recognize new credentials.
     private readonly int[] _ignored = new int[1024];
 
     /// <summary>
@@ -56,7 +56,8 @@ internal sealed class Authenticator(
         }
     }
 
-    // The caller gets the maximum auth revision, because a certificate is valid even for a user who is created later.
+    // Identifies the caller by the certificate's common name. The auth revision is set to the maximum, so that the
+    // certificate is valid even if its user is created later.
     private static Caller OfCertificate(in Credentials credentials) =>
         credentials.Certificate?.CommonName is { Length: > 0 } name && !AuthTable.IsReserved(name)
             ? Accept(credentials, name, ulong.MaxValue)
@@ -195,7 +196,8 @@ internal sealed class Authenticator(
         : claims.Revision < table.Revision ? Reject(credentials, AuthFailures.OldRevision)
         : Accept(credentials, claims.User, table.Revision);
 
-    // Waits for everything that is committed, not for the index in a token, so a forged index cannot prolong the wait.
+    // Waits until this member has applied all committed entries. It does not wait for the log index that a token names,
+    // because a forged index could prolong the wait.
     private async Task<bool> CatchUpAsync(CancellationToken cancellationToken) =>
         (member.Raft.Leader != NodeId.None || await member.WaitForLeaderAsync(CatchUpTimeout, cancellationToken))
         && (await member.ReadIndexAsync(CatchUpTimeout)).Confirmed;

@@ -39,7 +39,7 @@ internal static class ByteSize
             return false;
         }
 
-        // Round away from zero, because 0 has a special meaning in most settings.
+        // Round away from zero, so that a tiny size does not become 0, which has a special meaning in most settings.
         bytes = Math.Sign(count) * (long)Math.Ceiling(Math.Abs(count) * scale);
         return true;
     }

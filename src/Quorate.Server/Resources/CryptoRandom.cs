@@ -11,8 +11,8 @@ public sealed class CryptoRandom : IRandomSource
 {
     private readonly Lock _gate = new();
 
-    // Fetched in batches: a follower picks a new timeout for each message from its leader, and a system call takes
-    // microseconds.
+    // Random numbers are fetched in batches, because each system call takes microseconds and a follower draws a new
+    // election timeout for every message from its leader.
     private readonly ulong[] _drawn = new ulong[64];
     private int _left;
 

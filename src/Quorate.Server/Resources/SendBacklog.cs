@@ -13,20 +13,26 @@ internal sealed class SendBacklog
     /// </summary>
     public const long CrowdedBytes = 32 << 20;
 
-    /// <summary>Watchers also wait when open streams, which a client may leave unread, hold this many bytes.</summary>
+    /// <summary>
+    /// Watchers and reads wait once open streams hold this many unsent bytes, as when a client stops reading them.
+    /// </summary>
     public const long FullBytes = 128 << 20;
 
-    /// <summary>The limit for responses that cannot wait, such as those to writes. Further ones are dropped.</summary>
+    /// <summary>
+    /// The backlog size at which further large responses are dropped. It bounds the responses that backpressure cannot
+    /// delay, such as those to writes.
+    /// </summary>
     public const long BytesMax = 256 << 20;
 
     /// <summary>
-    /// The size from which a response is large. Smaller ones use less memory than their streams, whose number is
-    /// limited.
+    /// The minimum size of a large response. Smaller responses are already bounded: each uses less memory than its
+    /// stream does, and the number of streams is limited.
     /// </summary>
     public const int LargeBytes = 8 << 10;
 
     /// <summary>
-    /// The most that one response counts toward the backlog limits, so that a few very large ranges can still be sent.
+    /// The most bytes that one response counts toward the limit at which responses are dropped, so that a few very
+    /// large ranges can still be sent. It also caps the bytes counted for a disk read in progress.
     /// </summary>
     public const long CountedBytesMax = 4 << 20;
 
@@ -57,19 +63,25 @@ internal sealed class SendBacklog
     /// <summary>The total size of the unsent responses.</summary>
     public long Bytes => Volatile.Read(ref _whole) + Volatile.Read(ref _streamed);
 
-    /// <summary>Whether large reads must wait in <see cref="TurnAsync"/>, taking turns with other clients.</summary>
+    /// <summary>
+    /// Whether this connection is so backlogged that large reads must first queue in <see cref="TurnAsync"/>, where
+    /// they take turns with other clients' reads.
+    /// </summary>
     public bool AreMany =>
         Bytes >= ManyBytes || Volatile.Read(ref _diskReads) >= DiskReadsMax || IsOverShare || _isClosed;
 
     /// <summary>
-    /// Whether streams should keep their queues short, so that many stalled streams fit in the backlog.
+    /// Whether open streams have used a quarter of their byte limit. Each stream should then keep its queue short, so
+    /// that many streams can stall before the limit is reached.
     /// </summary>
     public bool IsScarce => Volatile.Read(ref _streamed) >= FullBytes / 4;
 
     /// <summary>Whether watchers must wait in <see cref="Watchers"/> before they receive more events.</summary>
     public bool IsFull => Volatile.Read(ref _streamed) >= FullBytes || _isClosed;
 
-    /// <summary>Whether further large responses must be dropped.</summary>
+    /// <summary>
+    /// Whether the backlog has reached its hard limit, so that further large responses must be dropped.
+    /// </summary>
     public bool AreFarTooMany => Volatile.Read(ref _counted) >= BytesMax;
 
     /// <summary>Whether any read or watcher is waiting for the backlog to shrink.</summary>
@@ -113,8 +125,8 @@ internal sealed class SendBacklog
     /// <exception cref="OperationCanceledException">The client has cancelled or disconnected.</exception>
     public async Task TurnAsync(CancellationToken callerGone)
     {
-        // The awaiting read continues inline, when the queue reaches it. Its response is therefore added to the backlog
-        // before many more reads start.
+        // The continuation is synchronous on purpose: the read runs inside the queue's callback, so its response is
+        // added to the backlog before the queue can start many more reads.
         var turn = new TaskCompletionSource();
         var place = _reads.Add(() => turn.TrySetResult());
         using var leaving = callerGone.Register(() => turn.TrySetResult());
@@ -131,8 +143,8 @@ internal sealed class SendBacklog
     private bool IsCrowded => Volatile.Read(ref _whole) >= CrowdedBytes || IsOverShare || IsFull
         || Volatile.Read(ref _largeDiskReads) >= DiskReadsMax;
 
-    // Whether the backlog exceeds this connection's share of the free memory. Backpressure only slows a client that is
-    // not reading, so it starts long before requests would be rejected.
+    // Whether the backlog exceeds this connection's share of the free memory. The share is small, so backpressure
+    // starts long before the server would reject requests. It slows only a client that is not reading its responses.
     private bool IsOverShare =>
         Bytes >= ShareBytesMin && Bytes >= (Account.Budget.DataLimit - Account.Budget.Used) / ShareDivisor;
 }

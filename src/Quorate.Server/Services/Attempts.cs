@@ -105,8 +105,8 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
             return false;
         }
 
-        // Stop retrying early, because the feature level stays low throughout a rolling upgrade. The caller must get
-        // that rejection before its own deadline, or it would report an unknown outcome.
+        // The cluster's feature level may stay too low for a whole rolling upgrade. Stop retrying before the deadline,
+        // so that the caller gets this definite rejection instead of timing out with an unknown outcome.
         if (refused == RefusalReason.FeatureLevel && options.Deadline.Left <= options.Deadline.Elapsed / 4)
         {
             return false;
@@ -121,10 +121,14 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         or RefusalReason.NoLeader or RefusalReason.NotLeader
         or RefusalReason.Transferring or RefusalReason.Joining
 
-        // A feature level rejection is worth retrying, because the level rises within a few heartbeats of bootstrap.
+        // A request that needs a higher feature level is worth retrying, because a new cluster raises its level within
+        // a few heartbeats.
         or RefusalReason.FeatureLevel;
 
-    /// <summary>Runs a wait, but returns early on shutdown, so that the member itself rejects the request.</summary>
+    /// <summary>
+    /// Awaits <paramref name="wait"/>, but returns without an error if the node starts to shut down. The request then
+    /// continues to the member, which rejects it.
+    /// </summary>
     public async Task UnlessStoppedAsync(Func<CancellationToken, Task> wait, CancellationToken callerGone)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(callerGone, stopping);

@@ -96,7 +96,7 @@ internal sealed class Format1Log : IDisposable
     private static ulong U64(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt64LittleEndian(bytes);
 
     /// <summary>
-    /// Reads the newest durable frame from the slots file. A crash may have torn one of its two slots.
+    /// Reads where the durable log ends. The file records this in two slots, because a crash may tear one of them.
     /// </summary>
     private ChainEnd ReadSlots(IFileSystem files, string path)
     {
@@ -138,7 +138,8 @@ internal sealed class Format1Log : IDisposable
                 (path, position, torn) = (segment.File.Path, at, null);
             }
 
-            // An empty segment ends the log, except the first one, which may have been too small for the first frame.
+            // An empty segment marks the end of the log. The first segment is an exception: it may be empty only
+            // because the first frame did not fit in it.
             hasEnded |= at == Block && segment != _segments[0];
             var (later, remains) = SearchTail(image, at);
             if (later is { } proof)
@@ -202,7 +203,8 @@ internal sealed class Format1Log : IDisposable
             remains = remains < 0 ? at : remains;
         }
 
-        // A recycled segment is full of old frames, so a torn write that lost its header cannot be seen there.
+        // Nonzero bytes after the last frame reveal a torn write even if its header is lost. This check does not work
+        // in a recycled segment, which is full of old frames.
         var isDirty = !image.Segment.Recycled && image.Bytes[start..].ContainsAnyExcept((byte)0);
         return (null, remains < 0 && isDirty ? start : remains);
     }

@@ -2,7 +2,10 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>One generation of a data directory that may be damaged, including its identity file.</summary>
+/// <summary>
+/// One generation (a WAL and its snapshots) of a data directory to salvage. Any file may be damaged, even the identity
+/// file.
+/// </summary>
 /// <param name="Files">Reads its files.</param>
 /// <param name="Directory">The data directory.</param>
 /// <param name="Generation">Names its WAL and snapshots.</param>
@@ -18,7 +21,7 @@ internal sealed record SalvageSource(
     /// <summary>The name that the node is started with; null if the identity file is lost.</summary>
     public string? NodeName { get; private init; }
 
-    /// <summary>The other generations that the directory retains.</summary>
+    /// <summary>The numbers of the other generations (sets of WAL and snapshots) that the directory retains.</summary>
     public IReadOnlyList<int> Retained { get; private init; } = [];
 
     /// <summary>Finds the files of the current generation, or of a retained one. Takes no lock.</summary>
@@ -84,7 +87,7 @@ internal sealed record SalvageSource(
         return content;
     }
 
-    // Every WAL segment repeats the identity in its header.
+    // Recovers the log's identity without the identity file, from the first readable WAL segment header.
     private static LogIdentity? InferIdentity(SalvageFiles files, string wal)
     {
         foreach (var name in files.List(wal).Where(static name => WalSegment.IdOf(name) is not null))

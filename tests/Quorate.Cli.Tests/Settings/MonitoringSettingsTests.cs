@@ -17,7 +17,7 @@ public sealed class MonitoringSettingsTests
     }
 
     [Fact]
-    public void Flags_and_variables_reach_the_node_under_old_names_too()
+    public void Monitoring_flags_and_variables_are_applied_including_their_experimental_aliases()
     {
         var (settings, faults) = StartLineRun.Of(
             "--experimental-enable-distributed-tracing --distributed-tracing-sampling-rate=250000 "
@@ -52,6 +52,6 @@ public sealed class MonitoringSettingsTests
     [InlineData("--enable-distributed-tracing --distributed-tracing-address=a:b", "'a:b' is not HOST:PORT")]
     [InlineData("--enable-distributed-tracing --distributed-tracing-sampling-rate=1000001", "from 0 to 1000000")]
     [InlineData("--discovery-srv=a.test --initial-cluster=default=http://127.0.0.1:2380", "cannot be used together")]
-    public void Invalid_values_are_reported(string line, string expected) =>
+    public void Invalid_values_cause_a_startup_error(string line, string expected) =>
         Assert.Contains(expected, StartLineRun.Of(line).Fault, StringComparison.Ordinal);
 }

@@ -6,7 +6,7 @@ namespace Quorate.Extensions.Tests.Integrations;
 public sealed class StarvedPoolTests(OneNode node) : IClassFixture<OneNode>
 {
     [Fact]
-    public async Task A_holder_with_a_starved_thread_pool_is_canceled_before_its_rival_wins()
+    public async Task A_holder_with_a_starved_thread_pool_is_canceled_before_another_client_gets_the_lock()
     {
         string[] names = ["election", "handle", "job", "lock", "service"];
         using var limit = new CancellationTokenSource(2 * Wait.Limit);

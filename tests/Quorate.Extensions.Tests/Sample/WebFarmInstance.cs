@@ -5,7 +5,9 @@ using System.Text.Json.Nodes;
 
 namespace Quorate.Extensions.Tests.Sample;
 
-/// <summary>One process of the sample, with the ticks that its job has logged.</summary>
+/// <summary>
+/// Runs one process of the WebFarm sample, and collects the times and fencing tokens that its counting job logs.
+/// </summary>
 internal sealed class WebFarmInstance : IDisposable
 {
     private static readonly string Folder = typeof(WebFarmInstance).Assembly

@@ -15,7 +15,7 @@ public sealed class EntryAgesTests
     }
 
     [Fact]
-    public void Thinning_out_old_samples_never_makes_an_entry_older()
+    public void Dropping_old_samples_never_overstates_the_age_of_an_entry()
     {
         const int Seconds = 100_000;
         for (var at = 0; at <= Seconds; at++)

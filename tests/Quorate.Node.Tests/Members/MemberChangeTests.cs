@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Membership changes on complete members.</summary>
+/// <summary>Tests adding, updating and removing members in a test cluster.</summary>
 public sealed class MemberChangeTests
 {
     [Fact]
@@ -42,8 +42,8 @@ public sealed class MemberChangeTests
             leader.Pump(16);
         }
 
-        // The leader has identified the node at the address. It proposes the change in its next loop iteration, while
-        // the network is cut, so its response is lost.
+        // Let the leader finish probing the new node's address. Then cut the network for the loop iteration in which
+        // the leader proposes the change, so that its response to the follower is lost.
         cluster.Network.Run();
         cluster.Network.IsCut = true;
         leader.Member.PumpNode(1);

@@ -19,7 +19,7 @@ public sealed class PassingDamageTests : IAsyncLifetime
     public Task DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
-    public async Task Read_of_an_unreadable_value_succeeds_after_the_background_repair()
+    public async Task Read_that_hits_a_disk_error_returns_the_value_after_the_background_repair()
     {
         // Disk reads for clients fail, but the background read that repairs the value succeeds.
         _cluster.Disk.Fails = true;

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Quorate.Server.Tests.Tls;
 
-/// <summary>What a certificate proves on the client port.</summary>
+/// <summary>Tests whether the client port identifies a certificate's holder as a user, a peer or neither.</summary>
 public sealed class ClientIdentityTests : IDisposable
 {
     private static readonly IPEndPoint Remote = new(IPAddress.Loopback, 1);
@@ -107,7 +107,7 @@ public sealed class ClientIdentityTests : IDisposable
     [InlineData("https://0.0.0.0:1", "https://0.0.0.0:2", false, true, "accepts peers without authentication")]
     [InlineData("https://0.0.0.0:1", "http://0.0.0.0:2", true, false, "accepts peers without TLS or authentication")]
     [InlineData("https://0.0.0.0:1", "https://0.0.0.0:2", true, false, null)]
-    public void Listener_beyond_loopback_needs_TLS_and_authentication(
+    public void Non_loopback_listener_causes_a_warning_unless_it_has_TLS_and_authentication(
         string clientUrl, string peerUrl, bool requiresCertificates, bool hasUsers, string? expected)
     {
         var tls = TlsEnd.Options(_clients.Node(), requiresCertificates ? _clients : null);
@@ -150,7 +150,7 @@ public sealed class ClientIdentityTests : IDisposable
                 return failure.Reason;
             }
 
-            // A TLS 1.3 client gets its session ticket with the first read.
+            // Send the client one byte, because a TLS 1.3 client receives its session ticket only when it first reads.
             var (stream, verified) = await accepting;
             await stream.WriteAsync(new byte[1]);
             await tls.ReadExactlyAsync(new byte[1]);

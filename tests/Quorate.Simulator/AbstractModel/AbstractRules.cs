@@ -28,7 +28,10 @@ internal static class AbstractRules
     public static bool Holds<TLog>(TLog log, int index, ulong term)
         where TLog : struct, ITermLog => index <= log.Last && log.TermAt(index) == term;
 
-    /// <summary>Thesis 3.6.2: only entries of the leader's own term commit by counting.</summary>
+    /// <summary>
+    /// Thesis 3.6.2: a leader commits an entry by counting its replicas only if the entry is from the leader's own
+    /// term.
+    /// </summary>
     public static bool MayCommit(ulong leaderTerm, ulong entryTerm, int holders, int voters) =>
         entryTerm == leaderTerm && IsQuorum(holders, voters);
 

@@ -6,8 +6,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Checks feature levels against the committed log. The level rises only once all machines support it, is equal on all
-/// members at each index, and no log contains its commands earlier.
+/// Checks three feature level invariants against the committed log. The level rises only once all machines support it.
+/// All members have the same level at each index. No log contains a command before its level is active.
 /// </summary>
 internal sealed class FeatureBook(int machines, uint oldLevel)
 {
@@ -20,10 +20,12 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
     /// <summary>The level that machines support until they are upgraded.</summary>
     public uint OldLevel => oldLevel;
 
-    /// <summary>Whether the upgrade is to <see cref="NextLevelTable"/>, and not to a real level.</summary>
+    /// <summary>
+    /// Whether the run upgrades to a test-only feature level (see <see cref="NextLevelTable"/>) instead of a real one.
+    /// </summary>
     public bool IsNextMadeUp => oldLevel == FeatureLevels.Latest;
 
-    /// <summary>Whether the next level is in force, by the committed log.</summary>
+    /// <summary>Whether a committed entry has raised the feature level above <c>OldLevel</c>.</summary>
     public bool HasRisen => _levels[^1].Level > oldLevel;
 
     /// <summary>Records that a machine has been upgraded, possibly after a rollback.</summary>
@@ -34,7 +36,8 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
     {
         if (payload.Span[1] == NextLevelTable.CommandKind)
         {
-            // A member proposes such a command only after applying the new level, which must therefore be committed.
+            // A member proposes this command only after applying the entry that raises the feature level, so that entry
+            // must already be committed.
             Demand(HasRisen, $"a command of the next level stands at {id}, and that level is not in force");
             _commands.Add(id);
         }
@@ -59,7 +62,8 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
     }
 
     /// <summary>
-    /// Checks a machine's level at its applied index. This also ensures that the level never decreases.
+    /// Checks that a machine has the feature level that the committed log prescribes at its applied index. The log only
+    /// raises the level, so this also detects a decrease.
     /// </summary>
     public void Applied(int node, ulong index, uint level)
     {
@@ -67,7 +71,7 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
         Demand(level == expected, $"level {level} is in force on machine {node} at {index}, not level {expected}");
     }
 
-    /// <summary>Checks the response to a command of the next level.</summary>
+    /// <summary>Checks that a command is rejected for its feature level only until that level is active.</summary>
     /// <param name="outcome">The response.</param>
     /// <param name="levelAsked">The machine's feature level at the time of the request.</param>
     /// <param name="levelNow">Its current feature level.</param>
@@ -91,7 +95,9 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
             $"machine {node} counts {tally.Count} numbers of sum {tally.Sum}, not {model.Added} of {model.Sum}");
     }
 
-    /// <summary>A node may be rejected as too old only once the next level is active.</summary>
+    /// <summary>
+    /// Called when a node's build is rejected as too old. Checks that the feature level has in fact been raised.
+    /// </summary>
     public void TooOld(int node, string words) =>
         Demand(HasRisen, $"machine {node} meets a feature level that is not in force: {words}");
 

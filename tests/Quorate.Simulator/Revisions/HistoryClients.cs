@@ -91,7 +91,7 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
             return;
         }
 
-        // A retry at any member may overtake the first attempt.
+        // Sometimes send the same edit again to a random member, to simulate a retry that may overtake the original.
         var (edit, editor) = (DrawEdit(), $"{Editor}{++_requests}");
         Call(server => EditAsync(server, edit, editor));
         if (random.Chance(0.3))

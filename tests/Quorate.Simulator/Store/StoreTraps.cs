@@ -27,7 +27,7 @@ internal sealed class StoreTraps(SimCluster cluster, SimRandom random, Workload 
         NoSpace,
     }
 
-    /// <summary>Sets the traps for the faults that this seed has.</summary>
+    /// <summary>Selects the faults that this seed enables, and starts each phase's countdown to a fault.</summary>
     public void Begin()
     {
         _effects = Array.FindAll(Enum.GetValues<Effect>(), IsInPlan);
@@ -74,7 +74,7 @@ internal sealed class StoreTraps(SimCluster cluster, SimRandom random, Workload 
     }
 }
 
-/// <summary>What the disk store does with its files.</summary>
+/// <summary>The file operations of the disk store during which a fault can be injected.</summary>
 internal enum StorePhase
 {
     Checkpoint,

@@ -66,7 +66,7 @@ internal sealed class SimRandom : IRandomSource
 
     public bool Chance(double probability) => probability > 0 && Fraction() < probability;
 
-    /// <summary>Exponential with this mean, cut at twenty times the mean.</summary>
+    /// <summary>An exponentially distributed number with this mean, capped at twenty times the mean.</summary>
     public long Exponential(double mean) =>
         (long)Math.Min(-Math.Log(1.0 - Fraction()) * mean, mean * 20);
 

@@ -2,8 +2,8 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Checks strict serializability using only what clients observed. It replays the transactions on a sorted map, in the
-/// order of their reported revisions. Each must have read the map's state at its turn, and none may precede one that
-/// completed before it began.
+/// order of their reported revisions. Each transaction's reads must match the map at that point of the replay. If
+/// transaction A completed before B began, B must not be ordered before A.
 /// </summary>
 /// <remarks>
 /// There are no other writers, so an unreported revision means that a commit was applied twice, or despite being

@@ -58,8 +58,8 @@ internal sealed class ServeSettingsReader(
         }
     }
 
-    // Call this before a default node name is derived from the peer address. It looks the node up by name in
-    // --initial-cluster, which does not contain derived names.
+    // Determines the advertised peer URLs. This must run before a default node name is derived from the peer address:
+    // it looks up the node's name in --initial-cluster, where a derived name would not be found.
     private void ResolvePeerUrls()
     {
         const string flag = "initial-advertise-peer-urls";
@@ -99,8 +99,8 @@ internal sealed class ServeSettingsReader(
             $"{raw.SourceOf("name")} is longer than {NameBytesMax} bytes");
         raw.Require(!name.Any(char.IsControl), $"{raw.SourceOf("name")} has a control character, such as a line break");
 
-        // The name stored in the data directory overrides a default name. It also overrides a name that had to be
-        // trimmed, because an existing directory may hold the untrimmed form.
+        // The name stored in the data directory overrides a default name. It also overrides a name that was given with
+        // surrounding whitespace, because an existing directory may have stored the name with that whitespace.
         _node.NameIsAssumed = raw.Find("name") is not { } given
             || (given.Written != given.Text && !given.Written.Any(char.IsControl));
     }
@@ -203,8 +203,8 @@ internal sealed class ServeSettingsReader(
 
     private void ResolveJoin()
     {
-        // Peers may be unable to resolve this machine's name, so also offer an address without a host. They then use
-        // the source address of the join request.
+        // Peers may be unable to resolve this machine's name, so also offer an address with an empty host. Peers fill
+        // in that host from the source address of the join request.
         var urls = _node.AdvertisePeerUrls.Select(UrlList.Parsed).ToArray();
         var hostless = urls.Where(url => _node.PeerHostIsAssumed && !url.IsUnix)
             .Select(static url => url with { Host = "" });

@@ -5,7 +5,9 @@ namespace Quorate.Server.Services;
 /// <summary>A deferred copy of the selected key versions, with the number of bytes that it will need.</summary>
 internal sealed record PendingCopy<T>(long Bytes, Func<T> Run);
 
-/// <summary>A read in three steps on one view: select versions, reserve memory for them, and copy them.</summary>
+/// <summary>
+/// Reads key history from one view of the store in three steps: select versions, reserve memory, and copy them.
+/// </summary>
 internal static class HistoryRead
 {
     /// <summary>

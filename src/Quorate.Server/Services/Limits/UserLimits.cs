@@ -19,7 +19,8 @@ internal enum OverRate
 }
 
 /// <summary>
-/// Enforces the request rate, watchers and leases of users on this member; see docs/operations/policies.md.
+/// Enforces each user's limits on request rate, watcher count and lease count on this member; see
+/// docs/operations/policies.md.
 /// </summary>
 internal sealed class UserLimits(
     UserRules rules, LimitRejections rejections, ReadPipeline reads, MemoryBudget memory, TimeProvider time)
@@ -41,7 +42,7 @@ internal sealed class UserLimits(
         _ => OverRate.Reject,
     };
 
-    /// <summary>Whether <see cref="AdmitAsync"/> can have an effect.</summary>
+    /// <summary>Whether the caller has a request rate limit. If not, <see cref="AdmitAsync"/> does nothing.</summary>
     public bool HasRate(Caller caller) => rules.Find(caller) is { Policy.MaxRequestsPerSecond: > 0 };
 
     /// <summary>Counts a request against its caller's rate. Returns null, or the error.</summary>
@@ -66,7 +67,10 @@ internal sealed class UserLimits(
         return over == OverRate.Reject ? rejections.Count(caller, limit.TooFast) : null;
     }
 
-    /// <summary>Counts a watcher until the slot is disposed, unless the caller has too many.</summary>
+    /// <summary>
+    /// Counts a new watcher toward the caller's limit until the returned slot is disposed. Returns an error if the
+    /// caller is already at the limit.
+    /// </summary>
     public Outcome<WatcherSlot> AddWatcher(Caller caller)
     {
         var limit = rules.Find(caller);
@@ -75,7 +79,10 @@ internal sealed class UserLimits(
             : rejections.Count(caller, limit!.TooManyWatchers);
     }
 
-    /// <summary>Proposes a grant and counts its lease, unless the caller has too many.</summary>
+    /// <summary>
+    /// Proposes a lease grant and counts the lease toward the caller's limit. Returns an error if the caller is already
+    /// at the limit.
+    /// </summary>
     public async ValueTask<Outcome<ApplyResult>> GrantAsync(KvCalls kv, LeaseGrantCommand grant, CallOptions options)
     {
         var (name, limit) = (UserRules.NameOf(options.Caller), rules.Find(options.Caller));
@@ -118,7 +125,7 @@ internal sealed class UserLimits(
         }
         catch (ObjectDisposedException)
         {
-            // The node has stopped since this sweep was queued.
+            // The node has stopped since this recount of leases was queued.
             return null;
         }
     }
@@ -137,7 +144,7 @@ internal sealed class UserLimits(
             return null;
         }
 
-        // Sweeps are rate-limited, so one that was just skipped may run after this delay.
+        // Recounts of a user's leases are rate-limited, so those above may have been skipped. Wait, then try once more.
         await DelayAsync(options.Caller, limit.Rejecting, bytes: 0, options.Deadline.Left);
         return await SweepAndBeginAsync(name, limit) ? null : rejections.Count(options.Caller, limit.TooManyLeases);
     }

@@ -13,12 +13,15 @@ internal sealed class LockQueue(KvCalls kv, TimeSpan timeout, TimeProvider time,
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
-    // The create revisions of the lock keys that this member recently reported as held. No cleanup of an abandoned call
-    // can delete such a key, so locking it again need not rewrite it. The store's revision then stays unchanged, as in
-    // etcd.
+    // The create revisions of the lock keys that this member recently granted. Locking an existing key normally
+    // rewrites it, so that the cleanup of an abandoned call cannot delete it. A granted key is already safe from that
+    // cleanup, so the rewrite is skipped and the store's revision stays unchanged, as in etcd.
     private readonly long[] _granted = new long[1024];
 
-    /// <summary>Creates the lease's key, or takes it over if it exists. A null value keeps the stored one.</summary>
+    /// <summary>
+    /// Joins a lock's queue by creating the key for this lease, or by taking that key over from an earlier call. If
+    /// <paramref name="value"/> is null, an existing key keeps its value.
+    /// </summary>
     public async ValueTask<Outcome<LockTicket>> EnqueueAsync(
         ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte>? value, CallOptions options)
     {
@@ -44,7 +47,8 @@ internal sealed class LockQueue(KvCalls kv, TimeSpan timeout, TimeProvider time,
                 return new LockTicket(name, key, created, Written: 0);
             }
 
-            // If the client has cancelled this call, it may have retried already. Do not take the key from that retry.
+            // A client that cancelled this call may have sent a retry, which now owns the key. Stop here, because
+            // rewriting the key would take it over from that retry.
             options.CallerGone.ThrowIfCancellationRequested();
             var rewritten = await kv.WriteAsync(LockTicket.TakeOver(key, created, value, lease), options);
             if (!rewritten.TryGet(out result, out error))

@@ -20,7 +20,7 @@ internal readonly record struct Cost(long Requests = 0, long Bytes = 0, TimeSpan
         (long)Math.Round(Rejected * share));
 }
 
-/// <summary>What loads are grouped by.</summary>
+/// <summary>How request costs are grouped: by user, client address or key prefix.</summary>
 internal enum LoadGroup
 {
     Users,
@@ -28,5 +28,8 @@ internal enum LoadGroup
     Prefixes,
 }
 
-/// <summary>Part of the load of a user, an address or a prefix. Rows with the same group and name add up.</summary>
+/// <summary>
+/// A request cost attributed to one user, address or key prefix. The total is the sum of all rows with the same group
+/// and name.
+/// </summary>
 internal readonly record struct LoadRow(LoadGroup Group, string Name, Cost Load);

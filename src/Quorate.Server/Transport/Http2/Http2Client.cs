@@ -15,7 +15,7 @@ internal sealed record Http2Client(IPEndPoint Remote, Http2Sender Sender, SendBa
     /// <summary>Whether the connection uses TLS.</summary>
     public bool IsTls { get; init; }
 
-    /// <summary>The client's certificate; null if it presented none, or one that proves nothing.</summary>
+    /// <summary>The client's verified certificate; null if it presented none, or one that was not verified.</summary>
     public VerifiedCertificate? Certificate { get; init; }
 
     /// <summary>

@@ -196,7 +196,8 @@ internal sealed class TcpPeerConnection : IPeerConnection
             }
             catch (Exception)
             {
-                // Whatever the cause, the stream is unusable, and the receive reports the end of the connection.
+                // Any write error leaves the TLS stream unusable. Close it; the receive loop then reports the
+                // disconnection.
                 Close();
             }
         }
