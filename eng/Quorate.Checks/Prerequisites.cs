@@ -10,7 +10,7 @@ internal static class Prerequisites
     public static Task<string?> UnixAsync() =>
         Task.FromResult(OperatingSystem.IsWindows() ? "needs Linux or macOS." : null);
 
-    /// <summary>The command must exist and succeed.</summary>
+    /// <summary>Runs a command. Returns null if it succeeds, or the given reason if it fails or cannot start.</summary>
     public static async Task<string?> CommandAsync(string[] command, string reason)
     {
         try

@@ -48,7 +48,9 @@ public sealed record Build(IReadOnlyList<string> Command)
                 $"{folder} holds no build; in a checkout: dotnet build src/Quorate.Cli -c Release");
     }
 
-    /// <summary>An executable, a <c>quorate.dll</c>, or a folder as for <see cref="In"/>.</summary>
+    /// <summary>
+    /// Returns the build at a path: an executable, a <c>quorate.dll</c>, or a folder for <see cref="In"/> to search.
+    /// </summary>
     public static Build At(string path) => !File.Exists(path) ? In(path)
         : path.EndsWith(".dll", StringComparison.Ordinal) ? Serving("dotnet", Path.GetFullPath(path))
         : Serving(Path.GetFullPath(path));

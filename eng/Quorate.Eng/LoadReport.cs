@@ -27,7 +27,10 @@ public sealed record LoadReport(
     /// <summary>How many processors the nodes and the load tool kept busy.</summary>
     public double ProcessorsBusy => (NodesProcessor + LoadProcessor).TotalSeconds / Seconds;
 
-    /// <summary>Parses a result. It uses the put latencies or, without puts, those of the operation that ran.</summary>
+    /// <summary>
+    /// Parses the load generator's JSON output. The latencies are those of the first of these operations that the run
+    /// included: put, get, txn, renew, grant.
+    /// </summary>
     public static LoadReport From(JsonElement json, TimeSpan nodesProcessor)
     {
         string[] kinds = ["put", "get", "txn", "renew", "grant"];

@@ -9,7 +9,7 @@ public readonly record struct EntryRange(LogIndex First, LogIndex Last)
     /// <summary>Whether there is no entry in it.</summary>
     public bool IsEmpty => Last < First;
 
-    /// <summary>How many entries it holds.</summary>
+    /// <summary>The number of entries in the range.</summary>
     public int Count => IsEmpty ? 0 : checked((int)(Last.Value - First.Value + 1));
 
     /// <summary>For example, <c>3..7</c>.</summary>

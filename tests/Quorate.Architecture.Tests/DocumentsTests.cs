@@ -139,7 +139,7 @@ public sealed partial class DocumentsTests
         return Path.GetRelativePath(Repository.Root, full).Replace('\\', '/');
     }
 
-    // A star stands for any part of one name: `docs/walks/*.md`.
+    // A * in the path matches any characters except a slash, as in `docs/walks/*.md`.
     private static bool ExistsAsPattern(string path)
     {
         if (!path.Contains('*'))

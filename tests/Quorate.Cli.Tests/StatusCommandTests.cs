@@ -96,7 +96,7 @@ public sealed class StatusCommandTests
     [InlineData("not json")]
     [InlineData("""{"revision":"*"}""")]
     [InlineData("null")]
-    public async Task Response_from_a_foreign_server_is_an_error(string body)
+    public async Task Status_fails_if_the_server_is_not_a_Quorate_node(string body)
     {
         await using var node = await FakeNode.StartAsync(200, body);
 

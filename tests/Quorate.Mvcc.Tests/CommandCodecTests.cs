@@ -90,7 +90,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void A_command_truncated_anywhere_is_not_read()
+    public void A_command_truncated_at_any_byte_is_rejected()
     {
         Command[] commands =
         [
@@ -114,7 +114,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void Random_bytes_are_reported_only_as_malformed_or_unknown()
+    public void Random_bytes_either_round_trip_or_are_rejected_as_malformed_or_unsupported()
     {
         var random = new Random(7);
         var whole = CommandCodec.ToBytes(Everything);
@@ -134,7 +134,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void An_unknown_version_kind_or_operation_is_named_in_the_error()
+    public void Decoding_error_names_the_unknown_format_version_or_command_kind_or_operation()
     {
         var version = Assert.Throws<UnknownCommandException>(() => CommandCodec.TryRead([9, 1], out _, out _));
         var kind = Assert.Throws<UnknownCommandException>(() => CommandCodec.TryRead([2, 77, 0], out _, out _));

@@ -65,7 +65,7 @@ public sealed class TxnInPlaceTests
     }
 
     [Fact]
-    public void Member_without_a_waiting_client_allocates_nothing_per_write()
+    public void Applying_a_write_allocates_nothing_if_no_client_waits_for_its_result()
     {
         const int count = 10_000;
         using var store = new StoreDriver(new StateMachineOptions());

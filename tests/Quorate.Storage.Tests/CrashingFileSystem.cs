@@ -141,7 +141,9 @@ public sealed class CrashingFileSystem : IFileSystem
     /// <summary>Loses power: nothing unsynced stays.</summary>
     public void Crash() => Crash(_ => null);
 
-    /// <summary>The process is killed: the page cache stays as it is, unsynced.</summary>
+    /// <summary>
+    /// Simulates killing the process: locks are released, and unsynced writes stay readable but are still not durable.
+    /// </summary>
     public void Kill()
     {
         _locks.Clear();

@@ -119,7 +119,7 @@ internal sealed class Dashboard(CheckContext context) : ICheck
 
         async Task<LoadReport> RunAsync(bool isOpen)
         {
-            // Every run starts with the same amount of history.
+            // Compact first, so that every run starts with the same amount of history.
             using var compaction = new StringContent(
                 $$"""{"revision":{{(await CurrentRevisionAsync(http))}},"physical":true}""");
             (await http.PostAsync("v3/kv/compaction", compaction)).EnsureSuccessStatusCode().Dispose();
@@ -145,8 +145,8 @@ internal sealed class Dashboard(CheckContext context) : ICheck
         $"| {name} | {runs.Median(static run => run.PerSecond):N0} | {runs.Median(static run => run.P99Ms):F2} "
         + $"| {runs.Median(static run => run.NodesMicrosecondsEach):F1} |");
 
-    // Does what the Keys view does on the leader: it reads the event stream with the feed of all keys, and reloads the
-    // open folders and the open key at most every two seconds. Returns the number of feed events with changes.
+    // Imitates the dashboard's Keys view on the leader: subscribes to the changes of all keys, and reloads the open
+    // folders and the open key at most every two seconds. Returns how many of the received events contained changes.
     private static async Task<int> ShowKeysAsync(HttpClient http, string[] folders, string key, CancellationToken stop)
     {
         var (events, sinceReload) = (0, (Stopwatch?)null);

@@ -7,7 +7,7 @@ internal static class ClientVariables
     private static readonly string[] Secrets = ["PASSWORD", "AUTH_JWT_TOKEN", "DEST_PASSWORD"];
     private static readonly string[] Users = ["USER", "DEST_USER"];
 
-    /// <summary>The names without a prefix.</summary>
+    /// <summary>The names of the variables, without their QUORATE_ or ETCDCTL_ prefix.</summary>
     public static IReadOnlyList<string> Names { get; } =
     [
         "ENDPOINTS", "COMMAND_TIMEOUT", "DIAL_TIMEOUT", "WRITE_OUT", "CACERT", "CERT", "KEY", "INSECURE_TRANSPORT",

@@ -63,7 +63,8 @@ internal static class ClientArguments
         word.Split('=', 2) is [var name, _] && IsSecretFlag(name) ? $"{name}=..." : word;
 
     /// <summary>
-    /// Keeps boolean flags from consuming the next word: "get --prefix true" reads the prefix "true".
+    /// Keeps boolean flags from consuming the next word. In "get --prefix true", "true" is the key prefix to read, not
+    /// the value of the flag.
     /// </summary>
     public static IEnumerable<string> SettleSwitches(IReadOnlyList<string> args, Command command)
     {

@@ -6,7 +6,7 @@ public sealed class BackupStatus
     /// <summary>The directory or S3 URL.</summary>
     public string? Destination { get; init; }
 
-    /// <summary>Whether the node leaves the uploads to the leader.</summary>
+    /// <summary>Whether this node skips uploading backups because the leader uploads them.</summary>
     public bool Standby { get; init; }
 
     /// <summary>The last good backup; null if the node knows of none.</summary>
@@ -18,7 +18,7 @@ public sealed class BackupStatus
     /// <summary>Why the last attempt failed; null if it succeeded.</summary>
     public string? Error { get; init; }
 
-    /// <summary>Whether two backups in a row are missing.</summary>
+    /// <summary>Whether two scheduled backups in a row have been missed.</summary>
     public bool Overdue { get; init; }
 
     /// <summary>Whether the last attempt failed or backups are overdue.</summary>

@@ -43,10 +43,10 @@ public interface IHistoryClient
         KeyRange keys, HistoryPoint before, HistoryPoint after = default, bool keysOnly = false,
         CancellationToken cancellationToken = default);
 
-    /// <summary>Returns keys to their state at a point. This deletes the keys that were created since then.</summary>
+    /// <summary>Restores keys to their state at a point in history, and deletes those created since then.</summary>
     /// <param name="keys">A key or a range of keys.</param>
     /// <param name="point">The point to return to.</param>
-    /// <param name="options">Requests a dry run, or applies one.</param>
+    /// <param name="options">Requests a dry run, or applies the changes that an earlier dry run showed.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <returns>The changes, and the keys that were skipped because their lease has ended.</returns>
     Task<EditAnswer> RevertAsync(
@@ -58,7 +58,7 @@ public interface IHistoryClient
     /// </summary>
     /// <param name="revision">The revision to undo.</param>
     /// <param name="keys">Limits the call to these keys. The default is all keys of the revision.</param>
-    /// <param name="options">Requests a dry run, or applies one.</param>
+    /// <param name="options">Requests a dry run, or applies the changes that an earlier dry run showed.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <returns>The changes, and the keys that were skipped because their lease has ended.</returns>
     Task<EditAnswer> RevertRevisionAsync(

@@ -38,7 +38,8 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
             }
             catch (QuorateException fault) when (tries < retry.Tries && MayRunAnew(transaction, fault))
             {
-                // Retry, but back off only after the finally block has released the compaction pin and reserved keys.
+                // Fall through to the retry. The backoff comes after the finally block, so that the failed transaction
+                // does not block compaction or keep keys reserved during the wait.
             }
             finally
             {
@@ -70,7 +71,8 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
     public Task<ConflictsAnswer> GetConflictsAsync(CancellationToken cancellationToken = default) =>
         calls.GetConflictsAsync(cancellationToken);
 
-    // If the Lost token canceled the body, report why the transaction was lost.
+    // A transaction that can no longer commit cancels its Lost token. If that cancels the body, this method throws the
+    // transaction's failure or conflict instead of the OperationCanceledException.
     private static async Task RunBodyAsync(
         Func<ITransaction, Task> body, Transaction transaction, CancellationToken cancellationToken)
     {

@@ -12,7 +12,7 @@ public enum CompareTarget : byte
     /// <summary>The revision in which the key was last written.</summary>
     ModRevision = 2,
 
-    /// <summary>The value's bytes; never holds for a missing key.</summary>
+    /// <summary>The value's bytes. A comparison of the value is always false if the key does not exist.</summary>
     Value = 3,
 
     /// <summary>The lease.</summary>

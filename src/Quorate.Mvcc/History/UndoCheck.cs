@@ -1,9 +1,12 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Ensures that an undo sees every change that it was asked to undo, and the version before it.</summary>
+/// <summary>
+/// Checks that a revision can be undone completely: each change to undo, and the previous version of its key, must
+/// still be readable.
+/// </summary>
 internal static class UndoCheck
 {
-    /// <summary>Returns why the undo could be partial, or null.</summary>
+    /// <summary>Returns null if the undo can be done completely, and otherwise the reason to reject it.</summary>
     public static HistoryFault? Run(ReadView view, KeyEdit.Undo undo)
     {
         var (revision, keys) = (undo.Revision, undo.Keys ?? new KeySpan(default, KeyRange.FromKey));
@@ -18,8 +21,8 @@ internal static class UndoCheck
             return undo.Keys is null && HasHiddenKeys(view, revision) ? new(HistoryError.HiddenKeys, revision) : null;
         }
 
-        // The revision is compacted, but a policy may have kept all its changes. Keys that the caller may not read
-        // count as missing.
+        // The revision is compacted, but it can still be undone if a history policy has kept all its changes. A change
+        // to a key that the caller may not read is treated as not kept.
         var history = view.History;
         var kept = history.Changes(revision, revision + 1).Where(one => history.FloorOf(one.Key, []) < revision);
         if (kept.Select(CountIfLast).FirstOrDefault() is > 0 and var count && count == kept.LongCount())

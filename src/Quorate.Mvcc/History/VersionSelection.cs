@@ -1,14 +1,14 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The versions for one response. They are selected first, so that the caller can reserve memory before it copies them.
-/// The view must stay open until then.
+/// References to the key versions that one history response will contain. Selecting is separate from copying, so that
+/// the caller can reserve memory in between. The read view must stay open until the versions are copied.
 /// </summary>
 internal sealed class VersionSelection
 {
     /// <summary>
-    /// The maximum size of a page, unless its first item alone is larger. It also limits the values in an edit's
-    /// response.
+    /// The maximum size of a page, unless its first item alone is larger. It also limits the total size of the values
+    /// in the response to a revert, copy or move.
     /// </summary>
     public const int BytesMax = 1 << 20;
 
@@ -32,7 +32,10 @@ internal sealed class VersionSelection
     /// <summary>The approximate size of the copies.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Selects all changes of an edit in key order, with as many values as fit.</summary>
+    /// <summary>
+    /// Selects all changes of a revert, copy or move, in key order. Values that would take the total above
+    /// <c>BytesMax</c> are omitted.
+    /// </summary>
     public static VersionSelection OfEdit(List<VersionPair> pairs)
     {
         pairs.Sort(static (one, other) => one.Key.SequenceCompareTo(other.Key));

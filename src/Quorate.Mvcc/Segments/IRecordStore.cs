@@ -28,18 +28,24 @@ internal interface ISegmentFile : IDisposable
     /// <summary>Its length in bytes.</summary>
     long Length { get; }
 
-    /// <summary>The worst damage that is known.</summary>
+    /// <summary>The most severe damage found in this file so far.</summary>
     SegmentDamage Damage { get; }
 
-    /// <summary>The bytes of its linked WAL file that the segment does not use; null if it has no such file.</summary>
+    /// <summary>
+    /// If the segment keeps values in a WAL file (see <c>TryLink</c>), the number of bytes in that file that it does
+    /// not use; otherwise null.
+    /// </summary>
     int? UnusedLinkedBytes => null;
 
-    /// <summary>Appends bytes, makes them durable and verifies them. Linked values are left out.</summary>
+    /// <summary>
+    /// Appends bytes, makes them durable and verifies them. The caller omits values that <c>TryLink</c> has accepted.
+    /// </summary>
     void Append(ReadOnlySpan<byte> bytes);
 
     /// <summary>
-    /// Verifies a value's copy in a WAL file, and makes it part of the segment at the given offset. Returns false if
-    /// the value must be appended instead. All linked values of a segment must be in the same WAL file.
+    /// Tries to link a value: the segment then reads the given offset from the value's existing copy in a WAL file,
+    /// which is verified first. Returns false if the value must be appended instead. All linked values of a segment
+    /// must be in the same WAL file.
     /// </summary>
     bool TryLink(int offset, ReadOnlySpan<byte> value, ValueLink source) => false;
 
@@ -80,7 +86,10 @@ internal enum SegmentDamage
     /// <summary>No damage is known.</summary>
     None,
 
-    /// <summary>All damaged values are compacted or have a copy in memory, so the file can be rewritten.</summary>
+    /// <summary>
+    /// Values are damaged, but each has been removed by compaction or has an intact copy in memory, so the file can be
+    /// rewritten.
+    /// </summary>
     Recovered,
 
     /// <summary>

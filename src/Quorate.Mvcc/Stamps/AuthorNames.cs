@@ -1,20 +1,21 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Interns the names of authors, so that a record needs only an id. Names that do not fit here, and lease ids, which
-/// never recur, are stored in their records and freed with them. Ids are local to one state machine. There is one
-/// writer; any thread may unpack a record of an open view.
+/// Interns the names of the authors of writes, so that a record stores only an id. Ids are local to one state machine.
+/// Two kinds of name are stored in the record instead, and freed with it: new names once this table is full, and lease
+/// ids, which never recur. Only one thread may call <c>Pack</c>; any thread with an open read view may unpack records.
 /// </summary>
 internal sealed class AuthorNames
 {
-    // The memory limits for interned names. They also keep the ids within the 16 bits of a PackedStamp.
+    // The memory limit for interned names, and the overhead charged per name. Together they allow at most 65,536 names,
+    // so an id fits the 16 bits that PackedStamp has for it.
     private const int BytesMax = 4 << 20;
     private const int OverheadBytes = 64;
 
     private readonly Dictionary<ulong, int> _idsByHash = [];
 
-    // The array is replaced when it grows. A reader always finds a record's author id in it, because the array is
-    // published before the record.
+    // The names, indexed by author id. A full array is replaced by a larger copy, which is published before any record
+    // that uses a new id, so a reader never sees an id outside the array.
     private byte[][] _names = new byte[8][];
     private int _bytes;
     private int _lastId;
@@ -24,7 +25,9 @@ internal sealed class AuthorNames
             ? PackedStamp.Interned(stamp, _lastId)
             : PackedStamp.Inline(stamp);
 
-    /// <summary>A record's stored time and author, without the corrections of the <see cref="ClockTable"/>.</summary>
+    /// <summary>
+    /// Returns a record's time and author as stored, before <see cref="ClockTable"/> corrects the time for clock jumps.
+    /// </summary>
     public unsafe Stamp Unpack(Record* record)
     {
         var packed = record->Stamp;

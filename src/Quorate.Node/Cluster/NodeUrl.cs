@@ -119,8 +119,8 @@ internal readonly record struct NodeUrl(string Host, int Port)
     public static string ToAddress(string url) => (SchemeOf(url) == "http" ? WithoutScheme(url) : url).TrimEnd('/');
 
     /// <summary>
-    /// A client URL in a form that fits a <c>Location</c> header and an HTTP client, or null if it has none. It may
-    /// name a proxy, so HTTPS, a path and a default port are allowed.
+    /// Converts a client URL to ASCII, for use in a <c>Location</c> header or an HTTP request. Returns null if it is
+    /// not a valid HTTP or HTTPS URL. The URL may point to a proxy, so it may have a path and omit the port.
     /// </summary>
     public static string? ToRequestUrl(string text)
     {

@@ -28,7 +28,7 @@ internal sealed class GroupLeases
     /// <summary>The lease metrics.</summary>
     public LeaseCounters Counters { get; } = new();
 
-    /// <summary>The remaining time to live, rounded down; negative once the lease is due. Thread-safe.</summary>
+    /// <summary>The remaining time to live, rounded down; negative once it has run out. Thread-safe.</summary>
     public long SecondsLeft(in Lease lease) =>
         (long)Math.Floor(_clock.MsLeft(lease, _store.Root.Tables.LeaseCheckpoints) / 1000.0);
 
@@ -42,9 +42,7 @@ internal sealed class GroupLeases
         }
     }
 
-    /// <summary>
-    /// Adds the lease commands that are due to the proposal queue. The node loop calls this after ticks.
-    /// </summary>
+    /// <summary>Enqueues a proposal for each lease command that is due. The node loop calls this after ticks.</summary>
     public void Tick(Queue<ProposalRequest> proposals, long clusterTimeMs)
     {
         var state = _store.Root;

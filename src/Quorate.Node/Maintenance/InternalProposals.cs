@@ -38,13 +38,14 @@ internal sealed class InternalProposals(
     /// <summary>Updates the cluster clock. Called at startup and at each tick.</summary>
     public void TickClock() => clusterClock.Tick(core.Config.Config, store.Root.LastStampMs);
 
-    /// <summary>Adds the internal commands that are due to the proposal queue.</summary>
+    /// <summary>Enqueues a proposal for each internal command that is due.</summary>
     public void AddTo(Queue<ProposalRequest> proposals)
     {
         var now = context.Clock.Now;
         var deadline = now + context.Options.ElectionTicks;
 
-        // A removed member's attributes are deleted permanently, so it must not publish them again.
+        // Publish this member's name and client URLs only while it is in the configuration. Removing a member deletes
+        // them, and they must stay deleted.
         var isHeard = core.Leader != NodeId.None && core.Config.Config.Contains(context.Self);
         _publisher.ClientUrls = context.Options.AdvertiseClientUrls;
         if (_publisher.Next(store.Members, isHeard, now) is { } command)

@@ -3,8 +3,8 @@ using System.Diagnostics.Metrics;
 namespace Quorate.Node;
 
 /// <summary>
-/// The metrics of the node's loops, updated once per batch. Methods are named after events, not instruments. Any thread
-/// may read.
+/// The metrics of the node's loops, updated once per batch. Each recording method is named after an event, such as
+/// <c>Synced</c>, and may update several metrics. Any thread may read the values.
 /// </summary>
 public sealed class NodeMetrics
 {

@@ -38,7 +38,7 @@ public readonly record struct FrameRefusal(byte Kind, GroupId Group, FrameRefuse
 /// <summary>Why a frame was rejected. The numbers are part of the format; see docs/format/peer.md.</summary>
 public enum FrameRefused : byte
 {
-    /// <summary>The receiver knows no frame of that kind: it is of an older version.</summary>
+    /// <summary>The receiver runs an older version, which does not know this kind of frame.</summary>
     UnknownKind = 1,
 
     /// <summary>The receiver has no such group.</summary>

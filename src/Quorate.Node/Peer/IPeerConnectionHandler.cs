@@ -16,6 +16,9 @@ public interface IPeerConnectionHandler
     /// <param name="why">The reason, for the log.</param>
     void Closed(bool refused, string why);
 
-    /// <summary>Replaces <see cref="Closed"/> when a dial failed in TLS. The transport has logged the cause.</summary>
+    /// <summary>
+    /// Called instead of <see cref="Closed"/> when an outgoing connection fails with a TLS error. The transport has
+    /// already logged the cause.
+    /// </summary>
     internal void TlsFailed(string why) => Closed(refused: false, why);
 }

@@ -6,8 +6,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Removes purged versions from this member's files. It requests checkpoints until every WAL segment, root and segment
-/// with dead versions from before the purge is gone, and starts over after a restart. Owned by the background loop.
+/// Erases purged key versions from this member's disk. It requests checkpoints until these files from before the purge
+/// are gone: WAL files, snapshot files, and segment files that contain discarded versions. If a restart interrupts the
+/// erasure, it starts over. Owned by the background loop.
 /// </summary>
 internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal wal, int electionTicks, ILogger logger)
 {
@@ -18,7 +19,7 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
     // Segments with this id or a higher one were written after the purge.
     private ulong _firstCleanId;
 
-    // The newest checkpoint, if it lists no segment that must still be rewritten.
+    // The log index and segment ids of the newest checkpoint; null while it may still contain purged versions.
     private (LogIndex Index, ulong[] Segments)? _clean;
 
     public bool IsErasing => _erasing != 0;

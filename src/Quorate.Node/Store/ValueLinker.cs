@@ -10,11 +10,14 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
 {
-    // A checkpoint copies the values in the WAL file that is still being written. So under a load of large values, it
-    // starts while at most this fraction of that file has been applied.
+    // Values in the WAL file that is still being written cannot be left there; a checkpoint must copy them. To copy few
+    // of them when most data is in large values, prefer to start a checkpoint while the last applied entry is in the
+    // first 1/StartShare of its WAL file.
     private const int StartShare = 8;
 
-    /// <summary>Whether enough values are unsaved to start a checkpoint. Only the apply loop may call this.</summary>
+    /// <summary>
+    /// Whether enough data has accumulated in memory to start a checkpoint. Only the apply loop may call this.
+    /// </summary>
     public bool IsCheckpointDue(StateMachine machine)
     {
         var (unflushed, usual) = (machine.Stats.UnflushedBytes, (long)machine.Options.SegmentBytes);
@@ -56,6 +59,7 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
         return links;
     }
 
-    // A link keeps the whole WAL file on disk, so the values must fill at least three quarters of it.
+    // Leaving values in a WAL file keeps the whole file on disk, so it is worthwhile only if they fill at least three
+    // quarters of the file.
     private static bool IsMostOf(long part, long whole) => part * 4 >= whole * 3;
 }

@@ -27,8 +27,8 @@ internal sealed partial record BackupName(
             : null;
 
     /// <summary>
-    /// Member and cluster ids repeat when a backup is restored twice or a cluster is bootstrapped again. Directory ids
-    /// are random, so they distinguish those histories.
+    /// Whether the given member wrote this backup from the given data directory. The random directory id is needed
+    /// because member and cluster ids repeat when a backup is restored twice or a cluster is bootstrapped again.
     /// </summary>
     public bool IsFrom(NodeId member, UInt128 directory) => Member == member && Directory == (uint)directory;
 

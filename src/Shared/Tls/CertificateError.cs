@@ -18,7 +18,7 @@ internal enum CertificateProblem
 /// <param name="Message">A clause that starts with "certificate". Text from the other side is escaped.</param>
 internal sealed record CertificateError(CertificateProblem Problem, string Message)
 {
-    /// <summary>Creates an error that names a certificate.</summary>
+    /// <summary>Creates an error whose message is the certificate's name followed by <c>predicate</c>.</summary>
     public CertificateError(CertificateProblem problem, X509Certificate2 certificate, string predicate)
         : this(problem, $"{TlsText.Name(certificate)} {predicate}")
     {

@@ -25,7 +25,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
         {"Header":{"revision":3},"Events":[{"kv":{{{Record}}} },{"type":1,"kv":{"key":"Yg=="}}],"Created":false}
         """,
         "a=1")]
-    public async Task Format_is_detected(string text, string expected)
+    public async Task Import_detects_the_format_of_its_input(string text, string expected)
     {
         var run = await ImportAsync(text);
 
@@ -145,7 +145,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     [InlineData("nested")]
     [InlineData("yaml")]
     [InlineData("env")]
-    public async Task Export_is_read_back_exactly(string format, params string[] options)
+    public async Task Importing_an_exported_file_finds_every_key_unchanged(string format, params string[] options)
     {
         var random = new Random(1);
         string[] parts = [.. "//01a'\"\\$`# \n\r\t:~ö\u00a0\u2028\ufeff".Select(one => $"{one}"), "<<", "null"];

@@ -92,7 +92,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("--ignore-lease cannot be combined with --lease", "a", "b", "--ignore-lease", "--lease", "1")]
     [InlineData("'xyz' is not a lease ID", "a", "b", "--lease", "xyz")]
     [InlineData("VALUE is missing", "a")]
-    public async Task Conflicting_put_options_are_reported(string expected, params string[] words)
+    public async Task Invalid_put_arguments_are_a_usage_error(string expected, params string[] words)
     {
         var run = await TestRun.OfAsync(["put", .. words]);
 
@@ -196,7 +196,8 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
 
         var run = await TestRun.OfAsync(["put", "foo", "bar", "--timeout", "50ms", "--endpoints", hanging.Endpoint]);
 
-        // The put is never sent: the client is still waiting to learn whether the node supports write ids.
+        // Exit code 5 means that the outcome is unknown. It is used here even though the put was never sent: the client
+        // timed out while asking whether the node supports write ids.
         Assert.Equal(5, run.ExitCode);
         Assert.Contains($"timed out waiting for a response from {hanging.Endpoint}", run.Error);
     }

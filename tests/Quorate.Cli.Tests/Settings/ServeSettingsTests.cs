@@ -5,7 +5,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>etcd's flag style, and the behavior common to all styles.</summary>
+/// <summary>Tests the etcd-style flags of <c>quorate serve</c>, and the behavior common to all flag styles.</summary>
 public sealed class ServeSettingsTests
 {
     [Fact]
@@ -40,7 +40,7 @@ public sealed class ServeSettingsTests
     [InlineData("--auto-compaction-mode periodic --auto-compaction-retention 5m", 2L << 30, 300, 0)]
     [InlineData("--auto-compaction-mode revision --auto-compaction-retention 1000", 2L << 30, null, 1000)]
     [InlineData("--auto-compaction-mode=revision --auto-compaction-retention=0", 2L << 30, null, 0)]
-    public void Store_limits_match_etcd(string line, long? quota, int? seconds, long revisions)
+    public void Etcd_flags_set_the_quota_and_auto_compaction(string line, long? quota, int? seconds, long revisions)
     {
         var (settings, faults) = StartLineRun.Of(line);
 
@@ -88,7 +88,7 @@ public sealed class ServeSettingsTests
         Assert.Contains(expected, StartLineRun.Of(line).Fault, StringComparison.Ordinal);
 
     [Fact]
-    public void Client_limits_match_etcd()
+    public void Etcd_flags_set_the_client_limits()
     {
         var (settings, faults) = StartLineRun.Of(
             "--max-request-bytes 2097152 --max-txn-ops=1000 --max-concurrent-streams 4294967295 "

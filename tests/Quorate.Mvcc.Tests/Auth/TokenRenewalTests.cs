@@ -6,7 +6,7 @@ namespace Quorate.Mvcc.Tests;
 public sealed class TokenRenewalTests
 {
     [Fact]
-    public void Renewal_only_advances_the_time_of_existing_tokens()
+    public void Renewal_never_moves_an_issue_time_back_or_creates_a_token()
     {
         using var store = NewSecuredStore();
         store.Apply(new FeatureLevelCommand(AuthTable.RenewalLevel));

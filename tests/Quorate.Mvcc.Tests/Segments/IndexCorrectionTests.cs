@@ -35,7 +35,7 @@ public sealed class IndexCorrectionTests
     [Theory]
     [InlineData(0x00)]
     [InlineData(0xFF)]
-    public void Garbage_with_the_checksum_of_a_single_flip_is_rejected(byte garbage)
+    public void Malformed_index_is_rejected_even_if_flipping_one_bit_makes_its_checksum_match(byte garbage)
     {
         _index.AsSpan(40, 40).Fill(garbage);
         var info = _info with { IndexChecksum = StateFormat.Checksum(0, _index) };

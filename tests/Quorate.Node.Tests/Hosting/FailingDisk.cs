@@ -7,7 +7,7 @@ internal sealed class FailingDisk
 {
     private int _callsLeft = int.MaxValue;
 
-    /// <summary>The disk as a process sees it.</summary>
+    /// <summary>Wraps a file system, so that its mutating calls fail when this disk does.</summary>
     public IFileSystem Over(IFileSystem files) => new View(this, files);
 
     /// <summary>Lets this many further mutating calls succeed.</summary>

@@ -1,6 +1,9 @@
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A member that was added before it started is recognized only at its current address.</summary>
+/// <summary>
+/// If a member is added before it starts and its peer URL is then changed, only a node at the new URL can become that
+/// member.
+/// </summary>
 public sealed class AnnouncedAddressTests
 {
     [Fact]
@@ -21,7 +24,7 @@ public sealed class AnnouncedAddressTests
             leader.Member.PumpNode(16);
         }
 
-        // The leader's identity query to the old address is still in flight.
+        // Change the member's URL while the leader is still asking the node at the old URL for its identity.
         var late = cluster.Add(3);
         var moved = leader.Change(new MemberChange.Update(announced.Outcome.Member, [late.Url]));
         for (var round = 0; !moved.IsTold; round++)

@@ -41,7 +41,7 @@ public sealed class RosterTests
     }
 
     [Fact]
-    public void Member_that_left_with_a_joint_configuration_is_listed_as_removed()
+    public void Outgoing_member_is_listed_as_removed_once_the_joint_configuration_ends()
     {
         var roster = Three.Without(new NodeId(1)).ToBytes();
         var joint = new ClusterConfig([new NodeId(3)], [new NodeId(3), new NodeId(1)], attachment: Three.ToBytes());
@@ -68,7 +68,7 @@ public sealed class RosterTests
     }
 
     [Fact]
-    public void Removed_ids_are_kept_within_a_bound()
+    public void Only_the_most_recently_removed_member_ids_are_kept()
     {
         var roster = new Roster([], Enumerable.Range(1, 2000).Select(id => new NodeId((ulong)id)));
 

@@ -11,7 +11,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>etcd's API in JSON, at a real node.</summary>
+/// <summary>Tests the JSON gateway for etcd's API against a real node.</summary>
 public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisposable
 {
     private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(2));
@@ -136,7 +136,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     [Theory]
     [InlineData("1.1")]
     [InlineData("2.0")]
-    public async Task Watch_sends_each_line_at_once(string version)
+    public async Task Watch_streams_each_response_as_a_line_without_buffering(string version)
     {
         using var request = NewPost("/v3/watch", """{"create_request":{"key":"dw==","filters":["NOPUT"]}}""");
         (request.Version, request.VersionPolicy) = (new Version(version), HttpVersionPolicy.RequestVersionExact);
@@ -151,7 +151,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
     }
 
     [Fact]
-    public async Task Each_renewal_in_a_body_gets_a_response()
+    public async Task Each_lease_renewal_in_one_request_body_gets_its_own_response()
     {
         await PostAsync("/v3/lease/grant", """{"ID":7587862094875213825,"TTL":3600}""");
 

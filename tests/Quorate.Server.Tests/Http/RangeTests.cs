@@ -107,7 +107,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Head_reads_only_the_first_piece()
+    public async Task HEAD_request_for_a_large_range_reads_only_the_first_batch_of_keys()
     {
         await using var api = await StartAsync([.. Enumerable.Range(0, 9_000).Select(number => $"key{number:d5}")]);
         var views = 0;
@@ -117,7 +117,8 @@ public sealed class RangeTests
         var viewsOfLong = views;
         var page = await api.SendAsync(HttpMethod.Head, "/range?limit=2");
 
-        // One view estimates the cost, one chooses the revision, and one reads the first piece.
+        // The request opens three read views of the store: to estimate its cost, to choose the revision, and to read
+        // the first batch of keys.
         Assert.Equal((HttpStatusCode.OK, 0, 3), (whole.Status, whole.Bytes.Length, viewsOfLong));
         Assert.Equal(
             $"{(await api.GetAsync("/range?limit=2")).Bytes.Length}", page.Header("Content-Length"));
@@ -276,7 +277,7 @@ public sealed class RangeTests
     [InlineData("/range?count&revision=99", "revision 99 is a future revision; this member is at revision 2")]
     [InlineData("/key/", "list keys with GET /range")]
     [InlineData("/key", "list keys with GET /range")]
-    public async Task Invalid_query_is_explained(string target, string message)
+    public async Task Invalid_query_is_rejected_with_the_reason(string target, string message)
     {
         await using var api = await StartAsync("a");
 

@@ -12,7 +12,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Permissions;
 
-/// <summary>Every denial is in the audit log, with its target and its true result.</summary>
+/// <summary>Every denied request is recorded in the audit log as denied, with what it tried to access.</summary>
 public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     [Theory]
@@ -39,7 +39,8 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
     [InlineData("GET", "/range?prefix=p1&limit=3", null, "prefix=p1")]
     [InlineData("POST", "/key", """{"k1":"classified","k2":""}""", "key k1, key k2")]
     [InlineData("POST", "/txn", """{"writes":[{"op":"put","key":"k3","value":"classified"}]}""", "key k3")]
-    public async Task HTTP_denial_names_its_keys(string method, string url, string? body, string target)
+    public async Task Audit_record_of_a_denied_HTTP_request_names_its_keys(
+        string method, string url, string? body, string target)
     {
         using var response = await node.SendAsync(method, url, await node.AddUserAsync(target), body);
 
@@ -48,7 +49,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task RPC_denial_names_its_keys_or_its_lease()
+    public async Task Audit_record_of_a_denied_RPC_names_its_keys_or_its_lease()
     {
         var user = await node.AddUserAsync("rpc");
         var put = new RequestOp { RequestPut = new() { Key = Bytes("b"), Value = Bytes("classified") } };
@@ -89,7 +90,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task Last_record_of_a_denial_flood_has_the_dropped_count_and_the_client_certificate()
+    public async Task After_too_many_denials_the_last_record_counts_dropped_records_and_names_the_certificate()
     {
         var path = $"{node.Node.AuditLogFile}.flood";
         var credentials = Credentials.Of(IPAddress.Loopback, new("shop", IsPeer: true), null, forwarded: "user=root");

@@ -5,15 +5,22 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Streams;
 
-/// <summary>The table of docs/operations/streams.md: each long-lived call, state and transport.</summary>
+/// <summary>
+/// Checks the table in docs/operations/streams.md: how each long-lived call behaves in each member state, over each
+/// transport.
+/// </summary>
 public sealed class LongCallTests
 {
     private const string Open = "open";
     private const string NoLeader = "Unavailable etcdserver: no leader";
     private const string Stopped = "Unavailable etcdserver: server stopped";
 
-    // Each row has a member state, and then the expected result of: Watch and Observe; LeaseKeepAlive; those three
-    // calls with the hasleader header; Lock and Campaign; GET /watch.
+    // The first column is the member's state. The others are the expected results of:
+    // 1. Watch and Observe
+    // 2. LeaseKeepAlive
+    // 3. Watch, Observe and LeaseKeepAlive with the hasleader header
+    // 4. Lock and Campaign
+    // 5. GET /watch
     public static TheoryData<string, string, string, string, string, string> Table => new()
     {
         { "removed", Stopped, Stopped, NoLeader, NoLeader, "unconfigured" },
@@ -32,7 +39,7 @@ public sealed class LongCallTests
 
     [Theory]
     [MemberData(nameof(Table))]
-    public async Task Call_ends_with_an_error_exactly_when_the_member_cannot_serve_it(
+    public async Task Long_lived_call_fails_if_the_member_cannot_serve_it_and_otherwise_stays_open(
         string state, string watch, string keepAlive, string withLeader, string wait, string events)
     {
         await using var api = await StartAsync();
@@ -61,7 +68,8 @@ public sealed class LongCallTests
             failing.Select(name => $"{name}: {expected[name]}"),
             await Task.WhenAll(failing.Select(async name => $"{name}: {await calls[name].Ended}")));
 
-        // New calls are rejected with the same error. Lock and Campaign first wait for a leader, like any write.
+        // New calls are rejected with the same error. Skip Lock and Campaign if the member only lacks a leader, because
+        // they would first wait for one, like any write.
         var again = failing.Where(name => watch != Open || !LongCallClient.IsWait(name)).ToArray();
         Assert.Equal(
             again.Select(name => $"{name}: {expected[name]}"),
@@ -147,7 +155,7 @@ public sealed class LongCallTests
         return view.Range(new RangeQuery(key, KeyRange.PrefixEnd(key)) { CountOnly = true }).Count;
     }
 
-    // Lets far more time pass than any limit.
+    // Simulates a long wait by running the monitor's periodic check often enough to exceed all its timeouts.
     private static void Elapse(ApiUnderTest api)
     {
         for (var i = 0; i < 1000; i++)

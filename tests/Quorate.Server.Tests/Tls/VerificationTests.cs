@@ -20,7 +20,7 @@ public sealed class VerificationTests : IDisposable
     [InlineData("key_usage", "has the wrong key usage")]
     [InlineData("name_mismatch", "127.0.0.1")]
     [InlineData("not_allowed", "(CN) \"stranger\" is not allowed by --peer-cert-allowed-cn")]
-    public async Task Bad_certificate_is_rejected_and_explained_on_either_side(string reason, string expected)
+    public async Task Bad_client_or_server_certificate_is_rejected_with_the_reason(string reason, string expected)
     {
         // This CA has the same name as the trusted CA, but a different key.
         using var namesake = new TestCertificates();
@@ -88,9 +88,10 @@ public sealed class VerificationTests : IDisposable
     [InlineData("root")]
     [InlineData("intermediate")]
     [InlineData("leaf")]
-    public async Task Certificate_that_only_names_a_trusted_issuer_is_rejected(string issuerKind)
+    public async Task Certificate_not_signed_by_a_CA_is_rejected_whichever_issuer_it_names(string issuerKind)
     {
-        // A leaf has signed the certificate but is not a CA. The CAs are named as issuers but have not signed it.
+        // The certificate is always signed with the key of a client (leaf) certificate. It names as its issuer either
+        // that leaf, which is not a CA, or a trusted CA, which did not sign it.
         var trusted = issuerKind == "intermediate" ? _ca.Intermediate() : _ca;
         var leaf = _ca.Client();
         using var signer = leaf.Certificate.GetECDsaPrivateKey()!;

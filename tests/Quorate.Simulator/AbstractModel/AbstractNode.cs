@@ -33,7 +33,9 @@ internal struct AbstractNode
     public void SetMatch(int node, int index) =>
         Match = (byte)((Match & ~(3 << (2 * (node - 1)))) | (index << (2 * (node - 1))));
 
-    /// <summary>Hands the state to the disk, with the messages that must wait for it.</summary>
+    /// <summary>
+    /// Queues a disk write of the term, vote and log. The given messages are held until it is durable.
+    /// </summary>
     public void Write(AbstractMessage held1 = default, AbstractMessage held2 = default)
     {
         var write = new AbstractWrite

@@ -73,7 +73,7 @@ internal sealed class AbstractSteps(AbstractBounds bounds)
         }
     }
 
-    // Appends are sent in parallel with the leader's own write. A heartbeat is an empty append.
+    // The leader sends entries without waiting for its own disk write. A heartbeat is modeled as an empty append.
     private void Replicate(in AbstractState state, int id)
     {
         ref readonly var node = ref state.Nodes[id - 1];

@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Checks that a leader treats appends as lost only if a heartbeat response reports fewer than were sent before that
-/// heartbeat. Later appends may still be in flight.
+/// Checks that a leader treats appends as lost only if a heartbeat response (an echo) shows that the follower received
+/// fewer appends than were sent before that heartbeat. Appends sent after the heartbeat may still be in flight.
 /// </summary>
 internal sealed class EchoChecker
 {

@@ -27,7 +27,7 @@ internal sealed class LeaseChecker(AwakeClock clock, HistoryChecker history, Fau
         }
     }
 
-    /// <summary>Checks that a fully applied node has the same leases as the model.</summary>
+    /// <summary>Checks that a node that has applied the whole log has the same leases as the model.</summary>
     public void DemandTable(int node, ReadView view)
     {
         if (!view.Leases.Leases.SequenceEqual(history.Model.Leases))

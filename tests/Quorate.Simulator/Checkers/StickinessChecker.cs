@@ -3,9 +3,10 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Thesis 4.2.3: a vote request must not raise the term of a member that is in contact with a leader. Events do not
-/// show which message raised a term, so only the clear case is checked: the next event is the vote, and the member was
-/// sent no response with that term. Terms whose leader was reported dead are skipped.
+/// Thesis 4.2.3: a vote request must not raise the term of a member that is in contact with a leader. Raft events do
+/// not show which message raised a term. So a vote request is blamed only if the member grants a vote right after the
+/// term change, and was sent no response that could have raised its term. The check is skipped if the member had been
+/// notified that its leader was dead, or had started a pre-vote.
 /// </summary>
 internal sealed class StickinessChecker(int electionTicks)
 {

@@ -10,7 +10,8 @@ internal sealed class OddOperations(FaultTable table)
 {
     private const int LeasesKept = 3;
 
-    // Above every key that is written or deleted, so a reservation here blocks no other client.
+    // The key for range reservations. It sorts after every key that is written or deleted, so reserving it blocks no
+    // other client.
     private const string Reserved = "\xff\xff\xff";
 
     private static readonly string[] Keys =
@@ -34,7 +35,7 @@ internal sealed class OddOperations(FaultTable table)
             case 2:
                 return New(OperationKind.Compact) with { AtRevision = far };
             case < 9:
-                // No API accepts the empty key, but an earlier version has written it to logs.
+                // Sometimes write the empty key. No API accepts it, but logs from an earlier version may contain it.
                 return New(OperationKind.MultiPut) with
                 {
                     Writes = [new Pair(random.Chance(0.2) ? "" : key, ""), new Pair("odd", $"v{id}")],

@@ -39,7 +39,8 @@ internal sealed partial class SimNode
         }
     }
 
-    // The error message must name the required build.
+    // Whether the old build failed on data that needs a newer one. This is accepted only if the error message states
+    // the feature level that the old build supports.
     private bool IsTooOld(Exception fault) => !IsNextBuild
         && fault is UnknownCommandException or StateFormatException
         && fault.Message.Contains(WordsOfOldBuild, StringComparison.Ordinal);

@@ -4,10 +4,10 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Checks what the service layer grants against the model. A write needs valid credentials at its own log index. A read
-/// must be both permitted and correct at one index that its member has applied. That index must not precede the
-/// member's join, or any user change that the member has ever applied. For a linearizable read, it also must not
-/// precede the start of the request.
+/// Checks that the service layer allows only the requests that the auth model allows. A write must be authorized at its
+/// own log index. For a read, there must be one log index, already applied by the serving member, at which the read is
+/// authorized and its result is correct. That index must not be older than the member's join, the latest user change
+/// that the member has ever applied or, for a linearizable read, the start of the request.
 /// </summary>
 internal sealed class AccessChecker
 {
@@ -27,7 +27,8 @@ internal sealed class AccessChecker
     /// <summary>Called when a member starts or restarts.</summary>
     public void OnStarted(SimNode node, Member member)
     {
-        // A sole voter has no peer to catch up with.
+        // A new member must catch up with what the cluster has applied before it serves reads, unless it is the only
+        // voter.
         var identity = _identities[node.Number] = (member.Self, member.Status().DirectoryId);
         _floors.TryAdd(identity, member.Raft.Config.Voters.Length == 1 ? 0 : Math.Max(1, _appliedAnywhere));
     }
@@ -48,12 +49,18 @@ internal sealed class AccessChecker
         return value;
     }
 
-    /// <summary>The lowest index that a read starting now may use. No index is valid at a removed member.</summary>
+    /// <summary>
+    /// The lowest log index whose state a read starting now may return. For a removed member, which must serve no
+    /// reads, it is the maximum value.
+    /// </summary>
     public ulong FloorOf(SimServer server, bool isLinearizable) => server.Host.Member.NodeState == NodeState.Removed
         ? ulong.MaxValue
         : Math.Max(_floors[_identities[server.Node.Number]], isLinearizable ? _appliedAnywhere : 0);
 
-    /// <summary>Checks a successful read against the model.</summary>
+    /// <summary>
+    /// Checks that the model allows a successful read at some log index between <c>floor</c> and the member's applied
+    /// index.
+    /// </summary>
     public void CheckRead(SimServer server, ulong floor, Func<AuthState, bool> explains, string what)
     {
         var index = floor;

@@ -69,8 +69,9 @@ internal static class CountedMessages
                     throw GrpcErrors.Of(memory.Reject());
                 }
 
-                // An encoded range passes its buffers to the transport, so its memory reservation ends when it is sent.
-                // Any other message stays reserved, because the handler may keep it until it sends the next one.
+                // An EncodedRange hands its buffers to the transport, so its memory is released once it is sent. Memory
+                // for any other message stays reserved, because the handler may hold the message until it sends the
+                // next one.
                 if (message is EncodedRange)
                 {
                     memory.ReleaseWhenSent();

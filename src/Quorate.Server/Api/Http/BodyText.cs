@@ -11,7 +11,8 @@ internal static class BodyText
     /// <summary>Converts a body to UTF-8 without a byte order mark. Invalid UTF-16 is returned unchanged.</summary>
     /// <remarks>
     /// Every valid body starts with an ASCII character, which has a zero byte in UTF-16. If a UTF-16 mark is not
-    /// followed by one, only the mark is dropped: curl strips zero bytes from files that it sends as text.
+    /// followed by such a character, the mark is dropped and the rest is not converted. This happens with curl, which
+    /// strips the zero bytes from files that it sends as text.
     /// </remarks>
     public static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> body) => body.Span switch
     {

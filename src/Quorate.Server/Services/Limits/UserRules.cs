@@ -6,10 +6,10 @@ namespace Quorate.Server.Services;
 
 /// <summary>A user's policy, with the state that enforces it on this member.</summary>
 /// <param name="Policy">The limits.</param>
-/// <param name="Rejecting">The throttle for <see cref="OverRate.Reject"/> requests.</param>
+/// <param name="Rejecting">The throttle for requests that are rejected when they exceed the rate limit.</param>
 /// <param name="Delaying">
-/// The throttle for <see cref="OverRate.Delay"/> requests. It is separate, so that a flood of other requests cannot
-/// hold them up.
+/// The throttle for requests that are only delayed when they exceed the rate limit. It is separate, so that a flood of
+/// other requests cannot hold them up.
 /// </param>
 internal sealed record UserLimit(UserPolicy Policy, Throttle Rejecting, Throttle Delaying)
 {

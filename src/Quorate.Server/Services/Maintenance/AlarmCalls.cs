@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>The alarms that stop puts in the whole cluster.</summary>
+/// <summary>Lists, raises and disarms the alarms that make the whole cluster reject puts.</summary>
 internal sealed class AlarmCalls(KvCalls kv)
 {
     /// <summary>Lists the active alarms.</summary>

@@ -15,7 +15,10 @@ internal sealed class Http2Connection
     /// <summary>As in Kestrel, a connection is closed gracefully after this many seconds without a request.</summary>
     public const int IdleSeconds = 130;
 
-    /// <summary>How many seconds a client's unread responses may keep other requests waiting.</summary>
+    /// <summary>
+    /// Unsent responses are dropped if the client has read none for this many seconds while other requests are waiting
+    /// for the memory that they hold.
+    /// </summary>
     public const int StuckSeconds = 30;
 
     private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(10);
@@ -66,7 +69,7 @@ internal sealed class Http2Connection
     /// <inheritdoc cref="Http2Sender.Over"/>
     public Task Over => _sender.Over;
 
-    /// <summary>Whether the client has been sent anything.</summary>
+    /// <summary>Whether the server has sent its connection preface, which precedes all its other output.</summary>
     public bool HasSentPreface => !_sender.IsWithheld;
 
     /// <summary>Serves the client until the socket can be closed.</summary>
@@ -154,7 +157,7 @@ internal sealed class Http2Connection
         }
         else if (_seconds.Idle >= IdleSeconds + StuckSeconds)
         {
-            // The client has not even read our GOAWAY.
+            // The graceful shutdown of this idle connection is stuck: the client has not read our GOAWAY.
             _sender.Close(Http2Error.None, "");
         }
         else if (_seconds.Idle >= IdleSeconds || (_isRejected && seen.StreamId > 0)
@@ -200,7 +203,7 @@ internal sealed class Http2Connection
             _input.Came(count);
             since = waits ? Stopwatch.GetTimestamp() : since;
 
-            // A connection that used up its last time slice starts on the thread pool.
+            // If the previous read took more than one time slice to process, move to the thread pool at once.
             var mustYield = isCostly;
             isCostly = false;
             while (mustYield || !TryTakeFrames(since))
@@ -227,8 +230,8 @@ internal sealed class Http2Connection
             }
         }
 
-        // Several requests in one read suggest that other connections have some too. Defer the node loop's next
-        // iteration, so that it handles them together.
+        // Several requests in one read suggest high load, so other connections probably have requests waiting too.
+        // Defer the node loop's next iteration, so that it handles all of them in one batch.
         var requests = (_receiver.LastStreamId - streamBefore) / 2;
         if (requests > 1 && _turns is not null && burst.TakeTurn() is { } turn)
         {

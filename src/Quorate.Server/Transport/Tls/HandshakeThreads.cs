@@ -6,12 +6,13 @@ using Quorate.Raft;
 namespace Quorate.Server;
 
 /// <summary>
-/// Runs handshakes on a worker pool. A handshake takes milliseconds of CPU time, so on an I/O
-/// thread it would delay Raft, and a flood of them would fill the thread pool. Remote addresses take turns.
+/// Runs TLS handshakes on dedicated threads, serving remote addresses round-robin. A handshake takes milliseconds of
+/// CPU time: on an I/O thread it would delay Raft, and a flood of handshakes would saturate the .NET thread pool.
 /// </summary>
 internal sealed class HandshakeThreads(string name, int count)
 {
-    // Bounded by PendingHandshakes: a handshake has at most one step in the queue.
+    // The queued continuations of each address. Their number is bounded: each handshake queues at most one, and
+    // PendingHandshakes limits the number of handshakes.
     private readonly Dictionary<IPAddress, LinkedList<Action>> _steps = [];
     private readonly Queue<IPAddress> _turns = [];
     private readonly WorkerPool _pool = new(name, count);

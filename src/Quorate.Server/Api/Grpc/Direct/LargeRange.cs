@@ -14,8 +14,8 @@ internal sealed class LargeRange(KvCalls store, GrpcCalls calls, DirectContext c
 {
     private const int HeadBytes = 5, PieceBytes = 512 << 10;
 
-    // How long a response may pin its view of the store. Pinning protects the read from compaction, but keeps the store
-    // from reusing memory.
+    // How long a response may keep one read view of the store open (pinned). An open view protects the read from
+    // compaction, but keeps the store from reusing memory.
     private static readonly TimeSpan PinTimeMax = TimeSpan.FromSeconds(15);
 
     private readonly ByteChain _bytes = new();
@@ -102,7 +102,7 @@ internal sealed class LargeRange(KvCalls store, GrpcCalls calls, DirectContext c
                 return piece;
             }
 
-            // A response that has started keeps waiting for memory, since it can no longer be rejected.
+            // Once part of the response has been sent, it is too late to reject the request, so wait for memory.
             if (hasStarted && piece.NeededBytes <= call.Memory.MaxBytes)
             {
                 await WaitAsync(call.Memory.ReserveAsync(piece.NeededBytes, options.CallerGone).AsTask(), reading);
