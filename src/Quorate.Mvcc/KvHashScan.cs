@@ -33,8 +33,8 @@ public sealed class KvHashScan
         _records = new RecordScan(view.Root.Records);
         _marker = view.Root.BumpMarker <= revision ? view.Root.BumpMarker : 0;
 
-        // etcd's hash skips the versions that a compaction at this revision would drop, but only if something would
-        // survive that compaction: a key, or the --bump-revision marker.
+        // Match etcd: its hash skips old versions that a compaction at this revision would drop, unless that compaction
+        // would leave the store empty. So check whether a key or the --bump-revision marker would remain.
         var anything = new RangeQuery(KeyRange.FromKey, KeyRange.FromKey) { Revision = revision, Limit = 1 };
         _dropsHistory = _marker > 0
             || (revision > 0 && view.Range(anything with { KeysOnly = true, NoCount = true }).Kvs.Count > 0);

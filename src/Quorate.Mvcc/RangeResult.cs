@@ -12,11 +12,12 @@ public sealed record RangeResult
     /// <summary>The keys found, sorted and limited as requested; empty if they were passed to a sink.</summary>
     public IReadOnlyList<KeyValue> Kvs { get; init; } = [];
 
-    /// <summary>How many keys were returned, or taken by the sink.</summary>
+    /// <summary>The number of keys that were returned, or passed to the caller's <c>IRangeSink</c>.</summary>
     public long Taken { get; init; }
 
     /// <summary>
-    /// How many keys the range holds at that revision, whatever limit and filters say; 0 where no count was wanted.
+    /// The number of keys in the range at the requested revision, ignoring the limit and filters; 0 if the query did
+    /// not ask for a count.
     /// </summary>
     public long Count { get; init; }
 
@@ -25,8 +26,8 @@ public sealed record RangeResult
 
     /// <summary>
     /// Where to resume a truncated read; see <see cref="RangeQuery.Cursor"/>. It is empty if the read is complete. It
-    /// is also empty for a limit with a non-key sort target and no sort order, because that omits keys on both sides of
-    /// the last result.
+    /// is also empty if the limit was applied before sorting, because omitted keys may then sort before or after the
+    /// last result. That happens for a query with a sort target other than the key, but no sort order.
     /// </summary>
     public ReadOnlyMemory<byte> Cursor { get; init; }
 

@@ -119,7 +119,8 @@ public abstract record Message
         : Message(From, To, Term);
 
     /// <summary>
-    /// Tells a voter to campaign now (thesis 3.10). It is obeyed only from the leader of the receiver's term.
+    /// Tells a voter to campaign now (thesis 3.10). The voter ignores it unless the sender is the leader of the voter's
+    /// current term.
     /// </summary>
     public sealed record TimeoutNow(NodeId From, NodeId To, Term Term) : Message(From, To, Term);
 
@@ -139,7 +140,10 @@ public abstract record Message
         NodeId From, NodeId To, Term Term, IReadOnlyList<ProposalId> Proposals, RefusalReason Reason)
         : Message(From, To, Term);
 
-    /// <summary>A follower asks for a confirmed commit index. The number is never used twice.</summary>
+    /// <summary>
+    /// A follower's request for a commit index that the leader has confirmed with a quorum. <c>Number</c> identifies
+    /// the request and is never reused.
+    /// </summary>
     public sealed record ReadIndexRequest(NodeId From, NodeId To, Term Term, ulong Number) : Message(From, To, Term);
 
     /// <summary>

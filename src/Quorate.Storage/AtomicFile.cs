@@ -28,7 +28,7 @@ internal static class AtomicFile
     }
 }
 
-/// <summary>Reads data that must exist, so any error is reported as damage rather than absence.</summary>
+/// <summary>Reads data that must exist. A failed or short read throws a <c>DamageException</c>.</summary>
 internal static class DamageCheck
 {
     /// <summary>Reads a whole file, reusing <paramref name="spare"/> if it has the same length.</summary>

@@ -7,8 +7,8 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The file <c>recovered.json</c>: an object for each recovery, oldest first, for people and for the status of the
-/// node; nothing that the node does depends on it. See docs/format/directory.md.
+/// The file <c>recovered.json</c>, which has one JSON object for each recovery, oldest first. It informs operators and
+/// appears in the node's status, but never affects the node's behavior. See docs/format/directory.md.
 /// </summary>
 internal static class RecoveryNotes
 {

@@ -59,7 +59,7 @@ public sealed class TestNode
         ObjectDisposedException.ThrowIf(_isDisposed, _cluster);
         if (!IsRunning)
         {
-            // The node may have been stopped through its API.
+            // Clean up the previous server, which is still set if the node was stopped through its own API.
             await ShutDownAsync(isGraceful: false);
             _clientPort.Lend();
             _peerPort.Lend();

@@ -1,6 +1,7 @@
 namespace Quorate.Threads.Tests;
 
-// The project substitutes these types for the framework types that the product uses.
+// This test project compiles the product's sources against these replacements for .NET's threading types, so that a
+// seeded scheduler decides when threads switch.
 
 internal sealed class Thread(Action body)
 {

@@ -57,7 +57,7 @@ internal sealed class Campaign(string folder, string target)
         [
             "-i", "seeds", "-o", ".", "-V", $"{seconds}", "-t", $"{HangMilliseconds}", "-G", $"{InputBytesMax}",
 
-            // The default schedule is made for runs of many hours, and would visit only a few inputs in ten minutes.
+            // AFL's default power schedule suits runs of many hours. In ten minutes it would mutate only a few inputs.
             "-p", "explore", "--",
             "dotnet", Path.Combine("..", "instrumented", Harness), "fuzz", target, "findings.log",
         ];
@@ -67,7 +67,8 @@ internal sealed class Campaign(string folder, string target)
             RedirectStandardOutput = true,
             Environment =
             {
-                // The instrumentation is in the assemblies, not in the dotnet executable, and has a fixed map size.
+                // Skip AFL's check that the executable is instrumented: the assemblies are, but dotnet is not. Their
+                // coverage map has a fixed size.
                 ["AFL_SKIP_BIN_CHECK"] = "1",
                 ["AFL_MAP_SIZE"] = "65536",
 
@@ -75,7 +76,7 @@ internal sealed class Campaign(string folder, string target)
                 ["AFL_FAST_CAL"] = "1",
                 ["AFL_DISABLE_TRIM"] = "1",
 
-                // The machine needs no tuning: SharpFuzz reports exceptions without core dumps.
+                // Skip AFL's checks of core dump and CPU settings. SharpFuzz reports exceptions without core dumps.
                 ["AFL_I_DONT_CARE_ABOUT_MISSING_CRASHES"] = "1",
                 ["AFL_SKIP_CPUFREQ"] = "1",
                 ["AFL_NO_AFFINITY"] = "1",

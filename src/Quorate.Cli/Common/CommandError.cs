@@ -35,7 +35,7 @@ internal sealed record CommandError(string Code, string Message)
     /// <summary>The reason why a cluster change was rejected; null for all other errors.</summary>
     public string? Refusal { get; init; }
 
-    /// <summary>Converts a failed request, and adds advice.</summary>
+    /// <summary>Creates the error for a failed client request, and appends advice to its message.</summary>
     public static CommandError Of(QuorateException fault) =>
         new(fault.Code, fault.Message + RejectionAdvice.For(fault))
         {
@@ -47,7 +47,7 @@ internal sealed record CommandError(string Code, string Message)
             Refusal = fault.Details?.Refusal,
         };
 
-    /// <summary>Converts a failed command.</summary>
+    /// <summary>Creates the error for an exception that a CLI command has thrown.</summary>
     public static CommandError Of(CommandException fault) => fault.InnerException is QuorateException cause
         ? Of(cause) with { Message = fault.Message }
         : new(fault.Code, fault.Message) { Outcome = fault.Code == NotFound ? null : NotDone };

@@ -29,7 +29,9 @@ internal static class CallTransactions
             },
             cancellationToken);
 
-    /// <summary>The request id makes it safe to resend a commit whose outcome is unknown.</summary>
+    /// <summary>
+    /// Commits a transaction, and retries while the outcome is unknown. The commit's request id makes that safe.
+    /// </summary>
     public static Task<CommitAnswer> CommitAsync(
         this ClientCall call, ITransaction transaction, CancellationToken cancellationToken) =>
         Retry.RunAsync(

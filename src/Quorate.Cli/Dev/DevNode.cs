@@ -40,7 +40,8 @@ internal sealed class DevNode(
     }
 
     /// <summary>
-    /// Starts the process. Call it on the loop's thread: the process dies when the calling thread exits.
+    /// Starts the process. Call this on the <c>DevLoop</c> thread, because the process dies when the thread that
+    /// started it exits.
     /// </summary>
     public void Start()
     {

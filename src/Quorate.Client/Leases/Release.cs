@@ -20,7 +20,10 @@ internal sealed class Release(
         }
     }
 
-    /// <summary>Runs the release for <c>DisposeAsync</c>, and reports a failure once instead of throwing it.</summary>
+    /// <summary>
+    /// Runs the release for <c>DisposeAsync</c>. A failure is not thrown. It is passed to <c>onFailed</c>, but only by
+    /// the call that started the release.
+    /// </summary>
     public async ValueTask RunOrReportAsync()
     {
         if (await Start(out var isFirst).ConfigureAwait(false) is { } failure && isFirst)
@@ -42,7 +45,7 @@ internal sealed class Release(
     {
         try
         {
-            // Yielding lets the caller store this task before a failure replaces it with the next attempt.
+            // Always yield, so that the caller stores this task in _current before a failure stores the retry there.
             await Task.Delay(delay, closed).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             await attempt(closed).ConfigureAwait(false);
             return null;

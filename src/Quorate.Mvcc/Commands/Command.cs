@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// One change of the replicated state, as proposed and as applied. The set is closed. The encoding is described in
-/// docs/format/commands.md.
+/// One change of the replicated state, as proposed and as applied. All subtypes are defined in this assembly. The
+/// encoding is described in docs/format/commands.md.
 /// </summary>
 public abstract record Command
 {
@@ -58,8 +58,8 @@ public sealed record TxnCommand(
 public sealed record CommitCommand : Command
 {
     /// <summary>
-    /// For a retry with the same request id, a revision that the store had reached before the first attempt. If the
-    /// request id table is full and may have evicted the first attempt's result, the retry is rejected.
+    /// Set on a retry to a revision that the store had reached before the first attempt. The store uses it to tell
+    /// whether a full request id table may have evicted the first attempt's result. If so, it rejects the retry.
     /// </summary>
     public Revision FirstTriedAfter { get; init; }
 
@@ -123,7 +123,7 @@ public sealed record ClaimCommand(
 /// <param name="GrantedAt">Releases only the claim granted at this log index; 0 releases all.</param>
 public sealed record ReleaseCommand(ulong TransactionId, ulong GrantedAt = 0) : Command;
 
-/// <summary>Forgets old request ids.</summary>
+/// <summary>Removes old request ids from the table that deduplicates retries.</summary>
 /// <param name="UpTo">The log index of the last request to forget.</param>
 public sealed record ForgetCommand(ulong UpTo) : Command;
 

@@ -18,16 +18,20 @@ public enum CommandFaultCode : byte
     /// <summary>A transaction has too many compares or operations, or is nested too deep.</summary>
     TooManyOperations = 5,
 
-    /// <summary>One path through a transaction writes a key twice.</summary>
+    /// <summary>Two operations that can run in the same execution of a transaction write the same key.</summary>
     DuplicateKey = 6,
 
-    /// <summary>A range has an order or target that does not exist.</summary>
+    /// <summary>A range request has an unknown sort order or sort target.</summary>
     InvalidSort = 7,
 
-    /// <summary>A compare has a target or relation that does not exist, or a number and a value.</summary>
+    /// <summary>
+    /// A compare has an unknown target or operator, or its operand (number or bytes) is the wrong kind for its target.
+    /// </summary>
     InvalidCompare = 8,
 
-    /// <summary>A member publishes no id, or names and URLs beyond the limits.</summary>
+    /// <summary>
+    /// A command that publishes a member's attributes has no member id, or its name or URLs exceed the limits.
+    /// </summary>
     InvalidMember = 9,
 
     /// <summary>An operation of a transaction is empty.</summary>

@@ -1,6 +1,9 @@
 namespace Quorate.Mvcc;
 
-/// <summary>A change of many keys, which an <see cref="EditPlan"/> turns into one commit. The set is closed.</summary>
+/// <summary>
+/// A change of many keys, which an <see cref="EditPlan"/> turns into one commit. The nested records are the only
+/// subtypes.
+/// </summary>
 internal abstract record KeyEdit
 {
     private KeyEdit()

@@ -1,14 +1,15 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Checks the net effect of a command against the limits of prefixes, before anything is written. It reads no values.
-/// Of several exceeded limits it reports the last in key order, which is the innermost of nested prefixes.
+/// Checks the net effect of a command against the usage limits of key prefixes, before anything is written. It reads no
+/// values. If several limits are exceeded, it reports the one whose prefix sorts last. For nested prefixes, that is the
+/// longest.
 /// </summary>
 internal sealed unsafe class LimitCheck
 {
     private readonly WriteBatch _batch;
 
-    // The keys that are put under a policy, sorted and distinct.
+    // The keys that the command puts and that a prefix policy covers, sorted and distinct.
     private readonly List<ReadOnlyMemory<byte>> _keys = [];
 
     // The net change of usage, by the index of the policy.
@@ -54,7 +55,7 @@ internal sealed unsafe class LimitCheck
 
         CountPutKeys(writes);
 
-        // The remaining writes are deletes, which only lower usage. They need no scan if the puts already fit.
+        // Deletes of other keys can only lower usage, so skip scanning their ranges if no limit is exceeded.
         if (FindExceeded() is null)
         {
             return null;
@@ -70,7 +71,8 @@ internal sealed unsafe class LimitCheck
         return FindExceeded();
     }
 
-    // etcd's rules let a transaction both put and delete a key in some cases, so the order matters.
+    // Computes the usage change of each key that is put. The writes are replayed in order, because etcd sometimes lets
+    // a transaction both put and delete the same key.
     private void CountPutKeys(List<Command> writes)
     {
         PrefixUsage[] before = [.. _keys.Select(key => PrefixUsage.Of(_batch.Find(key.Span)))];

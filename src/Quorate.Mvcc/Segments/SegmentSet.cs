@@ -1,14 +1,17 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Where the values of one root are: the older ones in segment files, and those since the last checkpoint in blocks of
-/// memory, the tail. Both are in row order. Immutable, so a view keeps reading the files that it began with.
+/// Locates the values of one version of the store. Older values are in segment files. Values written since the last
+/// checkpoint are in memory blocks, called the tail. Both are ordered by row, which is a value's sequence number. The
+/// set is immutable, so a read view keeps reading the files that it began with.
 /// </summary>
 /// <param name="Files">The segments of the last checkpoint.</param>
-/// <param name="Tail">The blocks. The first may also hold rows that are in a file by now.</param>
+/// <param name="Tail">The memory blocks. The first may also hold values that are already in a file.</param>
 /// <param name="TailStart">The first row that is in no file.</param>
 /// <param name="TailRevision">No version in the tail is older than this revision.</param>
-/// <param name="Floors">The floors of the last checkpoint. The files hold no history below them.</param>
+/// <param name="Floors">
+/// The revisions that keys were compacted to at the last checkpoint. The files hold no older history.
+/// </param>
 /// <param name="Cache">Values that were read from files.</param>
 internal sealed record SegmentSet(
     Segment[] Files, TailBlock[] Tail, long TailStart, long TailRevision, HistoryFloors Floors, ValueCache Cache)
@@ -27,7 +30,7 @@ internal sealed record SegmentSet(
         return (segment, segment.Offsets[segment.OrdinalOf(row)]);
     }
 
-    /// <summary>A value in the tail.</summary>
+    /// <summary>Reads a value that is still in memory (the tail), given its sequence number (row).</summary>
     public ReadOnlySpan<byte> ReadTail(long row, int length)
     {
         var (low, high) = (0, Tail.Length - 1);
@@ -47,10 +50,10 @@ internal sealed record SegmentSet(
 /// </summary>
 internal readonly unsafe record struct TailBlock(RecordChunk Chunk, long FirstRow)
 {
-    /// <summary>The smallest chunk that holds a value.</summary>
+    /// <summary>The chunk size needed for one value of this length and its offset, rounded up to 4 bytes.</summary>
     public static int CapacityFor(int length) => (length + (2 * sizeof(int)) - 1) & -sizeof(int);
 
-    /// <summary>Adds the value of the next row, if it fits.</summary>
+    /// <summary>Appends a value with the next sequence number (row). Returns false if it does not fit.</summary>
     public bool TryAppend(long row, ReadOnlySpan<byte> value)
     {
         if (Chunk.Used + value.Length + ((row - FirstRow + 1) * sizeof(int)) > Chunk.Capacity)
@@ -63,7 +66,7 @@ internal readonly unsafe record struct TailBlock(RecordChunk Chunk, long FirstRo
         return true;
     }
 
-    /// <summary>The value of a row.</summary>
+    /// <summary>Reads the value with the given sequence number (row) from this block.</summary>
     public ReadOnlySpan<byte> Read(long row, int length) => new((byte*)Chunk.Address + *OffsetOf(row), length);
 
     private int* OffsetOf(long row) => (int*)(Chunk.Address + Chunk.Capacity) - 1 - (row - FirstRow);

@@ -20,8 +20,8 @@ internal sealed class StateTableOrder(ReplicatedTables tables)
     /// </summary>
     public int At => _place - FirstPlace;
 
-    /// <summary>A table begins.</summary>
-    /// <exception cref="StateFormatException">It is not known, or not where it belongs.</exception>
+    /// <summary>Records the start of the snapshot's next table.</summary>
+    /// <exception cref="StateFormatException">The table or its version is unknown, or it is out of order.</exception>
     public void Begin(string name, int version)
     {
         var place = PlaceOf(name);

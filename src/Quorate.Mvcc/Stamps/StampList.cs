@@ -2,16 +2,19 @@ namespace Quorate.Mvcc;
 
 /// <summary>What a backup holds about a revision.</summary>
 /// <param name="Revision">The revision.</param>
-/// <param name="Changes">The number of its changes; 0 if the last one is not kept.</param>
+/// <param name="Changes">The number of changes in the revision; 0 if its last change has been compacted.</param>
 /// <param name="Stamp">Its encoded time and author, corrected for clock jumps; empty if unknown.</param>
 internal readonly record struct SavedStamp(long Revision, uint Changes, ReadOnlyMemory<byte> Stamp);
 
 /// <summary>
-/// Converts between the time and author stored with each key version, and a list of them by revision.
+/// Converts revision times and authors between two forms: stored with each key version, and listed once per revision,
+/// as in a backup.
 /// </summary>
 internal static class StampList
 {
-    /// <summary>Lists the revisions that have a kept version, oldest first.</summary>
+    /// <summary>
+    /// Lists the time and author of each revision that still has a key version in the store, oldest first.
+    /// </summary>
     public static IEnumerable<SavedStamp> Read(ReadView view)
     {
         StoreInvariant.Holds(view.Scope is null, "only an unrestricted view reads all stamps");
@@ -23,8 +26,8 @@ internal static class StampList
     }
 
     /// <summary>
-    /// Pairs each version with its revision's time and author. A revision without them gets the previous revision's
-    /// time, as it does during apply.
+    /// Pairs each key version with its revision's time and author. A revision that is missing from the list gets the
+    /// previous revision's time, as when the state machine applies a command without a timestamp.
     /// </summary>
     public static IEnumerable<(KeyVersion Version, SavedStamp Saved)> Join(
         IEnumerable<KeyVersion> versions, IEnumerable<SavedStamp> stamps)

@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>The hub's record of one group: the receiver of its frames, and its members.</summary>
+/// <summary>What the <c>PeerHub</c> knows about one Raft group: its members and the receiver of its frames.</summary>
 internal sealed class GroupPeers(GroupId group, IGroupSink sink)
 {
     public GroupId Group { get; } = group;

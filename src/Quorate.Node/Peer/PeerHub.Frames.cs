@@ -3,11 +3,14 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <content>Routes the frames of established links to their groups, and rejects unknown kinds and groups.</content>
+/// <content>
+/// Routes frames from established peer connections to their Raft groups. Rejects frames of an unknown kind or group.
+/// </content>
 public sealed partial class PeerHub
 {
     /// <summary>
-    /// Finds a frame's receiver. If its kind or group is unknown, counts and rejects it, and returns null.
+    /// Finds the receiver for a frame's Raft group. If the frame's kind or group is unknown, counts the frame as
+    /// rejected, notifies the peer and returns null.
     /// </summary>
     internal IGroupSink? FindTaker(PeerSession session, PeerFrameKind kind, ReadOnlySpan<byte> body)
     {
@@ -27,7 +30,7 @@ public sealed partial class PeerHub
         return sink;
     }
 
-    /// <summary>Hands a frame to its group. False when it cannot be read.</summary>
+    /// <summary>Delivers a frame to its Raft group. Returns false if the frame is malformed.</summary>
     internal bool TryDeliver(PeerSession session, IGroupSink sink, PeerFrameKind kind, ReadOnlySpan<byte> body)
     {
         var from = session.Hello!.Member;

@@ -48,8 +48,8 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     }
 
     /// <summary>
-    /// Flushes the buffer, then sends forwarded proposals. False means that none of their bytes reached the socket, so
-    /// they are certainly not done.
+    /// Flushes the buffer, then sends forwarded proposals. Returns false if none of their bytes reached the socket, in
+    /// which case the proposals cannot have taken effect.
     /// </summary>
     public bool SendForward(
         GroupId group, Message.ForwardedProposals forward, IReadOnlyList<ReadOnlyMemory<byte>> payloads)
@@ -62,7 +62,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     }
 
     /// <summary>
-    /// Sends the buffered frames and a membership change immediately. False means that it was never sent.
+    /// Sends the buffered frames and a membership change immediately. Returns false if the change was not sent.
     /// </summary>
     public bool SendChange(GroupId group, NodeId from, NodeId to, ChangeRequest request)
     {

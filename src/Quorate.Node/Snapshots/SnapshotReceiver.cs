@@ -4,7 +4,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>A piece of a snapshot, copied out of the link's buffer.</summary>
+/// <summary>A chunk of a snapshot, copied out of the peer connection's receive buffer.</summary>
 internal sealed record ReceivedChunk(
     NodeId From, TransferId Transfer, long Offset, long Total, SnapshotMetadata? Metadata, byte[] Data);
 
@@ -78,7 +78,7 @@ internal sealed class SnapshotReceiver(
         }
         catch (StateFormatException unknown)
         {
-            // Reject a snapshot that cannot be loaded now, before it is recorded in the log and replaces the state.
+            // This node cannot load the snapshot. Reject it before it is recorded in the log and replaces the state.
             facts.SnapshotRefused(_metadata!, unknown);
             Reject(chunk);
         }

@@ -34,21 +34,23 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// <summary>Receives the watcher's events.</summary>
     public IWatchOwner Owner { get; } = owner;
 
-    /// <summary>Held during a delivery, so that none follows the watcher's removal.</summary>
+    /// <summary>Held while events are delivered, so that no delivery happens after the watcher is removed.</summary>
     internal Lock Gate { get; } = new();
 
-    /// <summary>Whether the watcher has been added to the hub and not removed.</summary>
+    /// <summary>Whether the watcher is currently registered with the <c>WatchHub</c>.</summary>
     internal bool IsActive { get; set; }
 
-    /// <summary>The hub's state for the watcher's owner; set when the watcher is added.</summary>
+    /// <summary>
+    /// The state that the <c>WatchHub</c> keeps for this watcher's owner; set when the watcher is added.
+    /// </summary>
     internal OwnerState OwnerState { get; set; } = null!;
 
     /// <summary>The compact revision when the watcher was added. It never reads history from before that.</summary>
     internal long OldestAllowed { get; set; }
 
     /// <summary>
-    /// The first revision that this watcher has not been offered. In a <see cref="WatcherGroup"/>, the group's position
-    /// applies if that is higher.
+    /// The next revision to deliver to this watcher. If the watcher is in a <see cref="WatcherGroup"/> whose next
+    /// revision is higher, the group's is used instead.
     /// </summary>
     internal long Next { get; set; }
 
@@ -117,8 +119,8 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
 }
 
 /// <summary>
-/// Receives the events of its watchers, in order. The hub waits for each method, so it must return at once and must not
-/// call the hub.
+/// Receives the events of its watchers, in order. The <c>WatchHub</c> calls these methods synchronously, so they must
+/// not block or call back into the hub.
 /// </summary>
 public interface IWatchOwner
 {
@@ -140,12 +142,14 @@ public interface IWatchOwner
     /// </summary>
     void Reached(Watcher? watcher, Revision revision);
 
-    /// <summary>The revisions that a watcher needs next have been compacted. It receives nothing more.</summary>
+    /// <summary>
+    /// Called when the revisions that a watcher needs next have been compacted. The watcher gets no more events.
+    /// </summary>
     void Compacted(Watcher watcher, Revision oldest);
 
     /// <summary>
-    /// A change that a watcher needs could not be read from disk. It receives nothing more, but can resume on another
-    /// member. By default this is reported as if the history up to that revision had been compacted.
+    /// Called when a change could not be read from disk. The watcher gets no more events, but its client can resume on
+    /// another member. By default, the failure is reported as a compaction of the history up to that revision.
     /// </summary>
     void Failed(Watcher watcher, Revision at, Exception cause) => Compacted(watcher, at.Next);
 }

@@ -4,7 +4,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>The bytes of a snapshot file; see docs/format/snapshot.md.</summary>
+/// <summary>Encodes and decodes the snapshot file format; see docs/format/snapshot.md.</summary>
 internal static class SnapshotFormat
 {
     public const string Extension = ".snap";
@@ -28,7 +28,9 @@ internal static class SnapshotFormat
 
     public static string NameOf(EntryId last) => $"{last.Index.Value:x16}-{last.Term.Value:x16}{Extension}";
 
-    /// <summary>Parses the last entry from a snapshot's file name. Returns null for other names.</summary>
+    /// <summary>
+    /// Parses the index and term of a snapshot's last log entry from its file name. Returns null for other names.
+    /// </summary>
     public static EntryId? LastOf(string name)
     {
         if (name.Length != 33 + Extension.Length
@@ -45,7 +47,9 @@ internal static class SnapshotFormat
     /// <summary>The name of a segment file, which holds values for snapshots; see docs/format/segment.md.</summary>
     public static string SegmentNameOf(ulong id) => $"{id:x16}.seg";
 
-    /// <summary>The id in a file name, or null if it is not one of a segment's files.</summary>
+    /// <summary>
+    /// Parses the segment id from a file name. Returns null if the file does not belong to a segment.
+    /// </summary>
     public static ulong? SegmentIdOf(string name) =>
         name.Length > 16
         && ulong.TryParse(name.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, null, out var id)
@@ -66,7 +70,7 @@ internal static class SnapshotFormat
     }
 
     /// <summary>Reads the header of a file; <paramref name="length"/> is where the blocks begin.</summary>
-    /// <exception cref="DamageException">It is not whole or its checksum is wrong.</exception>
+    /// <exception cref="DamageException">The header is incomplete or its checksum is wrong.</exception>
     /// <exception cref="IdentityException">The data belongs to another node or has an unsupported format.</exception>
     public static SnapshotMetadata ReadHeader(IFile file, LogIdentity identity, out int length)
     {

@@ -3,9 +3,10 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// One or more writes of a group's core, merged for the next frame. A record replaces earlier ones at or above its
-/// index, and an install marker discards those that it covers. So a batch is the net result: at most one marker, then
-/// consecutive records. It is reused after <see cref="Clear"/>.
+/// One or more log writes of a Raft group, merged into the next WAL frame. A new record replaces the records at or
+/// above its index. An install marker, which records a snapshot installation, discards the records that the snapshot
+/// covers. A batch therefore holds at most one marker, then consecutive records. It is reused after
+/// <see cref="Clear"/>.
 /// </summary>
 /// <param name="group">The group that the writes belong to.</param>
 public sealed class WalBatch(GroupId group)
@@ -13,7 +14,7 @@ public sealed class WalBatch(GroupId group)
     private readonly List<EntryHeader> _headers = [];
     private readonly List<ReadOnlyMemory<byte>> _records = [];
 
-    /// <summary>The group.</summary>
+    /// <summary>The Raft group that the writes belong to.</summary>
     public GroupId Group => group;
 
     /// <summary>The id of the newest write in the batch.</summary>
@@ -27,16 +28,20 @@ public sealed class WalBatch(GroupId group)
     /// </summary>
     public LogIndex CommitHint { get; set; }
 
-    /// <summary>The marker of an installed snapshot, or null.</summary>
+    /// <summary>The snapshot whose installation this batch records; null if there is none.</summary>
     public SnapshotMetadata? Install { get; private set; }
 
-    /// <summary>Whether entries from earlier frames that follow the marker's snapshot are kept.</summary>
+    /// <summary>
+    /// Whether installing the snapshot keeps the entries after its last index that earlier WAL frames have written.
+    /// </summary>
     public bool KeepSuffix { get; private set; }
 
     /// <summary>The number of records in the batch.</summary>
     public int Count => _headers.Count;
 
-    /// <summary>Bytes of its records. Stop merging writes when it is large enough for one sync.</summary>
+    /// <summary>
+    /// The total size of the records. The caller stops merging writes once this is enough for one fsync.
+    /// </summary>
     public long Bytes { get; private set; }
 
     /// <summary>Whether nothing was added.</summary>
@@ -46,7 +51,9 @@ public sealed class WalBatch(GroupId group)
 
     internal List<ReadOnlyMemory<byte>> Records => _records;
 
-    /// <summary>Starts merging the next write. Add its marker and records afterwards.</summary>
+    /// <summary>
+    /// Starts merging another write into the batch. Call it before adding that write's snapshot or records.
+    /// </summary>
     public void Begin(WriteId id, HardState hardState)
     {
         Invariant.Holds(id > UpTo, "hand-overs are written in order");

@@ -74,7 +74,7 @@ public sealed class SrvStartTests
     [InlineData("a.b.c", 2, "a.b.c a.b.c.x a.b.c.y")]
     [InlineData("a.b.c", 3, "a.b.c.x a.b.c.y a.b.c")]
     [InlineData("a.b.c.", 5, "a.b.c.")]
-    public void Ndots_decides_the_order_of_the_lookups(string name, int dots, string expected) => Assert.Equal(
+    public void Ndots_option_decides_if_search_domains_go_first(string name, int dots, string expected) => Assert.Equal(
         expected.Split(' '), ResolvConf.Parse(["search x y", $"options ndots:{dots}"]).Candidates(name));
 
     [Fact]

@@ -32,8 +32,8 @@ internal sealed class CountingWorker(EtcdClient client, string name) : IDisposab
 
     public void Dispose() => client.Dispose();
 
-    // Returns the round to resume at. This client can take seconds to notice that the member receiving its renewals is
-    // down. The lease may expire meanwhile, and the worker then uses a new one.
+    // Runs rounds under one lease, and returns the next round to run. The lease can expire early, because dotnet-etcd
+    // can take seconds to notice that the member receiving its renewals is down. The caller then uses a new lease.
     private async Task<int> WorkWithLeaseAsync(int round)
     {
         var grant = new LeaseGrantRequest { TTL = LeaseSeconds };
@@ -67,8 +67,9 @@ internal sealed class CountingWorker(EtcdClient client, string name) : IDisposab
         }
     }
 
-    // Each call is retried separately. The client can keep a dead member in its round-robin, so retrying a sequence
-    // of three calls would send the same call to that member forever. The key `done` makes the Txn safe to repeat.
+    // Each call is retried separately. The client rotates through all three members, even a dead one, so retrying three
+    // calls together would send the same call to the dead member every time. The Txn is safe to repeat: it creates the
+    // key `done`, and writes only if that key is absent.
     private async Task<bool> AddOneAsync(long lease, string done)
     {
         var held = await Patiently.AskAsync(() => client.LockAsync("turn", lease));

@@ -45,7 +45,7 @@ public sealed class TourRunTests
     [InlineData("line 1: the block does not end", "```sh", "echo")]
     [InlineData("line 2: the command does not end", "```sh", "echo \\", "```")]
     [InlineData("line 2: the command does not end", "```sh", "cat <<'END'", "x", "```")]
-    public void Page_with_uncheckable_blocks_is_rejected(string words, params string[] lines)
+    public void Page_with_missing_or_malformed_code_blocks_is_rejected(string words, params string[] lines)
     {
         var fault = Assert.Throws<FormatException>(() => TourPage.Parse(lines));
 

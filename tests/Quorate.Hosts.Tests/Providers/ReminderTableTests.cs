@@ -25,7 +25,7 @@ public sealed class ReminderTableTests(ProviderFixture node) : IClassFixture<Pro
     }
 
     [Fact]
-    public async Task Concurrent_upserts_all_succeed_and_only_the_last_ETag_removes()
+    public async Task Concurrent_upserts_all_succeed_and_removing_the_reminder_requires_the_latest_ETag()
     {
         var table = Table();
 
@@ -75,7 +75,7 @@ public sealed class ReminderTableTests(ProviderFixture node) : IClassFixture<Pro
     }
 
     [Fact]
-    public async Task Stored_format_stays_readable_and_an_invalid_value_names_its_key()
+    public async Task Stored_JSON_format_stays_readable_and_the_error_for_an_invalid_value_names_its_key()
     {
         var (table, expected) = (Table("format"), Entry(Grain));
         var prefix = $"orleans/format/reminders/{Grain.GetUniformHashCode():x8}/cart/ada/";

@@ -62,7 +62,7 @@ public sealed class HistoryTests : IDisposable
     [Theory]
     [InlineData(7u, "07000000000000003C000000000000000200000000000000")]
     [InlineData(8u, "07000000000000003C0000000000000002000000000000000100000000000000")]
-    public void Lease_row_includes_its_grant_revision_since_feature_level_8(uint level, string expected)
+    public void Encoded_lease_includes_its_grant_revision_from_feature_level_8_on(uint level, string expected)
     {
         using var store = new StoreDriver();
         store.Apply(new FeatureLevelCommand(level));

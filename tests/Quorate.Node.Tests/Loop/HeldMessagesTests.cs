@@ -7,7 +7,7 @@ public sealed class HeldMessagesTests
     private static readonly NodeId One = new(1);
 
     [Fact]
-    public void Duplicate_responses_are_held_only_once_while_the_disk_is_stalled()
+    public void Identical_responses_that_wait_for_an_fsync_are_queued_only_once()
     {
         var held = new HeldMessages();
         var released = new List<Message>();

@@ -87,7 +87,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Replacing_a_member_never_shrinks_the_quorum()
+    public void Replacing_a_member_never_lowers_the_number_of_voters()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -136,7 +136,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Member_whose_disk_is_lost_is_replaced_by_itself_on_a_new_disk()
+    public void Node_that_lost_its_disk_rejoins_with_a_new_id_by_replacing_its_old_membership()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();

@@ -77,7 +77,7 @@ public sealed class MixedLevelTests
         old.Build = new StateMachineOptions();
         old.Start();
 
-        // The old build's own log records that the upgrade is committed.
+        // The node's own log holds the committed level upgrade, so the old build fails when it replays the log.
         var refused = Assert.Throws<UnknownCommandException>(() => cluster.Tick(50));
 
         Assert.Contains(
@@ -90,7 +90,7 @@ public sealed class MixedLevelTests
     }
 
     [Fact]
-    public void Node_of_an_older_build_is_not_added_and_keeps_its_identity()
+    public void Node_of_an_older_build_stays_unconfigured_and_can_be_added_only_after_an_upgrade()
     {
         using var cluster = Mixed(1, 2, 3);
         cluster.Until(() => cluster.Running.All(node => node.Member.Machine.FeatureLevel == Next.FeatureLevel));
@@ -146,7 +146,7 @@ public sealed class MixedLevelTests
         return cluster;
     }
 
-    // A command of a kind that this level does not have.
+    // Encodes a command whose kind is unknown at this build's feature level.
     private static byte[] OfTheNextLevel()
     {
         var bytes = CommandCodec.ToBytes(new FeatureLevelCommand(1));

@@ -11,7 +11,7 @@ public sealed class BackupRestoreTests
 {
     private static readonly MemberOptions Member = new() { Name = "n1", DataDirectory = "/n1", InitialCluster = [] };
 
-    // The compaction at revision 5 covers the first version of "a", and both the put and the delete of "b".
+    // The compaction at revision 5 discards the first version of "a", and both the put and the delete of "b".
     private static readonly StateImport Backup = new(
         new Revision(7), new Revision(5),
         [Put("a", 2, version: 1), Put("b", 3, version: 1), Delete("b", 4), Put("a", 5, version: 2), Put("a", 6, 3)],

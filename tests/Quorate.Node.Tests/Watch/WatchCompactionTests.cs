@@ -120,7 +120,8 @@ public sealed class WatchCompactionTests : IDisposable
             Assert.Equal(change.Kv.ModRevision.Value - 1, change.Before?.ModRevision.Value));
     }
 
-    // Writes twice: the first write frees the chunks that no view holds, and the second updates the statistics.
+    // Counts the follower's memory chunks that are waiting to be freed. It first writes twice: one write frees the
+    // chunks that no read view holds, and the next updates the statistics.
     private long RetiredChunks()
     {
         for (var i = 0; i < 2; i++)

@@ -4,11 +4,11 @@ using Quorate.Storage;
 
 namespace Quorate.Server.Tests.ColdReads;
 
-/// <summary>What a member knows about its segment files.</summary>
+/// <summary>Tests how a member tracks its damaged segment files.</summary>
 public sealed class SegmentStoreTests
 {
     [Fact]
-    public void Damaged_segment_is_reported_until_it_is_disposed()
+    public void Segment_stays_in_the_list_of_damaged_segments_until_it_is_disposed()
     {
         var identity = new DirectoryIdentity(1, new NodeId(1), 7, "n1");
         using var directory = DataDirectory.Create(

@@ -55,7 +55,7 @@ public sealed class AuthorTests
     [InlineData(null, "127.0.0.3", true, "Address 127.0.0.9")]
     [InlineData(null, "127.0.0.2", false, "Address 127.0.0.9")]
     [InlineData(null, null, false, "System ")]
-    public async Task Only_a_member_can_name_the_address_of_a_forwarded_request(
+    public async Task Forwarded_client_address_is_recorded_as_the_author_only_if_a_member_sent_it(
         string? user, string? sender, bool hasMemberCertificate, string expected)
     {
         using var member = new FakeMember();

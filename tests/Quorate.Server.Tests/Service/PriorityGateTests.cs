@@ -34,7 +34,8 @@ public sealed class PriorityGateTests
         Assert.True(await pause.WaitAsync(Long));
     }
 
-    // Each reading of the clock takes one tick, so a pause lasts one tick.
+    // The fake clock advances one tick whenever it is read. Each pause thus measures one tick, and the number of pauses
+    // equals the time spent paused.
     [Fact]
     public void Background_work_is_paused_at_most_a_tenth_of_the_time_under_constant_urgent_work()
     {

@@ -6,7 +6,9 @@ internal sealed record AbstractBounds(ulong TermMax, int EntriesMax, int WritesM
     /// <summary>Three nodes, two terms, three entries, four messages in flight and two pending disk writes.</summary>
     public static AbstractBounds Full { get; } = new(TermMax: 2, EntriesMax: 3, WritesMax: 2, WithDuplicates: true);
 
-    /// <summary>Adds one configuration change, but allows only one pending write and no duplicate messages.</summary>
+    /// <summary>
+    /// Like <c>Full</c>, but with one configuration change, only one pending disk write and no duplicate messages.
+    /// </summary>
     public static AbstractBounds Changing { get; } = new(TermMax: 2, EntriesMax: 3, WritesMax: 1, WithDuplicates: false)
     {
         Change = AbstractChange.Joint,
@@ -19,12 +21,15 @@ internal sealed record AbstractBounds(ulong TermMax, int EntriesMax, int WritesM
 /// <summary>How the configuration of the abstract cluster may change.</summary>
 internal enum AbstractChange
 {
-    /// <summary>Never.</summary>
+    /// <summary>The configuration never changes.</summary>
     None,
 
-    /// <summary>By joint consensus (thesis 4.3).</summary>
+    /// <summary>The configuration changes by joint consensus (Raft thesis 4.3).</summary>
     Joint,
 
-    /// <summary>In one step. The two majorities need not overlap, so the explorer must find a violation.</summary>
+    /// <summary>
+    /// The configuration changes in one step, which is deliberately unsafe: the old and new majorities need not
+    /// overlap. The explorer is expected to find a safety violation.
+    /// </summary>
     AtOnce,
 }

@@ -59,8 +59,8 @@ internal sealed class ConfigBook
     }
 
     /// <summary>
-    /// The latest configuration in a node's log, up to an index. Trimmed entries are committed, so a truncated entry
-    /// that once had the same index is ignored.
+    /// The latest configuration in a node's log, up to an index. For indexes that have been trimmed from the log, only
+    /// committed entries are considered, since an uncommitted entry there must have been overwritten.
     /// </summary>
     public (LogIndex Index, ClusterConfig Config) At(RaftLog log, TermList committed, LogIndex upTo)
     {

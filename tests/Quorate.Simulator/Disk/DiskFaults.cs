@@ -7,7 +7,10 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
 {
     private readonly HashSet<Exception> _thrown = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>The probability that a sync fails, with Linux's semantics.</summary>
+    /// <summary>
+    /// The probability that an fsync fails. As on Linux, the unsynced writes may then never reach the disk, even if a
+    /// later fsync succeeds.
+    /// </summary>
     public double SyncErrorChance { get; set; }
 
     /// <summary>Chance that a read fails.</summary>
@@ -45,7 +48,10 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
     /// <summary>No log write ends before this virtual time.</summary>
     public long HungUntilUs { get; set; }
 
-    /// <summary>Whether a read may fail now. A read error can amount to permanent data loss.</summary>
+    /// <summary>
+    /// Asked for permission before a read error is injected. Such an error can lose data permanently, which the
+    /// simulator allows on only one node at a time.
+    /// </summary>
     public Func<bool> MayLose { get; set; } = static () => true;
 
     /// <summary>Called before each I/O call on checkpoint files or their directory. It may crash the process.</summary>

@@ -8,7 +8,8 @@ namespace Quorate.Simulator;
 /// <summary>Checks logged timestamps against real time, and each member's history against the model.</summary>
 internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
 {
-    // Pauses and clogged links delay commands and clock reports. A wrong clock is off by days.
+    // How far a timestamp may lag real time. This allows for process pauses and network delays, but still detects a
+    // simulated wrong clock, which is off by days.
     private const long DelayMsMax = 30_000;
     private readonly Dictionary<EntryId, (Command?, CommandHead, RevisionStamp)> _entries = [];
 
@@ -54,7 +55,7 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
 
         if (command is LeaseRevokeCommand expiry && (stamp.IsKnown || Model.State.Current.Stamp.IsKnown))
         {
-            // The timestamp may be missing, because a new leader may not have applied the feature level upgrade yet.
+            // A new leader writes no timestamps until it has applied the feature level upgrade that enables them.
             Require(
                 (stamp.Kind, stamp.Author) == (AuthorKind.Lease, $"{expiry.Id:x16}")
                 || (!stamp.IsKnown && !cluster.Upgrader.IsInForce(cluster.Nodes)),
@@ -145,7 +146,8 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
         var isKept = from >= floor;
         if (state[from].Stamp is { IsKnown: true, UnixMs: var unixMs } && random.Chance(0.5))
         {
-            // The time of a revision is certain to be known only while one of its changes is kept.
+            // Start the diff at a time instead of a revision. Compaction can discard a revision's timestamp along with
+            // its changes, so the lookup is required to succeed only if such a change is still stored.
             unixMs += random.Below(20);
             (from, query) = (state.LastAt(unixMs), query with { From = StorePoint.AtTime(unixMs) });
             var last = keys.Max(key => state.LastChange(key, from));

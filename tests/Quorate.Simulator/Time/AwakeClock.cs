@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Virtual time during which at least one machine ran. If all machines are suspended, only the start of the suspension
-/// counts: as much time as a node's timer reports when it resumes.
+/// A virtual clock that stops while no machine is running. Such a pause adds at most <c>toldAfterSuspendUs</c> to the
+/// clock, which is the elapsed time that a node's timer reports after a suspension.
 /// </summary>
 internal sealed class AwakeClock(EventQueue events, long toldAfterSuspendUs)
 {

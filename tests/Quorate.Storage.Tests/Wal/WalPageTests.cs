@@ -60,7 +60,7 @@ public sealed class WalPageTests
     }
 
     [Fact]
-    public void Recovery_duplicates_the_last_frame_and_either_copy_is_enough()
+    public void Recovery_writes_a_second_copy_of_the_last_frame_and_the_log_survives_damage_to_either()
     {
         foreach (var copy in new[] { 12_288, 16_384 })
         {
@@ -78,7 +78,7 @@ public sealed class WalPageTests
     }
 
     [Fact]
-    public void Log_written_without_page_alignment_uses_the_page_aligned_format_for_new_segments()
+    public void Log_in_the_old_unaligned_format_stays_readable_and_its_new_segments_are_page_aligned()
     {
         var small = new WalHarness(segmentBytes: 16_384);
         for (ulong index = 1; index <= 20; index++)

@@ -4,7 +4,9 @@ using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
-/// <summary>The result of <c>status --check</c>. Its thresholds are those of the alert rules in deploy.</summary>
+/// <summary>
+/// The result of <c>status --check</c>. It uses the same thresholds as deploy/monitoring/alerts.yaml.
+/// </summary>
 internal sealed class HealthReport
 {
     private const double NearlyFull = 0.8;

@@ -27,7 +27,7 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
     private static readonly TableColumn[] CertificateColumns =
         [new("name"), new("flag"), new("expires"), new("subject", 1) { MayBeCut = true }];
 
-    // In a pipe, sentences go to standard error so that standard output stays easy to parse.
+    // When output is redirected, explanatory notes go to standard error so that standard output stays easy to parse.
     private TextWriter Notes => call.Context.OutputIsTerminal ? call.Context.Out : call.Context.Error;
 
     public void Print()

@@ -96,7 +96,7 @@ internal sealed class RestoreOptions
             : $"{at} is not in this snapshot, which holds revisions {first} to {last}");
         var state = backup.ToState(new Revision(at));
 
-        // Leave half of the revision range for future writes.
+        // Limit the revision bump, so that half of the 64-bit revision range remains for future writes.
         var (bump, most) = (parsed.GetValue(_bump), (long.MaxValue / 2) - last);
         if (bump == 0)
         {

@@ -150,8 +150,9 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
         }
     }
 
-    // Prefers the data directory's disk, because in a container /tmp is often read-only or in memory. Windows is an
-    // exception: it may keep the name of a deleted file while it is open, and a new data directory must be empty.
+    // Unless TMPDIR is set, prefers the data directory, because in a container /tmp is often read-only or in memory.
+    // Windows uses the system's temporary directory instead: a deleted file may stay listed while it is open, so the
+    // copy would make a new data directory look non-empty.
     private string FindTemporaryDirectory()
     {
         var near = dataDirectory is null || OperatingSystem.IsWindows() ? null : Path.GetFullPath(dataDirectory);

@@ -4,7 +4,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;
 
-/// <summary><c>begin [LEVEL]</c></summary>
+/// <summary>The shell's <c>begin [LEVEL]</c> command, which opens a transaction.</summary>
 internal sealed class BeginCommand : ReplCommand
 {
     // The default limit of five seconds is too short for typing a transaction.
@@ -44,7 +44,9 @@ internal sealed class BeginCommand : ReplCommand
     /// <inheritdoc/>
     public override string Examples => "begin; get \"seat\"; put \"seat\" \"ada\"; commit\nbegin read-committed";
 
-    /// <summary>The switch that asks for priority.</summary>
+    /// <summary>
+    /// Creates the <c>--priority</c> flag, which briefly blocks other writers of the keys that a transaction reads.
+    /// </summary>
     public static Option<bool> Priority() =>
         KeyArguments.Flag("--priority", "block other writers of the keys it reads for up to 2s");
 

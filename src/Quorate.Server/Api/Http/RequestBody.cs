@@ -78,7 +78,7 @@ internal sealed class RequestBody : IDisposable
             var result = await reader.ReadAsync(cancellationToken);
             if (result.Buffer.Length > bytesMax)
             {
-                // The rest is drained, and thrown away, by the server.
+                // The HTTP server reads and discards the rest of the oversized body.
                 reader.AdvanceTo(result.Buffer.End);
                 return null;
             }

@@ -17,7 +17,8 @@ internal sealed class RouteTable
             Keys("PUT", to.Kv.InQuery(to.Kv.PutAsync)), Keys("DELETE", to.Kv.InQuery(to.Kv.DeleteAsync))]),
         ("range", "/range", to => [Keys("GET", to.Ranges.GetAsync), Keys("DELETE", to.Ranges.DeleteAsync)]),
 
-        // The handler applies the rate limit itself, because only the body shows whether the transaction just deletes.
+        // The rate limit treats delete-only transactions differently. Only the body shows whether a transaction is one,
+        // so the handler applies the limit itself.
         ("txn", "/txn", to => [Keys("POST", to.Txn.PostAsync) with { OverRate = OverRate.Ignore }]),
         ("watch", "/watch", to => [Delayed("GET", to.Watch.GetAsync)]),
         ("history", "/history", to => History(to, keyInPath: false)),
@@ -58,16 +59,17 @@ internal sealed class RouteTable
         ("stepdown", "/leader/step-down", to => [Admin("POST", to.Cluster.Timed(to.Leader.StepDownAsync))]),
         ("election", "/election", to => [Admin("POST", to.Cluster.Timed(to.Leader.ElectAsync))]),
 
-        // The join route of raftdb, hraftd and balsa. Only POST may be opened to other hosts. A web page could forge a
-        // GET undetected, because browsers send no Origin header with it.
+        // The join route, for clients of raftdb, hraftd and balsa. POST can be allowed from other hosts. GET always
+        // needs admin access, because browsers send no Origin header with a GET, so a web page could forge one
+        // undetected.
         ("join", "/join", to => [Admin("GET", to.Join.AnswerAsync), new("POST", Access.Join, to.Join.AnswerAsync)]),
 
-        // balsa's routes.
+        // Compatibility routes for clients of the balsa key/value store.
         ("set", "/set", to => [Keys("GET", to.PlainKv.SetAsync), Keys("POST", to.PlainKv.SetAsync)]),
         ("get", "/get", to => [Keys("GET", to.PlainKv.GetAsync), Keys("POST", to.PlainKv.GetAsync)]),
         ("remove", "/remove", to => [Delayed("GET", to.PlainKv.RemoveAsync), Delayed("POST", to.PlainKv.RemoveAsync)]),
 
-        // EASC's routes.
+        // Compatibility routes that imitate the cluster management API of EASC.
         ("setup", "/setup", to => [new("POST", Access.Setup, to.Cluster.Timed(to.Setup.PostAsync))]),
         ("shutdown", "/shutdown", to => [new("POST", Access.Setup, to.Cluster.Timed(to.Process.ShutdownAsync))]),
         ("kill", "/kill", to => [Admin("POST", to.Cluster.Timed(to.Process.KillAsync))]),

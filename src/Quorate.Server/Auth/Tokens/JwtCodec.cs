@@ -11,7 +11,10 @@ namespace Quorate.Server;
 /// <param name="NotBefore">The claim <c>nbf</c>, which only other issuers set.</param>
 internal sealed record JwtClaims(string User, ulong Revision, double Expires, double NotBefore)
 {
-    /// <summary>The auth revision that this member had when it last caught up with the leader for this token.</summary>
+    /// <summary>
+    /// This member's auth revision after this token last made it catch up with the leader. It keeps a token with a
+    /// higher revision from causing a catch-up on every use.
+    /// </summary>
     public ulong CaughtUpAt { get; set; }
 
     /// <summary>
@@ -21,7 +24,7 @@ internal sealed record JwtClaims(string User, ulong Revision, double Expires, do
     public bool IsAheadOf(ulong revision) => Revision > revision && CaughtUpAt != revision;
 }
 
-/// <summary>Signs and verifies JWTs with etcd's claims. Both take too long for an I/O thread.</summary>
+/// <summary>Signs and verifies JWTs with etcd's claims. Both operations are too slow to run on an I/O thread.</summary>
 internal sealed class JwtCodec(JwtKeys keys)
 {
     private readonly JsonWebTokenHandler _handler = new();
@@ -55,7 +58,7 @@ internal sealed class JwtCodec(JwtKeys keys)
             : null;
     }
 
-    // NaN fails every comparison, so a claim of the wrong type makes the token invalid.
+    // Reads a numeric claim. A non-numeric one yields NaN, which fails every comparison and so invalidates the token.
     private static double NumberOf(JsonWebToken jwt, string claim, double ifMissing) =>
         !jwt.TryGetPayloadValue<object>(claim, out var value) ? ifMissing
         : value is int or long or uint or ulong or double or decimal or float ? ((IConvertible)value).ToDouble(null)

@@ -112,7 +112,8 @@ internal sealed record JwtKeys(string Method, SecurityKey Key, bool CanSign)
         }
     }
 
-    // One file may hold curve parameters, a certificate chain and a key.
+    // Finds the first PEM block of the kind that the option needs: a private key, or else a public key or certificate.
+    // Other blocks are skipped, because one file may hold curve parameters, a certificate chain and a key.
     private static (string Label, string Pem)? FindPem(ReadOnlySpan<char> text, string option)
     {
         while (PemEncoding.TryFind(text, out var fields))

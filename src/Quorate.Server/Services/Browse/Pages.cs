@@ -42,7 +42,10 @@ internal sealed record KeySummary(
         Excerpt.OfKey(kv.Key), Excerpt.OfValue(kv.Value), kv.CreateRevision.Value, kv.ModRevision.Value, kv.Version,
         kv.Lease, isDelete);
 
-    /// <summary>Reads a key that exists in the view. Listings scan without values, and read only those shown.</summary>
+    /// <summary>
+    /// Reads the value of a key, which must exist in the view. A listing scans keys only, then calls this for each key
+    /// that it shows.
+    /// </summary>
     public static KeySummary Read(ReadView view, ReadOnlySpan<byte> key)
     {
         view.TryGet(key, out var kv);
@@ -65,7 +68,8 @@ internal sealed record KeyPage(
 }
 
 /// <summary>
-/// A page of a key's versions, newest first, with the first version's lease if that lease still exists.
+/// A page of a key's versions, newest first. It includes the lease of the page's newest version, if that lease still
+/// exists.
 /// </summary>
 internal sealed record HistoryPage(
     Revision At, Revision CompactRevision, long OldestRevision, IReadOnlyList<KeySummary> Versions, bool More,

@@ -25,18 +25,22 @@ internal sealed class ClusterCalls(
     /// <summary>Why this node cannot serve requests; null if it can, or only needs an election.</summary>
     public Outage? PlightOf(MemberStatus status) => outages.Of(status);
 
-    /// <summary>Adds this node's diagnosis to a failure. All APIs use it.</summary>
+    /// <summary>
+    /// Adds the cause to a failure that is due to a missing leader, a lost quorum or a lack of space. All APIs call
+    /// this method.
+    /// </summary>
     public Failure Explain(Failure refusal) => outages.Explain(refusal);
 
     /// <inheritdoc cref="MemberWaits.NeedsNoElection"/>
     public bool NeedsNoElection => member.NeedsNoElection();
 
     /// <summary>
-    /// Authorizes a membership change. Apply does not check it again, so a follower first catches up with the leader:
-    /// it may not have seen yet that auth is enabled, or that a role has been revoked.
+    /// Authorizes a membership change. A follower first catches up with the leader, in case auth has just been enabled
+    /// or a role revoked. That is necessary because permissions are not checked again when the change is applied.
     /// </summary>
     /// <remarks>
-    /// An address change works without a leader, because members that have all moved need it to elect one.
+    /// An address change is authorized even without a leader: if all members have moved, they cannot elect one until
+    /// their addresses are updated.
     /// </remarks>
     public async ValueTask<Failure?> AuthorizeChangeAsync(Access access, CallOptions options, bool isMove = false)
     {
@@ -108,7 +112,10 @@ internal sealed class ClusterCalls(
         };
     }
 
-    /// <summary>Adds or announces a node. An unconfigured node that adds itself bootstraps a new cluster.</summary>
+    /// <summary>
+    /// Adds a running node, or registers one that has not started yet. An unconfigured node that adds itself bootstraps
+    /// a new cluster.
+    /// </summary>
     /// <returns>The added member; null if the local status does not show it yet.</returns>
     public async ValueTask<Outcome<MemberInfo?>> AddAsync(MemberChange change, bool force, CallOptions options)
     {
@@ -161,8 +168,8 @@ internal sealed class ClusterCalls(
     }
 
     /// <summary>
-    /// Adds a node, or updates the address of a member that has moved. The update is a single step, so the quorum never
-    /// shrinks.
+    /// Adds a node, or updates the address of a member that has moved. A moved member is not removed and added again,
+    /// so the number of voters never drops.
     /// </summary>
     public async ValueTask<Outcome<MemberStatus>> JoinAsync(string name, string peerUrl, CallOptions options)
     {

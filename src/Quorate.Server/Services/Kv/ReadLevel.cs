@@ -6,7 +6,7 @@ internal enum ReadLevel
     /// <summary>Linearizable: sees every write that was acknowledged before the read began.</summary>
     Default,
 
-    /// <summary>An alias for the linearizable level, for clients of the imitated systems.</summary>
+    /// <summary>Linearizable, like <c>Default</c>. It exists for compatibility, such as with raftdb clients.</summary>
     Consistent,
 
     /// <summary>Reads local state immediately, however stale it is, and reports its age.</summary>

@@ -14,8 +14,8 @@ namespace Quorate.Server.Services;
 /// <param name="auth">Authorizes reads.</param>
 /// <param name="attempts">Waits for a leader and retries.</param>
 /// <param name="causes">Explains timeouts.</param>
-/// <param name="monitor">Records how confirmations ended.</param>
-/// <param name="freshness">Records that a confirmation has proved the local state current.</param>
+/// <param name="monitor">Records the outcomes of read index requests.</param>
+/// <param name="freshness">Records that a read index request has proved the local state current.</param>
 /// <param name="values">Reads stored values.</param>
 internal sealed class ReadPipeline(
     IHostedMember member, Authorizer auth, Attempts attempts, TimeoutCauses causes, RequestMonitor monitor,
@@ -23,7 +23,9 @@ internal sealed class ReadPipeline(
 {
     private static readonly ReadOutcome Confirmed = new(Confirmed: true, Refused: null, LogIndex.Zero);
 
-    /// <summary>Runs the last step: reserves memory, and reads values inline or on a disk thread.</summary>
+    /// <summary>
+    /// The component for the last step of a read: it reserves memory, and reads values inline or on a disk thread.
+    /// </summary>
     public ValueReads Values => values;
 
     /// <summary>The error that ends a long read because the node is stopping; null while it is not.</summary>
@@ -39,11 +41,14 @@ internal sealed class ReadPipeline(
         return await ContinueAsync<TRead, T>(read, readIndex, options);
     }
 
-    /// <summary>Runs all steps before the read itself. Dispose the view.</summary>
+    /// <summary>Opens an authorized view at the requested consistency level. The caller must dispose it.</summary>
     public ValueTask<Outcome<ReadView>> OpenAsync(Privilege needed, CallOptions options) =>
         ReadAsync<ViewRead, ReadView>(new(needed), options);
 
-    /// <summary>The first half of <see cref="ReadAsync"/>, and usually its only wait.</summary>
+    /// <summary>
+    /// Requests a read index, unless the read needs none. This is the first half of <see cref="ReadAsync"/>, and
+    /// usually the only part that waits.
+    /// </summary>
     public ValueTask<ReadOutcome> RequestReadIndexAsync(CallOptions options) =>
         options.Level == ReadLevel.Stale || options.IsConfirmed
             ? new(Confirmed)
@@ -70,7 +75,7 @@ internal sealed class ReadPipeline(
             var age = TRead.ReportsAge ? ReadPoint.AgeOf(member, options.Level) : null;
             if (!Open(read.Needed, options.Caller).TryGet(out var view, out error))
             {
-                // A follower catches up with the leader before it denies a permission.
+                // A follower's permissions may be out of date, so it catches up once and checks them again.
                 error = hasCaughtUp ? error : await auth.AuthorizeAsync(options.Caller, read.Needed);
                 hasCaughtUp = true;
             }
@@ -89,7 +94,10 @@ internal sealed class ReadPipeline(
         return error;
     }
 
-    /// <summary>Opens a view of the local state, authorizes the caller against it, and restricts it.</summary>
+    /// <summary>
+    /// Opens a view of the local state, checks the caller's permissions in it, and restricts the view to the keys that
+    /// the caller may read.
+    /// </summary>
     public Outcome<ReadView> Open(in Privilege needed, Caller caller)
     {
         ReadView view;
@@ -113,7 +121,8 @@ internal sealed class ReadPipeline(
         return view;
     }
 
-    // Returns whether the read has to wait for its turn, and disposes the view if so.
+    // Returns whether the read must be queued, and disposes the view if so. A read is queued if it is expensive, or if
+    // it is large and many responses are still unsent.
     private static bool CloseIfQueued<TRead, T>(TRead read, ReadView view, ref CallOptions options)
         where TRead : struct, IRead<T>
     {

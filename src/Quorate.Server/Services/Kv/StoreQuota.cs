@@ -5,9 +5,10 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Rejects writes that would grow the store beyond <c>--quota-backend-bytes</c>. As in etcd, that raises the NOSPACE
-/// alarm, which stops puts at every member until an operator frees space and disarms it. It also rejects writes that
-/// would cost the disk too much: puts while space is short, and compares beyond <see cref="CompareCost"/>.
+/// Rejects writes that would grow the store beyond <c>--quota-backend-bytes</c>. As in etcd, such a write raises the
+/// NOSPACE alarm, which stops puts at every member until an operator frees space and disarms it. This class also
+/// rejects puts while a member is short of space, and transactions that compare more stored data than
+/// <see cref="CompareCost"/> allows.
 /// </summary>
 /// <param name="member">The local member.</param>
 /// <param name="auth">Keeps callers without permission from raising the alarm.</param>
@@ -23,10 +24,14 @@ internal sealed class StoreQuota(
 
     private readonly Lock _gate = new();
 
-    // The bytes that in-flight puts with ignore_value will copy. The limits on queued bytes do not include them.
+    // The bytes of existing values that in-flight puts with ignore_value will copy. They are reserved against the quota
+    // here, because they are not in the requests and so escape the limits on queued bytes.
     private long _reserved;
 
-    /// <summary>Admits a command. Pass the result to <see cref="Release"/> once the proposal has ended.</summary>
+    /// <summary>
+    /// Checks a command against the quota, and returns the number of bytes reserved for it. Pass that number to
+    /// <see cref="Release"/> once the proposal has ended.
+    /// </summary>
     public async ValueTask<Outcome<long>> AdmitAsync(Command command, CallOptions options)
     {
         var (max, requestCost) = (quota ?? long.MaxValue, StoreCost.Of(command));
@@ -43,8 +48,8 @@ internal sealed class StoreQuota(
             {
                 var (size, cost, alarms) = Measure(command);
 
-                // Apply would reject the write too, but only after it has taken space in the WAL. A write with a
-                // request id must still reach apply, because it may be a retry whose result is stored there.
+                // Reject the write now, so that it takes no WAL space before the state machine rejects it. A write with
+                // a request id is exempt: it may be a retry, whose original result the state machine must return.
                 if (alarms.StopsPuts && options.RequestId.IsEmpty && IsShortage(alarms))
                 {
                     return await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) ?? Failures.OfSize;
@@ -57,9 +62,9 @@ internal sealed class StoreQuota(
                         return denial;
                     }
 
-                    // Admit a write that will probably exceed a prefix limit, so that apply rejects it and no alarm is
-                    // raised. If apply accepts it after all, the store exceeds the quota, which concurrent writes can
-                    // also cause. The next put then raises the alarm.
+                    // If the write probably also exceeds a key prefix's limit, let the state machine reject it for
+                    // that, which raises no cluster-wide alarm. If the write succeeds after all, the store overshoots
+                    // the quota, as it can with concurrent writes, and the next put raises the alarm.
                     if (size < max && cost == requestCost && MayExceedPrefixLimit(command))
                     {
                         return 0;
@@ -102,8 +107,8 @@ internal sealed class StoreQuota(
         }
     }
 
-    // Whether a self-clearing NOSPACE alarm is raised. Other alarms are ignored, because an operator disarms them, and
-    // the next put must then succeed even if this member has not applied the disarm yet.
+    // Whether a NOSPACE alarm that clears automatically is raised. Alarms that an operator disarms are ignored: a put
+    // sent right after the disarm must succeed, even if this member has not applied the disarm yet.
     private static bool IsShortage(AlarmTable alarms) =>
         alarms.Alarms.Any(alarm => alarm.Kind == AlarmKind.NoSpace && alarms.ClearsItself(alarm));
 

@@ -37,8 +37,8 @@ internal sealed class MetricsEndpoint(
 
         var text = Encoding.UTF8.GetBytes(await page.PrintAsync(http.RequestAborted));
 
-        // Only HTTP/2 responses are subject to the memory budget. An HTTP/1.1 connection has one response at a time,
-        // and monitoring must work when memory is short.
+        // Only HTTP/2 responses are charged to the memory budget. HTTP/1.1 is exempt so that monitoring works when
+        // memory is short. That is safe, because such a connection holds only one response at a time.
         if (HttpProtocol.IsHttp2(http.Request.Protocol)
             && http.Features.Get<MemoryReservation>() is { } memory && !memory.TryReserve(text.Length))
         {

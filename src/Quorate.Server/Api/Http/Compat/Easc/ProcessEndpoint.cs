@@ -9,7 +9,9 @@ namespace Quorate.Server.Api.Http.Compat;
 /// </summary>
 internal sealed class ProcessEndpoint(ClusterCalls cluster, EndCalls ends, Responder responder, MemberOptions settings)
 {
-    /// <summary>Stops all members, this one last. Members that are already down are reported and skipped.</summary>
+    /// <summary>
+    /// Stops all members, this one last. Members that are already down are skipped, and listed in the response.
+    /// </summary>
     public async Task ShutdownAsync(ClusterRequest request)
     {
         var fields = await JsonFields.ReadAsync(request.Http);
