@@ -10,7 +10,7 @@ internal sealed class Growth(Settings settings, Report report)
 {
     private const int HistoryReads = 1000;
 
-    /// <summary>Measures and prints. Returns false if requests failed.</summary>
+    /// <summary>Runs the benchmark and prints its results. Returns false if any request failed.</summary>
     public async Task<bool> MeasureAsync()
     {
         report.Line($"One node of the form `{settings.Contenders[1].Name}`; 64 outstanding on 8 connections, all keys "

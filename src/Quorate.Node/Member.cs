@@ -208,13 +208,15 @@ public sealed partial class Member : IDisposable
         }
     }
 
-    /// <summary>The conflicts of transactions that this member has seen.</summary>
+    /// <summary>Counts the transaction conflicts that this member has seen, and keeps the most recent ones.</summary>
     public ConflictBook Conflicts => _group.Apply.Conflicts;
 
     /// <summary>Notifies watchers of changes as this member applies them.</summary>
     public WatchHub Watches => _group.Watches;
 
-    /// <summary>A view of the local state as it is now: consistent, maybe stale. Any thread; dispose it.</summary>
+    /// <summary>
+    /// Opens a consistent, possibly stale view of the local state. The caller must dispose it. Thread-safe.
+    /// </summary>
     public ReadView OpenView() => _group.State.OpenView();
 
     /// <summary>The Raft status as of the last tick or role change. Cheap and thread-safe.</summary>
@@ -356,7 +358,7 @@ public sealed partial class Member : IDisposable
         }
     }
 
-    // A member that has just joined does not know the member list yet.
+    // Describes this member's peers. The member list is still empty on a member that has just joined.
     private string WithWhom()
     {
         var members = _group.MembershipState.Roster.Members.Where(static member => !member.IsAnnounced).ToArray();

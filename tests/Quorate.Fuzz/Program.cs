@@ -4,7 +4,7 @@ using Quorate.Fuzz.Http2;
 using Quorate.Fuzz.Peer;
 using SharpFuzz;
 
-// No input of a few kilobytes justifies this much memory.
+// An input fails if processing it allocates more than this, because inputs are only a few kilobytes long.
 const long AllocatedBytesMax = 32 << 20;
 
 // The targets are created on demand: instrumented code crashes if it runs before SharpFuzz has set up its coverage map.

@@ -20,7 +20,7 @@ public sealed class UsageTests
         Assert.Equal(expected, SyscallCounter.Parse(output));
 
     [Fact]
-    public void A_missing_counter_is_not_shown_as_a_number()
+    public void Missing_counter_is_shown_as_not_available()
     {
         var before = new Usage(10, AllocatedBytes: Usage.Total([1, null]), DiskBytes: Usage.Total([1, 2]), 1, 1);
 

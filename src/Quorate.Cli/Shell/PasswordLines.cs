@@ -16,7 +16,9 @@ internal sealed partial class PasswordLines(ReplCommands commands)
     /// <summary>Whether any command on the line, even in a comment, may include a password.</summary>
     public bool MayHoldPassword(string line) => Commands(line.TrimStart().TrimStart('#')).Any(MayHoldPassword);
 
-    /// <summary>Whether the line has a command that sets a password but does not include one.</summary>
+    /// <summary>
+    /// Whether the line has a <c>user add</c> or <c>user passwd</c> command that must ask for the password.
+    /// </summary>
     public static bool AsksForPassword(string line) => Commands(line).Any(words =>
         words is [UserCommand.Name, "add" or "passwd", ..]
         && !words.Any(word => word.Contains(':') || PasswordFlag().IsMatch(word) || word == "--no-password"));
@@ -36,7 +38,8 @@ internal sealed partial class PasswordLines(ReplCommands commands)
                 && (operands.Length > 2 || operands.Any(word => word.Contains(':')));
         }
 
-        // An unknown command may be `usr add a:b`, `login a b` or `etcdctl user add a:b`.
+        // An unknown command may also hold a password if it resembles a user command, as in `usr add a:b`, `login a b`
+        // or `etcdctl user add a:b`.
         return commands.TryFind(words[0]) is null
             && words.SkipLast(1).Any(word => word.All(char.IsLetter) && Suggestion.For(word, AboutUsers) is not null);
     }

@@ -5,10 +5,12 @@ namespace Quorate.Cli.Shell;
 /// <summary>The startup options that control a shell's input and output.</summary>
 internal sealed record ReplSettings
 {
-    /// <summary>Permazen's key/value mode: its prompt, and bytes in hexadecimal.</summary>
+    /// <summary>
+    /// Imitates the key/value mode of Permazen's shell: uses its prompt, and writes bytes in hexadecimal.
+    /// </summary>
     public bool IsKvMode { get; init; }
 
-    /// <summary>How keys and values are written.</summary>
+    /// <summary>The notation for keys and values: text or hexadecimal.</summary>
     public ByteNotation Notation => IsKvMode ? ByteNotation.Hexadecimal : ByteNotation.Text;
 
     /// <summary>Suppresses warnings.</summary>

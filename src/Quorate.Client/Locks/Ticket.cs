@@ -10,8 +10,8 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     // lock.
     private const int ConflictsMax = 3;
 
-    // A response slower than this does not prove that the lock is held: it may be the stored result of a retry, and
-    // describe a key that has been deleted since.
+    // A response that takes longer than this does not prove that the lock is held. The request may have been retried
+    // and received the first attempt's stored result, and the key may have been deleted since that attempt.
     private static readonly TimeSpan ResponseAgeMax = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RecheckDelay = TimeSpan.FromSeconds(1);
 
@@ -45,7 +45,8 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
         {
             cancellationToken.ThrowIfCancellationRequested();
 
-            // The condition does not detect deleted keys. That is safe, because a delete cannot make a free lock taken.
+            // A TryAcquire puts its key only if no key in the queue was written since the lock was seen to be free.
+            // This comparison misses deletes, which is safe, because a free lock stays free after a delete.
             var condition = freeAt is { } revision && conflicts < ConflictsMax
                 ? new Compare.ModRevision(target.Keys, CompareResult.Less, revision + 1)
                 : Compare.Missing(Key);
@@ -135,7 +136,7 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
             }
             catch (QuorateException)
             {
-                // Retry. During an outage, only the lease's expiry decides that the lock is lost.
+                // Retry: an outage alone does not mean that the lock is lost, as long as the lease has not expired.
                 await Task.Delay(isFirst ? TimeSpan.Zero : RecheckDelay, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -190,7 +191,7 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
                 is { First: { } holder }
             && holder.Key != Key)
         {
-            // A callback that blocks must not prevent cancellation.
+            // Run the callback on the thread pool, so that the caller can cancel even if the callback blocks.
             await Task.Run(() => onWaiting(holder), cancellationToken).WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
         }

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// A change to the <see cref="AuthTable"/>. The set is closed. Names and ranges are validated at apply, in etcd's
-/// order, and a failure is reported as an <see cref="ApplyError"/>.
+/// A change to the <see cref="AuthTable"/>. The nested records are the only subtypes. Names and ranges are validated
+/// when the command is applied, in the same order as in etcd. A failure is reported as an <see cref="ApplyError"/>.
 /// </summary>
 /// <remarks>
 /// Below <see cref="AuthTable.FeatureLevel"/>, <see cref="StateMachine.Allows"/> is false for these commands. The

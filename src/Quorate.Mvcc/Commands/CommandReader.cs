@@ -4,9 +4,9 @@ using System.Text;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Reads one command; see docs/format/commands.md. After the first fault everything reads as empty, and
-/// <see cref="Error"/> keeps the first reason. Lengths and counts are checked against the bytes that are there
-/// before anything is allocated.
+/// Decodes one command; see docs/format/commands.md. After the first error, every read returns an empty value, and
+/// <see cref="Error"/> keeps that first error. Lengths and counts are checked against the remaining input before
+/// anything is allocated.
 /// </summary>
 internal partial struct CommandReader(ReadOnlyMemory<byte> source)
 {
@@ -36,10 +36,10 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         return command;
     }
 
-    /// <summary>Reads the body of a member publish that fills the source exactly.</summary>
+    /// <summary>Reads the entire input as the body of a <c>MemberPublishCommand</c>; null if it is malformed.</summary>
     public MemberPublishCommand? ReadMemberPublish() => ReadWhole(CommandFormat.MemberPublish) as MemberPublishCommand;
 
-    /// <summary>Reads the body of a range operation that fills the source exactly; null if it is malformed.</summary>
+    /// <summary>Reads the entire input as the body of a range operation; null if it is malformed.</summary>
     public RangeQuery? ReadWholeRange() => ReadRange() is var query && Error is null && _rest.IsEmpty ? query : null;
 
     private Command ReadBody(byte kind) => kind switch

@@ -6,7 +6,8 @@ internal sealed unsafe partial class KeyIndex
     private const int Half = IndexNode.EntriesMax / 2;
 
     /// <summary>
-    /// Sets a key's leaf value and returns the previous one, or 0. The new record must already contain the key.
+    /// Maps a key to <paramref name="value"/>, which holds the position of the key's new record. That record must
+    /// already contain the key. Returns the previous value, or 0 if the key is new.
     /// </summary>
     public ulong Upsert(ReadOnlySpan<byte> key, ulong value)
     {

@@ -19,7 +19,8 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     // followers.
     private const long MemoryWalBytes = 96 << 20;
 
-    // A spike in writes briefly leaves up to this many bytes waiting for a checkpoint. They must not raise the alarm.
+    // Up to this many unflushed bytes do not count toward the memory alarm. A spike in writes holds them only briefly,
+    // until the next checkpoint.
     private const long BurstBytesMax = 64 << 20;
 
     private const int WarningPercent = 80;
@@ -39,7 +40,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     private long _recordBytes;
     private bool _isHigh;
 
-    // A higher alarm threshold while the tombstones of the last delete cannot be freed; otherwise 0.
+    // The temporarily raised alarm threshold (see ComputeExtendedBytes), or 0 if the usual threshold applies.
     private long _extendedBytes;
     private volatile StoreMemory? _status;
 
@@ -106,8 +107,8 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
 
     private static long Relief(long threshold) => threshold / 100 * ReliefPercent;
 
-    // Estimates how much memory a checkpoint will free. It frees unflushed values but not their keys, and the ratio of
-    // the two is assumed to be the same as in the whole store.
+    // Estimates how much memory a checkpoint will free. A checkpoint frees unflushed values but not their keys. The
+    // estimate assumes that values make up the same share of the unflushed bytes as of the whole store.
     private static long EstimateFlushableBytes(StateMachineStats store)
     {
         var (unflushed, rest) = (store.UnflushedBytes, store.NativeBytes - store.UnflushedBytes);
@@ -123,8 +124,9 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         return Math.Max(limit / 6, (limit - reserved) / 2);
     }
 
-    // Raises the alarm threshold slightly if only the last delete's tombstones keep the alarm on, so that a put can
-    // succeed. A compaction cannot free tombstones in the newest revision, so another write must come first.
+    // Returns a raised alarm threshold if only the last delete's tombstones keep the alarm on. Compaction cannot free
+    // tombstones in the newest revision, so another write must come first, but the alarm blocks puts. A threshold just
+    // above the current usage lets a put through.
     private long ComputeExtendedBytes(StateMachineStats store, bool isCompacted, long usual)
     {
         var extended = _usedBytes + usual - Relief(usual);

@@ -5,20 +5,20 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Reserves enough disk space for a checkpoint, without which deletes and compactions cannot free any; see
-/// docs/adr/0041-full-disks.md. The space is held in a ballast file. This class belongs to the background loop, and
-/// does nothing if the disk cannot be measured.
+/// Reserves enough disk space for a checkpoint, because deletes and compactions free space only through one; see
+/// docs/adr/0041-full-disks.md. A placeholder file, the ballast, occupies that space until it is needed. This class is
+/// owned by the background loop, and does nothing if the disk cannot be measured.
 /// </summary>
 /// <param name="context">The group's settings and clock.</param>
 /// <param name="state">The state in use.</param>
 /// <param name="store">Its checkpoints.</param>
 /// <param name="wal">The WAL, whose growth this limits.</param>
 /// <param name="measure">Measures the disk; null if there is none.</param>
-/// <param name="logger">Logs each crossing of the reserve.</param>
+/// <param name="logger">Logs when free space falls below the reserve, and when it recovers.</param>
 internal sealed class DiskSpace(
     GroupContext context, StateInUse state, CheckpointStore store, Wal wal, Func<DiskRoom?>? measure, ILogger logger)
 {
-    // Apply waits when this many segments' worth of values is unflushed.
+    // The apply loop pauses when the unflushed values would fill this many segments.
     private const int UnflushedSegmentsMax = 4;
 
     // A disk shortage ends only when free space exceeds the reserve by a quarter, to avoid flapping.
@@ -54,12 +54,12 @@ internal sealed class DiskSpace(
     public bool IsShort => _isShort;
 
     /// <summary>
-    /// Whether the reserved disk space is free now, ignoring unflushed values. It is meant for a member that will not
-    /// flush them. Thread-safe.
+    /// Whether the disk's free space is at least the reserve. Unlike <c>IsShort</c>, this does not subtract unflushed
+    /// values, so it suits a member that will never flush them. Thread-safe.
     /// </summary>
     public bool HasReserve => _hasReserve;
 
-    /// <summary>The last measurement; null if there is none. Any thread.</summary>
+    /// <summary>The last disk measurement; null if there is none. Thread-safe.</summary>
     public DiskUsage? Usage => _usage;
 
     /// <summary>How aggressively the member should free disk space.</summary>
@@ -68,13 +68,18 @@ internal sealed class DiskSpace(
     /// <summary>The free space, including the space that the ballast file reserves.</summary>
     public long AvailableBytes { get; private set; }
 
-    /// <summary>About how much a checkpoint may rewrite. It is always enough to merge two small segments.</summary>
+    /// <summary>
+    /// Roughly how many bytes a checkpoint may rewrite, given the free space. The limit always allows two small
+    /// segments to be merged.
+    /// </summary>
     public long RewriteBytesMax => Math.Max(_segmentBytes / 4, _headroomBytes - _segmentBytes);
 
     private long Now => context.Clock.Now;
 
     /// <summary>Measures the disk periodically, and more often while the WAL grows.</summary>
-    /// <param name="isReceiving">Whether a snapshot is arriving, whose space the ballast must not take.</param>
+    /// <param name="isReceiving">
+    /// Whether a snapshot is being received. If so, the ballast file is not resized, to leave space for the snapshot.
+    /// </param>
     public void MeasureIfDue(bool isReceiving)
     {
         _resizeTick = isReceiving ? Now + _options.ElectionTicks : _resizeTick;
@@ -108,14 +113,17 @@ internal sealed class DiskSpace(
         return isDue;
     }
 
-    /// <summary>A checkpoint has begun.</summary>
+    /// <summary>Called when a checkpoint starts.</summary>
     public void OnCheckpointBegun() => _isCheckpointing = true;
 
-    /// <summary>A checkpoint has succeeded, or has failed for another reason than space.</summary>
+    /// <summary>Called when a checkpoint succeeds, or fails for a reason other than a full disk.</summary>
     public void OnCheckpointEnded() =>
         (_isCheckpointing, _isExhausted, _measured, _resizeTick) = (false, false, null, 0);
 
-    /// <summary>A checkpoint did not fit. Returns whether the ballast was released for another attempt.</summary>
+    /// <summary>
+    /// Called when a checkpoint runs out of disk space. Returns true if the ballast file's space was released, so that
+    /// the checkpoint can be retried.
+    /// </summary>
     public bool OnCheckpointOutOfSpace()
     {
         _isCheckpointing = measure is not null && ReleaseBallast();
@@ -124,7 +132,10 @@ internal sealed class DiskSpace(
         return _isCheckpointing;
     }
 
-    /// <summary>A snapshot of this size is about to arrive. Releases the ballast if that may make it fit.</summary>
+    /// <summary>
+    /// Called before a snapshot of this size is received. Releases the ballast file's space if that may make the
+    /// snapshot fit.
+    /// </summary>
     public void OnSnapshotOffered(long bytes)
     {
         if (measure?.Invoke() is { FreeBytes: var free } && free / 2 < bytes && bytes <= free + _ballast.Measure())
@@ -184,7 +195,7 @@ internal sealed class DiskSpace(
         return needed < _segmentBytes / 4 ? 0 : Math.Min(needed, disk.TotalBytes / BallastShareMax);
     }
 
-    // Returns the new size. Small differences are ignored, because the file is replaced as a whole.
+    // Resizes the ballast file and returns its size. Small changes are skipped, because resizing replaces the file.
     private long ResizeBallast(long current, long target, long spare)
     {
         var wanted = Math.Min(target, current + Math.Max(0, spare));

@@ -42,7 +42,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     private long _uncompactedBytes;
     private bool _compacting;
 
-    // The rest of a batch whose next entry needs a damaged value. It is applied before any queued batch.
+    // The unapplied part of a batch that stopped because an entry must read a damaged value. It is retried before any
+    // queued batch.
     private ApplyBatch? _stalled;
     private long _logStallTick;
     private volatile bool _isRetryDue;
@@ -62,10 +63,10 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         snapshots.CheckpointEnded = () => Signal?.Invoke();
     }
 
-    /// <summary>Called when work has come to an idle loop.</summary>
+    /// <summary>Called to wake the loop when work arrives while it is idle.</summary>
     public Action? Signal { get; set; }
 
-    /// <summary>Notified of what each batch does to leases.</summary>
+    /// <summary>Receives the lease changes of each applied batch.</summary>
     public required GroupLeases Leases { get; init; }
 
     /// <summary>Statistics of the transaction conflicts that occurred during apply.</summary>
@@ -314,7 +315,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         _compacting = _state.Machine.CanCompact();
         _uncompactedBytes = _compacting ? _uncompactedBytes : 0;
 
-        // Record the times before completing the waiters, which look up their entries in the timeline.
+        // Record the batch's timings first, because a completed waiter looks up the timings of its entry.
         var times = new ApplyTimes(range, batch.QueuedAt, began, _context.Metrics.Now);
         _context.Facts.Applied(records, times, _context.Options.SlowApply);
 
@@ -381,7 +382,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     private static ReadOnlyMemory<byte> PayloadOf(ReadOnlyMemory<byte> record) =>
         record[EntryRecord.PayloadOffset..^(EntryRecord.Overhead - EntryRecord.PayloadOffset)];
 
-    // Returns null if these or earlier entries are gone from the log. A snapshot that covers them will follow.
+    // Returns the batch's records, or null if the batch must be skipped: its entries are gone from the log, or an
+    // earlier batch was skipped. A snapshot that covers the skipped entries will follow.
     private List<ReadOnlyMemory<byte>>? FindRecords(ApplyBatch batch)
     {
         if (_passedOver != LogIndex.Zero)
@@ -490,7 +492,8 @@ internal sealed class ApplyBatch
     public EntryRange Range { get; set; }
 
     /// <summary>
-    /// The batch's sequence number. Arena chunks are not reused until the batches that use them are applied.
+    /// The batch's sequence number, which is reported once the batch is applied. Until then, <c>LogArena</c> does not
+    /// reuse the memory that holds the batch's records.
     /// </summary>
     public ulong Number { get; set; }
 

@@ -101,7 +101,7 @@ internal sealed class RequestRouter
     }
 
     /// <summary>
-    /// Records the log positions of our forwarded proposals among the entries received from the leader.
+    /// Finds the proposals that this member forwarded among the leader's entries, and records their log positions.
     /// </summary>
     public void Placed(IReadOnlyList<EntryHeader> entries, in StepOutcome taken)
     {
@@ -146,7 +146,8 @@ internal sealed class RequestRouter
     }
 
     /// <summary>
-    /// Gives up on pending requests once this member is removed, because it will never learn their outcomes.
+    /// Called at the end of a node loop iteration. If this member has been removed, fails the pending requests, because
+    /// the member will never learn their outcomes.
     /// </summary>
     public void EndTurn()
     {
@@ -220,8 +221,8 @@ internal sealed class RequestRouter
             return RefusalReason.NoSpace;
         }
 
-        // Only the proposing member checks the feature level. That is enough, because the level never falls and the
-        // entry that raised it precedes this one.
+        // Only the proposing member checks that the cluster's feature level allows the command. That is enough: the
+        // level never decreases, and every member applies the entry that raised it before this command.
         if (!_store.Allows(proposal.Command.Span))
         {
             return RefusalReason.FeatureLevel;
@@ -242,7 +243,7 @@ internal sealed class RequestRouter
         var forward = new Message.ForwardedProposals(_context.Self, leader, _core.Term, _headers.ToArray());
         if (!_link.SendForward(forward, _payloads))
         {
-            // Nothing was written to the socket, so the proposals are certainly not done.
+            // Nothing was sent, so the proposals can never commit and it is safe to report them as rejected.
             RefuseAll(_link.IsUp(leader) ? RefusalReason.Overloaded : _membership.Explain(RefusalReason.NoLeader));
             return;
         }

@@ -3,9 +3,10 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// During bootstrap, keeps a voter out of elections until it has contacted every other initial voter and persisted its
-/// directory id. Otherwise a voter that lost its disk before the last one ever started could help to elect a leader
-/// with an empty log. The barrier lifts permanently once all voters (optionally, a majority) are contacted.
+/// During bootstrap, keeps a voter out of elections until it has contacted all other initial voters and persisted their
+/// directory ids. Otherwise a voter that has lost its disk and a voter that starts for the first time could together
+/// elect a leader with an empty log. The barrier lifts permanently once all voters (optionally, a majority) have been
+/// contacted.
 /// </summary>
 internal sealed class BootstrapBarrier
 {
@@ -23,7 +24,7 @@ internal sealed class BootstrapBarrier
         Publish();
     }
 
-    /// <summary>Creates the barrier for the voters of the first configuration that were not seen yet.</summary>
+    /// <summary>Creates a barrier that waits for the initial voters that this node has not contacted yet.</summary>
     public static BootstrapBarrier Of(GroupContext context, ClusterConfig config, RecoveredGroup start, PeerNotes notes)
     {
         var missing = start.IsFirstStart && config.IsVoter(context.Self)

@@ -4,9 +4,9 @@ using System.Runtime.InteropServices;
 namespace Quorate.Node;
 
 /// <summary>
-/// Completes waiters on the thread pool, with at most one work item per core for each batch, so that apply can continue
-/// and each response does not cost a thread wake-up. A few waiters with short continuations run inline instead, at the
-/// end of the current <see cref="Burst"/>.
+/// Completes waiters on the thread pool, so that the apply loop can continue. Each batch uses at most one work item per
+/// core, to avoid a thread wake-up per response. A few waiters with short continuations run inline instead, at the end
+/// of the current <see cref="Burst"/> (the work for one socket read or fsync).
 /// </summary>
 public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
 {

@@ -46,7 +46,8 @@ internal static class HandshakeValidator
     }
 
     /// <summary>
-    /// Checks a connecting process while a link to another process of the same member still appears to be up.
+    /// Checks a new connection from a member that still appears to be connected through a different process. Either the
+    /// member has restarted, or two processes are running on copies of its data directory.
     /// </summary>
     public static HandshakeRejection? CheckSuccession(
         PeerHello own, PeerHello other, PeerLink.Succession succession) => succession switch
@@ -80,7 +81,8 @@ internal static class HandshakeValidator
 
         if (isForUs && CheckLevel(own, other) is { } older)
         {
-            // Reject the invitation, or the node would give up its identity for a cluster whose log it cannot read.
+            // Reject the invitation to join, because this node does not support the cluster's feature level. It would
+            // otherwise give up its identity for a cluster whose log it cannot read.
             return older;
         }
 
@@ -100,8 +102,8 @@ internal static class HandshakeValidator
                 + "new member"),
             NodeState.Unconfigured => Refuse(RefusedBecause.Unconfigured, $"{own} is not a member of a cluster"),
 
-            // Members dial a new node as soon as the change that adds it is in their log. They send an invitation only
-            // after that change is committed.
+            // This node is being added, but must not join yet. Members dial it as soon as the membership change is in
+            // their log, but mark their Hello as an invitation to join only after the change commits.
             NodeState.Alone or NodeState.Starting or NodeState.FirstStart
                 when !other.IsInvitation && other.ExpectedDirectory == own.DirectoryId =>
                 Refuse(RefusedBecause.Unconfigured, $"the change that adds {own} is not committed yet"),

@@ -38,7 +38,7 @@ internal sealed class SnapshotInstaller : IDisposable
         ? (_pieces!.Current, _stored.Whole!.ContentLength)
         : (_checkpoint.LoadedBytes, _checkpoint.TotalBytes);
 
-    /// <summary>Loads the next part; true when there is none left.</summary>
+    /// <summary>Loads the next part of the snapshot. Returns true when nothing is left to load.</summary>
     /// <exception cref="Storage.DamageException">A file is damaged.</exception>
     /// <exception cref="StateFormatException">It is intact, but from a later version.</exception>
     public bool Step() => !(_checkpoint?.Step() ?? _pieces!.MoveNext());

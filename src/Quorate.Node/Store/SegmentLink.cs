@@ -9,11 +9,14 @@ internal sealed record SegmentLink(IFile File, LinkMap Map)
 
     public static string MapPathOf(string segment) => Path.ChangeExtension(segment, SnapshotFormat.MapExtension);
 
-    /// <summary>Whether the segment at this path has a linked file, or had one that is now missing.</summary>
+    /// <summary>
+    /// Whether the segment at this path stores values in a hard-linked WAL file. Also true if only one of that file and
+    /// its map file remains.
+    /// </summary>
     public static bool Exists(IFileSystem files, string segment) =>
         files.FileExists(MapPathOf(segment)) || files.FileExists(ValuesPathOf(segment));
 
-    /// <summary>Decodes a map file. An unreadable copy is an error only if the other copy is unusable too.</summary>
+    /// <summary>Decodes a map file, which holds two copies of the map. Fails only if neither copy is usable.</summary>
     public static LinkMap ReadMap(IFile file, ulong id)
     {
         const int bytesMax = 16 << 20;

@@ -3,9 +3,9 @@ using Quorate.Mvcc;
 namespace Quorate.Node;
 
 /// <summary>
-/// Reads the values of watch events from disk, so that the watch delivery loop never has to. Watchers take turns of a
-/// few reads each, oldest batch first, so a short read does not wait for a long one. Any number of threads may call
-/// <see cref="Pump"/>.
+/// Reads the values of watch events from disk, so that the watch delivery loop never has to. Watchers are served
+/// round-robin, a few events at a time, so that one watcher's large batch does not hold up the others. Each watcher's
+/// oldest batch is loaded first. Any number of threads may call <see cref="Pump"/>.
 /// </summary>
 /// <param name="loaded">Called on the reading thread with each batch that is complete or has failed.</param>
 internal sealed class BatchLoader(Action<PendingBatch> loaded)

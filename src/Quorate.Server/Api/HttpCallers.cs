@@ -13,17 +13,19 @@ internal static class HttpCallers
     {
         var headers = http.Request.Headers;
 
-        // A host application's unix socket has no remote address.
+        // The remote address is null if the request arrived on a Unix socket of an application that embeds the node.
         return Credentials.Of(
             http.Connection.RemoteIpAddress ?? System.Net.IPAddress.None,
             http.Features.Get<VerifiedCertificate>(),
             token ?? headers.Authorization, headers[Credentials.ForwardedHeader]);
     }
 
-    /// <summary>The caller that the API has admitted.</summary>
+    /// <summary>Returns the caller that was attached to the request on admission. Throws if there is none.</summary>
     public static Caller CallerOf(HttpContext http) => http.Features.GetRequiredFeature<Caller>();
 
-    /// <summary>Adds to <see cref="RequestUsage.BodyBytes"/>, if the request has a caller.</summary>
+    /// <summary>
+    /// Adds to the caller's <see cref="RequestUsage.BodyBytes"/>. Does nothing if no caller is attached to the request.
+    /// </summary>
     public static void CountBody(HttpContext http, int bytes)
     {
         if (http.Features.Get<Caller>() is { } caller)

@@ -9,7 +9,7 @@ internal sealed class MemoryBudget(long limit)
     /// <summary>The smallest budget: it fits a few requests of the default maximum size.</summary>
     public const long MinBytes = 32 << 20;
 
-    // Waiters are polled, so that releasing memory costs one atomic addition.
+    // Waiters are polled instead of notified, so that releasing memory costs only one atomic addition.
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     // The default budget is a quarter of the heap limit. The rest is for the store, the log, peers, and garbage that
@@ -38,7 +38,9 @@ internal sealed class MemoryBudget(long limit)
     /// <summary>The most that one request or response can be charged.</summary>
     public long DataLimit => CeilingOf(MemoryUse.Data);
 
-    /// <summary>Whether streams should keep their queues short.</summary>
+    /// <summary>
+    /// Whether at least half of the budget is in use, in which case streams should keep their queues short.
+    /// </summary>
     public bool IsTight => Used >= limit / 2;
 
     /// <summary>A budget of the given size; for null, the default one that all nodes of this process share.</summary>

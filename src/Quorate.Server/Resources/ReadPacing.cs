@@ -7,8 +7,8 @@ internal static class ReadPacing
     public static PriorityGate Renewals { get; } = new(TimeProvider.System, TimeSpan.FromMilliseconds(2));
 
     /// <summary>
-    /// Lets other threads use the core; a read calls it after each 32 KiB. A renewal wakes several threads in turn, and
-    /// on a busy machine each would otherwise wait for the end of a read's time slice.
+    /// Yields the CPU to other threads; a read calls this after every 32 KiB. A lease renewal passes through several
+    /// threads, and on a busy machine each of them would otherwise wait until a read's time slice ends.
     /// </summary>
     public static void Yield()
     {

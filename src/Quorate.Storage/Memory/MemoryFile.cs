@@ -120,7 +120,7 @@ internal sealed class MemoryFile(string path) : IFile, IResidentFile
     private Span<byte> StoredFrom(int chunk, int inChunk) =>
         _chunks[chunk].AsSpan(Math.Min(inChunk, _chunks[chunk].Length));
 
-    // What is cut off reads as zeros if the file grows again, as on a real disk.
+    // Truncated bytes read as zeros if the file grows again, as on a real disk.
     private void Resize(long length)
     {
         var chunks = (int)((length + ChunkBytes - 1) / ChunkBytes);

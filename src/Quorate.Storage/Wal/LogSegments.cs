@@ -102,9 +102,10 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     }
 
     /// <summary>
-    /// Removes and returns the oldest segment if it and <paramref name="spares"/> more are trimmed, it has no readers,
-    /// and it has the requested length (0 for any). Otherwise returns null. No spares are kept while a segment is
-    /// damaged, because the next startup reads every segment, or while one must be erased.
+    /// Removes and returns the oldest segment, or returns null if it must stay. The segment must have no readers and
+    /// the requested length (0 for any). It and the next <paramref name="spares"/> segments, which are kept for reuse,
+    /// must no longer be needed by any group. No spares are kept while a segment must be erased. None are kept while a
+    /// segment is damaged either, because the next startup reads every segment.
     /// </summary>
     public WalSegment? DetachOldest(int spares, int length)
     {
@@ -112,7 +113,7 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         {
             spares = IsErasing || segments.Exists(static segment => segment.IsDamaged) ? 0 : spares;
 
-            // A linked segment cannot be recycled, so it is useless as a spare.
+            // A segment that a checkpoint has hard-linked must not be overwritten, so it is useless as a spare.
             spares = segments.Exists(static segment => segment.MayBeLinked) ? 0 : spares;
             if (segments.Count <= spares || segments[spares].Id >= OldestNeeded())
             {

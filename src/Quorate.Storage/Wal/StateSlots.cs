@@ -53,10 +53,13 @@ internal sealed class StateSlots : IDisposable
         Newest = newest;
     }
 
-    /// <summary>The newest slot when the file was opened.</summary>
+    /// <summary>The content of the newest valid slot at the time the file was opened.</summary>
     public SlotState Newest { get; }
 
-    /// <summary>Whether both slots were intact, so that no newer slot can have been lost.</summary>
+    /// <summary>
+    /// Whether both slots were valid when the file was opened. If not, the invalid one may have held a newer state than
+    /// <c>Newest</c>.
+    /// </summary>
     public bool AreWhole { get; private init; }
 
     /// <summary>Whether one of the two blocks contains something other than a valid slot.</summary>
@@ -85,11 +88,12 @@ internal sealed class StateSlots : IDisposable
             throw new DamageException(path, 0, "neither of the two slots is valid");
         }
 
-        // A crash can tear only one of the two slots, because they are never written at the same time.
+        // Use the newest valid slot. A crash leaves at least one valid, because the two are never written together.
         var firstIsNewer = first && (!second || firstSequence > secondSequence);
         var sequence = firstIsNewer ? firstSequence : secondSequence;
 
-        // The newer slot may be only in the page cache, so the next write must not overwrite the older, durable one.
+        // If both slots are valid, skip a sequence number so that the next write replaces the newer slot. That slot may
+        // be only in the page cache, which would make the older one the only durable copy.
         return new StateSlots(
             files.Open(path, writable: true),
             crcStart,

@@ -3,7 +3,9 @@ using Quorate.Cli.Ctl.Keys;
 
 namespace Quorate.Cli.Tests.Keys;
 
-/// <summary>Lines of <c>txn</c> and <c>watch -i</c>, and the bytes in their words.</summary>
+/// <summary>
+/// Tests how input lines of <c>txn</c> and <c>watch -i</c> are split into words and converted to bytes.
+/// </summary>
 public sealed class LineWordsTests
 {
     [Theory]
@@ -20,7 +22,7 @@ public sealed class LineWordsTests
     [InlineData("put \"no end")]
     [InlineData("put 'no end")]
     [InlineData("put \"\\q\"")]
-    public void Unclosed_quote_is_reported(string line)
+    public void Unclosed_quote_fails_with_an_error_that_shows_the_text(string line)
     {
         var fault = Assert.Throws<CommandException>(() => LineWords.Split(line));
 

@@ -4,7 +4,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Tests.Processes;
 
-/// <summary>Every flag style, with real processes.</summary>
+/// <summary>Starts real server processes with each supported style of command-line flags.</summary>
 [UnsupportedOSPlatform("windows")]
 [Trait("Tier", "System")]
 public sealed class StartLineProcessTests : IDisposable
@@ -122,7 +122,7 @@ public sealed class StartLineProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task In_memory_node_writes_no_files_and_logs_that()
+    public async Task In_memory_node_writes_no_files_and_logs_a_warning()
     {
         var (client, peer) = Pair();
         var data = Path.Combine(_directory, "never");

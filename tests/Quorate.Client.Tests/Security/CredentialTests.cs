@@ -105,7 +105,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task Concurrent_writes_share_each_login_and_are_applied_once()
+    public async Task Concurrent_writes_that_need_a_token_share_one_login_and_are_each_applied_once()
     {
         Assert.Equal(0, _calls.Logins);
 
@@ -248,7 +248,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
         await using var watch = await WatchAsync(client, "k");
         await AssertFailsAsync(QuorateErrorReason.AuthNotEnabled, () => client.Auth.AuthenticateAsync("root", "x"));
 
-        // A leader change on a slow machine would leave the outcome of a write unknown.
+        // Retry each write, because a leader change on a slow machine can make it fail with an unknown outcome.
         await EnsureAsync(() => client.Auth.AddUserAsync("root", Password));
         await EnsureAsync(() => client.Auth.AddRoleAsync("root"));
         await EnsureAsync(() => client.Auth.GrantRoleAsync("root", "root"));

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Quorate.EndToEnd.Tests.Tours;
 
-/// <summary>Converts a page to a bash script that reports its current line on descriptor 3.</summary>
+/// <summary>
+/// Converts a documentation page to a bash script, which writes its position in the page to file descriptor 3.
+/// </summary>
 internal static class TourScript
 {
     /// <summary>The marker reported after the last command.</summary>

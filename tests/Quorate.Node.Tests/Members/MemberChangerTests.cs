@@ -41,7 +41,7 @@ public sealed class MemberChangerTests
 
     [Theory]
     [MemberData(nameof(Newcomers))]
-    public void Ineligible_node_is_rejected(string kind, ChangeRefusal why, string words)
+    public void Adding_a_node_in_a_state_that_cannot_join_is_rejected(string kind, ChangeRefusal why, string words)
     {
         var found = kind switch
         {
@@ -98,7 +98,7 @@ public sealed class MemberChangerTests
     {
         var found = Found(NodeState.Member, Cluster, member: 2, directory: 200);
 
-        // The probe does not show which of the two URLs responded.
+        // The second URL belongs to member 3. Member 2 responded to the probe, but possibly only at the first URL.
         var both = new MemberChange.Update(new NodeId(2), ["http://127.0.0.1:4", "http://127.0.0.1:3"]);
         Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(both, found, NewId).Refused);
 
@@ -121,7 +121,7 @@ public sealed class MemberChangerTests
 
     // A machine that was wiped comes back at its address, under its name or a new one.
     [Fact]
-    public void Node_that_conflicts_with_a_member_is_rejected_with_the_replace_command()
+    public void Error_for_a_node_that_conflicts_with_a_member_suggests_member_replace()
     {
         const string Url = "http://127.0.0.1:3";
         var byName = Changer().Plan(new MemberChange.Add("n3", [Url], false), Found(), NewId);
@@ -135,7 +135,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Member_that_is_bootstrapping_again_can_replace_itself()
+    public void Node_that_bootstraps_again_with_its_old_member_id_can_replace_that_member()
     {
         var found = Found(NodeState.FirstStart, Cluster, member: 3);
         var replace = new MemberChange.Replace(new NodeId(3), "", ["http://127.0.0.1:3"]);
@@ -155,7 +155,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Replace_request_applies_its_settings_to_the_unstarted_member_at_that_url()
+    public void Replace_request_reuses_an_unstarted_member_at_the_same_url_as_the_replacement()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
         var replace = new MemberChange.Replace(new NodeId(3), "heir", [Url4]);
@@ -168,7 +168,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Member_added_before_it_starts_is_in_no_quorum_until_it_responds()
+    public void Unstarted_member_becomes_a_learner_only_once_it_responds()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
 
@@ -279,7 +279,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Promoting_a_voter_and_removing_the_last_voter_are_rejected()
+    public void Promoting_an_existing_voter_or_removing_the_last_voter_is_rejected()
     {
         var promote = Changer().Plan(new MemberChange.Promote(new NodeId(3)), null, default);
         Assert.Equal(ChangeRefusal.NotALearner, promote.Refused);
@@ -291,7 +291,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Removed_id_is_reported_as_removed()
+    public void Removing_a_member_twice_fails_with_an_already_removed_error()
     {
         var removed = Changer().Plan(new MemberChange.Remove(new NodeId(3)), null, default).Target!;
 
@@ -337,7 +337,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Outgoing_voter_keeps_its_address_until_it_has_left()
+    public void Removed_voter_keeps_its_peer_urls_until_the_joint_configuration_ends()
     {
         var removed = Changer().Plan(new MemberChange.Remove(new NodeId(3)), null, default).Target!;
         var joint = new ClusterConfig(

@@ -63,7 +63,7 @@ public sealed class PeerHubRejectionTests
     }
 
     [Fact]
-    public void Directory_id_from_the_first_contact_is_remembered()
+    public void Member_that_returns_with_a_different_directory_id_is_rejected()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2);
@@ -107,7 +107,7 @@ public sealed class PeerHubRejectionTests
     }
 
     [Fact]
-    public void Timing_mismatch_is_logged_once()
+    public void Peer_with_different_timing_settings_is_accepted_and_logged_once()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, static options => Stranger(options, "timing"));
@@ -187,7 +187,7 @@ public sealed class PeerHubRejectionTests
     }
 
     [Fact]
-    public void Arbitrary_bytes_either_close_the_connection_or_wait_for_more()
+    public void Random_bytes_never_establish_a_peer_connection()
     {
         var random = new TestRandom(99);
         var one = new HubMember(_network, 1);
@@ -227,7 +227,7 @@ public sealed class PeerHubRejectionTests
     }
 
     [Fact]
-    public void Stalled_connections_do_not_keep_a_member_out()
+    public void Stalled_handshakes_do_not_prevent_a_member_from_connecting()
     {
         var (one, two) = (new HubMember(_network, 1), new HubMember(_network, 2));
         var stalled = Enumerable.Range(0, 64).Select(_ => Call(one)).ToList();
@@ -279,7 +279,7 @@ internal sealed class Stranger : IPeerConnectionHandler
 
     public void Connected(IPeerConnection connection) => _connection = connection;
 
-    /// <summary>The bytes that it has received.</summary>
+    /// <summary>The bytes that this client has received, as text.</summary>
     public string Text { get; private set; } = "";
 
     public int Received(ReadOnlySpan<byte> bytes)

@@ -8,7 +8,7 @@ public sealed class ValueMessageTests
     internal static byte[] Response => Frame(PeerFrameKind.ValueResponse, lengths: [3, 500], [1, .. "abc"u8, 2]);
 
     [Fact]
-    public void No_prefix_of_a_response_is_accepted()
+    public void Truncated_response_is_rejected_at_every_length()
     {
         var body = Samples.BodyOf(Response);
 
@@ -22,7 +22,7 @@ public sealed class ValueMessageTests
     [InlineData(2, ValueMessage.BytesMax, false)]
     [InlineData(ValueMessage.ValuesMax, 1, true)]
     [InlineData(ValueMessage.ValuesMax + 1, 1, false)]
-    public void A_request_is_limited_in_values_and_bytes(int count, int length, bool isAccepted)
+    public void Request_over_the_value_count_or_total_size_limit_is_rejected(int count, int length, bool isAccepted)
     {
         var request = Frame(PeerFrameKind.ValueRequest, [.. Enumerable.Repeat(length, count)], []);
 

@@ -3,7 +3,9 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Stored;
 
-/// <summary>Commands of format 1 whose bytes would mean something else today.</summary>
+/// <summary>
+/// Tests the conversion of commands stored in format 1, whose bytes would be misread in the current format.
+/// </summary>
 public sealed class Format1CommandTests
 {
     private static readonly byte[] Key = [7];
@@ -28,7 +30,7 @@ public sealed class Format1CommandTests
     }
 
     [Fact]
-    public void Truncated_command_stays_malformed()
+    public void Truncated_command_is_still_rejected_after_conversion()
     {
         var stored = AsFormat1(Txn(-5));
         for (var length = 0; length < stored.Length; length++)

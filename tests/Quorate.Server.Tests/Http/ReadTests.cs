@@ -38,7 +38,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Verbose_includes_the_revisions()
+    public async Task Verbose_read_includes_the_revisions()
     {
         await using var api = await StartAsync("a", "1"u8.ToArray());
 
@@ -81,7 +81,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Stale_read_before_any_leader_has_no_age()
+    public async Task Stale_read_omits_the_age_header_if_no_leader_was_ever_seen()
     {
         await using var api = await StartAsync("a", "1"u8.ToArray());
         api.Member.Status = FakeMember.StatusOf(leader: 0);
@@ -218,7 +218,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Status_shows_a_missing_election_timer_or_vote()
+    public async Task Status_shows_null_for_a_missing_election_timer_or_vote()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -229,7 +229,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Status_identifies_the_other_member_as_leader_or_as_follower_if_there_is_no_leader()
+    public async Task Status_lists_a_peer_under_followers_unless_it_is_the_leader()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -300,7 +300,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Version_reports_an_undecided_cluster_version()
+    public async Task Cluster_version_is_reported_as_not_decided_before_the_first_term()
     {
         await using var api = await ApiUnderTest.StartAsync();
 

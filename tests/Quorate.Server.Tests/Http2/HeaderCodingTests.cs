@@ -59,7 +59,7 @@ public sealed class HeaderCodingTests
     [InlineData("0484ffffffff", "Huffman")]
     [InlineData("3fe21f", "table size exceeds the limit")]
     [InlineData("8220", "after a header field")]
-    public void Malformed_block_is_reported(string block, string words) =>
+    public void Malformed_header_block_throws_an_error_that_names_the_problem(string block, string words) =>
         Assert.Contains(words, Assert.Throws<Http2Exception>(() => Read(block)).Message, StringComparison.Ordinal);
 
     [Fact]

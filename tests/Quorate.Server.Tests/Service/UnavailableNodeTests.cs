@@ -5,7 +5,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Service;
 
-/// <summary>Every API gives the same reason for a node being unavailable, and the command to run.</summary>
+/// <summary>Tests that all APIs report the same cause for an unavailable node, and the command that fixes it.</summary>
 public sealed class UnavailableNodeTests
 {
     private static readonly NodeId Other = new(FakeMember.Other);

@@ -11,8 +11,8 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.Streams;
 
 /// <summary>
-/// Starts long-lived calls by name, as in <c>gateway Watch hasleader</c>. Streaming calls watch the key <c>chair/0</c>,
-/// and Lock and Campaign calls queue under <c>lock/</c>.
+/// Starts long-lived calls. A name such as <c>gateway Watch hasleader</c> gives the transport, the method, and whether
+/// the call requires a leader. Watch calls watch the key <c>chair/0</c>; Lock and Campaign queue under <c>lock/</c>.
 /// </summary>
 internal sealed class LongCallClient(string url, CallInvoker inProcess) : IDisposable
 {
@@ -194,7 +194,7 @@ internal sealed class LongCall
 
     public Task RenewAsync(long lease) => SendAsync(new LeaseKeepAliveRequest { ID = lease });
 
-    /// <summary>Whether a stream gets another response.</summary>
+    /// <summary>Waits for the stream's next response. Returns false if the stream ends first.</summary>
     public async Task<bool> IsServedAsync()
     {
         await (_method == "LeaseKeepAlive" ? RenewAsync(0) : Task.CompletedTask);

@@ -95,9 +95,9 @@ internal sealed class DurableLog
     }
 
     /// <summary>
-    /// Whether a member has restarted without its log, but knows an upper bound on its lost entries. It never votes for
-    /// a candidate that lacks entries it had acknowledged, so those acknowledgements still count toward a quorum; see
-    /// docs/raft/lost-log.md.
+    /// Whether the member has lost this log in a restart, but knows an upper bound on the entries that it held. Such a
+    /// member never votes for a candidate that lacks those entries. Its earlier acknowledgements therefore still count
+    /// toward a quorum; see docs/raft/lost-log.md.
     /// </summary>
     public bool IsLostBy(RaftCore core) =>
         core.Log.Last == EntryId.Zero && core.HardState.Term > HardState.Term && core.LastHeld >= Last

@@ -3,8 +3,8 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The capacity of each queue in a node. Most seeds make a few so small that every client hits them. Rejections must
-/// then be reported, and full queues must drain.
+/// The capacities of a node's queues, chosen at random for each seed. Most seeds make a few queues so small that every
+/// client finds them full. This tests that rejected requests get an error and that full queues drain.
 /// </summary>
 internal sealed class SeedBounds(SimRandom random)
 {

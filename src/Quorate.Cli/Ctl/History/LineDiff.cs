@@ -3,7 +3,8 @@ namespace Quorate.Cli.Ctl.History;
 /// <summary>Compares two texts line by line, using their longest common subsequence.</summary>
 internal static class LineDiff
 {
-    // Above this table size, all lines between the first and the last difference count as replaced.
+    // The size limit of the comparison table (old lines times new lines). Above it, all lines between the first and the
+    // last difference are shown as replaced.
     private const long CellsMax = 4_000_000;
 
     /// <summary>All lines, each marked as removed (<c>-</c>), added (<c>+</c>) or unchanged (a space).</summary>

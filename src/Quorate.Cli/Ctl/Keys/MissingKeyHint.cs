@@ -6,7 +6,7 @@ namespace Quorate.Cli.Ctl.Keys;
 /// <summary>Suggests how to list the existing keys when a key is not found.</summary>
 internal static class MissingKeyHint
 {
-    /// <summary>Prints one line on standard error.</summary>
+    /// <summary>Prints "key not found" and the hint to standard error.</summary>
     public static async Task PrintAsync(
         ClientCall call, string key, GetOptions asked, CancellationToken cancellationToken)
     {

@@ -23,10 +23,10 @@ internal sealed class PrefixUsage(byte[]? prefix)
     /// <summary>The size of all versions.</summary>
     public long TotalBytes { get; private set; }
 
-    /// <summary>Groups a history, oldest first, by prefix. The largest group comes first.</summary>
-    /// <param name="history">The versions.</param>
-    /// <param name="under">Only keys with this prefix count.</param>
-    /// <param name="depth">How many path segments after it form a group.</param>
+    /// <summary>Groups key versions by prefix, and returns the usage of each group, largest first.</summary>
+    /// <param name="history">The key versions, oldest first.</param>
+    /// <param name="under">Only keys with this prefix are included.</param>
+    /// <param name="depth">How many path segments after <paramref name="under"/> make up a group's prefix.</param>
     /// <param name="limit">How many groups to return, followed by the sum of the others; 0 returns all.</param>
     public static List<PrefixUsage> Measure(IEnumerable<KeyVersion> history, byte[] under, long depth, int limit)
     {

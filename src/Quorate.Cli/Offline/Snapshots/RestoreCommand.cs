@@ -11,7 +11,9 @@ using Command = System.CommandLine.Command;
 
 namespace Quorate.Cli.Offline.Snapshots;
 
-/// <summary><c>quorate snapshot restore FILE</c>: the data directory of one member of a new cluster.</summary>
+/// <summary>
+/// <c>quorate snapshot restore FILE</c>: creates the data directory for one member of a new cluster from a backup.
+/// </summary>
 internal static class RestoreCommand
 {
     public static Command Create(CliContext context)

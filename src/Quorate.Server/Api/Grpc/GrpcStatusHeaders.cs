@@ -3,7 +3,9 @@ using Quorate.Server.Transport.Http2;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>Encodes gRPC's "Trailers-Only" response: a status without a message.</summary>
+/// <summary>
+/// Encodes a gRPC status as HTTP/2 headers: as trailers, or as a "Trailers-Only" response without a body.
+/// </summary>
 internal static class GrpcStatusHeaders
 {
     /// <summary>The header block that ends a call with a status.</summary>

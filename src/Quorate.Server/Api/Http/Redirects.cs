@@ -18,7 +18,7 @@ internal sealed class Redirects(ClusterCalls cluster, Responder responder)
         return responder.RedirectAsync(http.Response, url + RawTarget.PathAndQuery(http));
     }
 
-    /// <summary>Sends an error, except that a follower that is out of space redirects to the leader.</summary>
+    /// <summary>Sends an error response. A follower that is out of space redirects to the leader instead.</summary>
     public Task RefuseAsync(HttpContext http, Failure refused) =>
         refused.Code == FailureCode.NoSpace && cluster.FollowsAnother
         && cluster.FindLeaderUrl(http.Request.Scheme).Refused is null

@@ -43,8 +43,8 @@ internal sealed partial class BackupScheduler(
     public string? Error => _error;
 
     /// <summary>
-    /// Whether two backups in a row are missing. Extra time is allowed, because a standby member sees a new backup only
-    /// when it next lists the destination.
+    /// Whether two scheduled backups in a row were missed. There is a grace period, because a follower sees the
+    /// leader's new backup only when it next lists the shared destination.
     /// </summary>
     public bool IsOverdue => (Latest is { } latest ? AgeOf(latest) : Uptime) > (2 * Interval) + PauseMax;
 
@@ -113,8 +113,8 @@ internal sealed partial class BackupScheduler(
         return IsStandby || UntilDue > Pause ? Pause : UntilDue;
     }
 
-    // A backup is also due if the revision has decreased, which means that the disks were rolled back. It records the
-    // rollback before new writes can hide it from the retention rules.
+    // A backup is also due if the store's revision is below the latest backup's, which means that the disks were rolled
+    // back. Backing up now lets the retention rules see the rollback, before new writes raise the revision again.
     private bool IsDue(long revision) => UntilDue <= TimeSpan.Zero || revision < Latest?.Name.Revision;
 
     // The read is linearizable, so that a partitioned member does not replace good backups with stale ones.

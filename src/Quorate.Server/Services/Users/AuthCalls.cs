@@ -118,8 +118,8 @@ internal sealed class AuthCalls(
             : failure;
     }
 
-    // The token carries the latest auth revision, so it is issued only if the password has not changed since it was
-    // checked.
+    // Issues a JWT, unless the password has changed since it was verified. The token carries the latest auth revision,
+    // so a password change that has already been applied would not invalidate it.
     private async ValueTask<Outcome<string>> IssueJwtAsync(JwtTokens tokens, AuthUser user)
     {
         try

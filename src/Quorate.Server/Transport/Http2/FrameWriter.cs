@@ -6,7 +6,8 @@ namespace Quorate.Server.Transport.Http2;
 /// <summary>Writes frames to a socket's output buffer. Not thread-safe.</summary>
 internal sealed class FrameWriter
 {
-    // Bodies are queued per stream, so only a client that keeps sending requests without reading reaches this limit.
+    // The size limit of the output buffer. Response bodies wait in separate per-stream queues, so only a client that
+    // keeps sending requests without reading the responses reaches it.
     private const int BytesMax = 16 << 20;
 
     public OutputBuffer Buffer { get; } = new(BytesMax);
@@ -30,7 +31,7 @@ internal sealed class FrameWriter
         Add(number);
     }
 
-    /// <summary>Writes a DATA frame, consuming its payload from the front of a chain.</summary>
+    /// <summary>Writes a DATA frame, and removes its payload from the front of <paramref name="bytes"/>.</summary>
     public void WriteData(int stream, ByteChain bytes, int length)
     {
         WriteHead(FrameType.Data, FrameFlags.None, stream, length);

@@ -17,7 +17,7 @@ internal sealed class NodeConnection : IDisposable
     private readonly NodeTls? _tls;
     private readonly HttpClient _http;
 
-    /// <summary>Use <see cref="OutgoingConnections.Open"/>.</summary>
+    /// <summary>Call <see cref="OutgoingConnections.Open"/> instead of using this constructor directly.</summary>
     public NodeConnection(NodeUrl target, string root, NodeTls? tls, TimeSpan timeout, int responseBytesMax)
     {
         (_target, _root, _tls) = (target, root, tls);

@@ -5,7 +5,8 @@ using Quorate.Node;
 namespace Quorate.Server;
 
 /// <summary>
-/// The TLS handshakes of the peer transport. The context limits them, runs them on its own threads and logs failures.
+/// Performs TLS handshakes for peer connections through a <c>TlsContext</c>, which limits concurrent handshakes, runs
+/// them on dedicated threads and logs failures.
 /// </summary>
 /// <param name="context">The peer certificates and settings.</param>
 /// <param name="discoveryDomain">The domain whose SRV records list the members; null if there is none.</param>
@@ -41,8 +42,9 @@ internal sealed class PeerTls(TlsContext context, string? discoveryDomain = null
     /// <exception cref="IOException">The handshake failed.</exception>
     public Task<SslStream> ConnectAsync(Socket socket, NodeUrl url, CancellationToken cancellationToken)
     {
-        // Anyone can get a publicly trusted certificate for a host that a forged SRV record names, but not for the
-        // discovery domain. As in etcd, a private CA makes this check unnecessary.
+        // With SRV discovery and public CAs, the certificate must name the discovery domain instead of the host. An
+        // attacker could forge an SRV record that names their own host, and get a public certificate for that host. As
+        // in etcd, checking the host name is enough with a private CA.
         var name = string.IsNullOrEmpty(context.Options.TrustedCaFile) ? discoveryDomain ?? url.Host : url.Host;
         return context.ConnectAsync(new NetworkStream(socket), name, cancellationToken);
     }

@@ -6,8 +6,8 @@ using static Shared.TlsText;
 namespace Quorate.Server;
 
 /// <summary>
-/// Verifies the other side's certificate against one role's CAs, CRLs and allowed names. Each check returns null if the
-/// certificate passes.
+/// Verifies the other side's certificate against the CAs, CRLs and allowed names that are configured for either client
+/// or peer connections. Each check returns null if the certificate passes.
 /// </summary>
 internal sealed class CertificateVerifier
 {

@@ -32,7 +32,7 @@ internal sealed class Handshake : IDisposable
     private readonly List<PendingHandshakes.Entry> _entries = [];
     private PresentedCertificate? _presented;
 
-    /// <summary>Starts the timeout.</summary>
+    /// <summary>Creates the state of a handshake, and starts its timeout.</summary>
     public Handshake(
         Stream stream, IPAddress address, TlsRole role, TimeSpan timeout, TimeProvider time, CancellationToken aborted)
     {
@@ -45,11 +45,11 @@ internal sealed class Handshake : IDisposable
     /// <summary>Whether the other side has sent anything. A TCP health check does not.</summary>
     public bool HasReceived => _transport.FirstByte is not null;
 
-    /// <summary>Continues on the thread pool.</summary>
+    /// <summary>Awaiting the result moves the caller to the thread pool.</summary>
     public static ConfiguredTaskAwaitable LeaveThreadAsync() =>
         Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
-    /// <summary>Counts the handshake against a limit until it is disposed.</summary>
+    /// <summary>Counts this handshake toward a limit on pending handshakes, until this object is disposed.</summary>
     public void Join(PendingHandshakes pending) => _entries.Add(pending.Add(_address, _cancellation));
 
     /// <summary>Waits for the client's first bytes, and responds with an explanation if they are plain HTTP.</summary>
@@ -78,12 +78,12 @@ internal sealed class Handshake : IDisposable
         }
     }
 
-    /// <summary>Continues on a handshake thread.</summary>
+    /// <summary>Awaiting the result moves the caller to a thread that is dedicated to TLS handshakes.</summary>
     public HandshakeThreads.Switch StartAsync() => _threads.EnterAsync(_address, isUnderway: false);
 
     /// <summary>
-    /// The validation callback. It only keeps the certificate, because checks may wait for DNS. <see cref="RunAsync"/>
-    /// does not return the stream before they have passed.
+    /// SslStream's certificate validation callback. It saves the certificate without checking it, because the checks
+    /// may have to wait for DNS. <see cref="RunAsync"/> runs the checks before it returns the stream.
     /// </summary>
     public bool Capture(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
@@ -98,7 +98,9 @@ internal sealed class Handshake : IDisposable
         static X509Certificate2 Copy(X509Certificate original) => new(original);
     }
 
-    /// <summary>Runs the handshake and the check, and continues on the thread pool.</summary>
+    /// <summary>
+    /// Runs the handshake, then checks the other side's certificate. The caller resumes on the thread pool.
+    /// </summary>
     public async Task<SslStream> RunAsync(
         Func<SslStream, CancellationToken, Task> authenticate, TlsContext.Check? check)
     {
@@ -126,7 +128,10 @@ internal sealed class Handshake : IDisposable
         return tls;
     }
 
-    /// <summary>Explains an exception; null if it is the caller's cancellation or a bug.</summary>
+    /// <summary>
+    /// Converts an exception to the reason that the handshake failed. Returns null if the caller cancelled the
+    /// handshake or the exception indicates a bug.
+    /// </summary>
     public TlsFailure? Diagnose(Exception fault) => fault switch
     {
         TlsException diagnosed => diagnosed.Failure,

@@ -61,8 +61,9 @@ internal sealed class JsonGateway
         }
     }
 
-    // An unauthenticated keep-alive gets status 200, with the error in the body. Patroni up to 4.1.0 recovers from
-    // that, but never logs in again after a 401, so an expired token would demote its primary.
+    // A lease keep-alive that fails authentication gets status 200 instead of 401, with the error in the body. Patroni
+    // up to 4.1.0 recovers from an error in the body, but never logs in again after a 401. With a 401, an expired token
+    // would make Patroni demote its primary.
     private static int HttpStatusOf(string method, StatusCode code) =>
         code == StatusCode.Unauthenticated && method == "/etcdserverpb.Lease/LeaseKeepAlive"
             ? StatusCodes.Status200OK
@@ -116,7 +117,7 @@ internal sealed class JsonGateway
         var (response, isStream) = (http.Response, _methods.Find(name).IsStream);
         if (isStream)
         {
-            // Either side of a stream may be idle indefinitely.
+            // Disable Kestrel's minimum data rates, because either side of a stream may be idle indefinitely.
             http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
             http.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = null;
         }
@@ -148,7 +149,8 @@ internal sealed class JsonGateway
         var receiving = ReceiveAsync(socket, requests.Writer, gone);
         try
         {
-            // Cancelling a send aborts the WebSocket, which would lose the error that ends the call.
+            // The call's token cancels only the wait, not the send. Cancelling a send would abort the WebSocket, and
+            // the client would never receive the call's final error.
             JsonSender send = (json, _, cancellationToken) => new(socket
                 .SendAsync(json.TrimEnd((byte)'\n'), WebSocketMessageType.Text, endOfMessage: true, gone.Token)
                 .AsTask().WaitAsync(cancellationToken));

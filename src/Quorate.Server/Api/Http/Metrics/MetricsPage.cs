@@ -6,8 +6,8 @@ using Label = (string Name, string Value);
 namespace Quorate.Server.Api.Http.Metrics;
 
 /// <summary>
-/// The response to one scrape. Each has its own registry, so that the counters do not depend on Prometheus and a
-/// removed member leaves no stale series.
+/// The response to one Prometheus scrape. Each scrape copies the current values into a new registry. This keeps the
+/// node's own counters independent of the Prometheus library, and leaves no stale series for a removed member.
 /// </summary>
 internal sealed class MetricsPage
 {
@@ -42,7 +42,7 @@ internal sealed class MetricsPage
         _untyped.Add(name);
     }
 
-    /// <summary>Adds times to a histogram.</summary>
+    /// <summary>Adds recorded durations to a histogram, in seconds.</summary>
     public void Histogram(string name, string help, Durations times, params Label[] labels)
     {
         var histogram = _factory.CreateHistogram(name, help, NamesOf(labels), Times).WithLabels(ValuesOf(labels));
