@@ -14,7 +14,8 @@ internal sealed class GrpcWire : IWire
     private const int WindowAtFirst = 65_535;
     private const int StreamsAtFirst = 100;
 
-    // All responses are consumed, so the windows are made large enough that flow control never blocks the server.
+    // This client reads every response, so it needs no backpressure. Its HTTP/2 receive windows are large enough that
+    // flow control never blocks the server.
     private const int WindowStep = 1 << 30;
 
     private const byte EndStream = 0x1, Acknowledged = 0x1, EndHeaders = 0x4, Padded = 0x8;
@@ -33,8 +34,8 @@ internal sealed class GrpcWire : IWire
     private int _streamsMax = StreamsAtFirst;
     private long _received;
 
-    // Request data that is waiting for flow control. It belongs to the keep-alive stream in _renewing if that is set,
-    // and otherwise to the most recently opened stream.
+    // Request data that is waiting for flow control. If _renewing is set, the data belongs to that lease keep-alive
+    // stream. Otherwise it belongs to the most recently opened stream.
     private ReadOnlyMemory<byte> _unsent;
     private KeepAliveStream? _renewing;
 

@@ -167,7 +167,7 @@ public sealed class Cluster : IAsyncDisposable
 
     /// <summary>
     /// Writes large values, and waits until the node has trimmed the given index from its log. Trimming also requires
-    /// several thousand newer entries, so another load must be running.
+    /// several thousand newer entries, which the caller must write concurrently.
     /// </summary>
     public Task WriteUntilTrimmedAsync(ClusterNode node, long index, TimeSpan limit)
     {

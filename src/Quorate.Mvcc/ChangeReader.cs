@@ -30,7 +30,10 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// <summary>Whether the current change is a delete.</summary>
     public bool IsDelete => _record->IsTombstone;
 
-    /// <summary>The whole change. This reads its value and the previous one, so check the key first.</summary>
+    /// <summary>
+    /// The current change, including its value and the previous value. To avoid reading values that are not needed,
+    /// filter by <c>Key</c> first.
+    /// </summary>
     public StoredChange Current => Read(withBefore: true);
 
     /// <summary>The version that the current change wrote.</summary>
@@ -60,8 +63,8 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// <param name="key">The key, or the first key of the range.</param>
     /// <param name="rangeEnd">The end of the range; see <see cref="KeyRange"/>.</param>
     /// <param name="from">The first revision.</param>
-    /// <param name="budget">How many keys and versions it may visit; reduced by those that it did.</param>
-    /// <returns>Null if the budget is too small, or if compaction may have cut the chains of versions.</returns>
+    /// <param name="budget">The most keys and versions to visit. The number visited is subtracted.</param>
+    /// <returns>Null if the budget is too small, or if compaction may have discarded a needed version.</returns>
     public static ChangeReader? OfRange(
         ReadView view, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, long from, ref int budget)
     {
@@ -113,7 +116,8 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// <summary>Moves to the next change; false after the last one.</summary>
     public bool MoveNext()
     {
-        // Skip versions that a compaction at _oldest discards. One exists if that revision wrote the same key twice.
+        // _oldest acts as the compact revision, so skip the versions that such a compaction discards. If that revision
+        // wrote a key twice, only the second version is kept.
         do
         {
             _record = _found is null ? _scan.Next() : _nextFound < _found.Count ? (Record*)_found[_nextFound++] : null;

@@ -12,6 +12,6 @@ public enum ReadError : byte
     /// <summary>The requested revision does not exist yet.</summary>
     FutureRevision = 2,
 
-    /// <summary>The cursor was not returned by this query at this revision.</summary>
+    /// <summary>The pagination cursor does not come from an earlier page of this query at this revision.</summary>
     UnknownCursor = 3,
 }

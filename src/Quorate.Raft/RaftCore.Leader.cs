@@ -208,7 +208,7 @@ public sealed partial class RaftCore
         var upTo = LogIndex.Min(response.Conflict.Index, response.Index);
         if (!_log.TryLastOfTermAtMost(response.Conflict.Term, upTo, out var meeting))
         {
-            // The logs can match only before our first entry, so the follower will need a snapshot.
+            // No entry that is still in our log can match the follower's log, so the follower will need a snapshot.
             return LogIndex.Min(upTo.Next, _log.Before.Index);
         }
 

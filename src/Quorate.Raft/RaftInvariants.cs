@@ -47,7 +47,7 @@ internal static class RaftInvariants
         }
     }
 
-    /// <summary>Checks the invariants between two states of one process.</summary>
+    /// <summary>Checks the invariants that relate a Raft core's state before a step to its state after it.</summary>
     public static void CheckStep(Mark before, Mark after)
     {
         Invariant.Holds(after.HardState.Term >= before.HardState.Term, "the term never goes back");

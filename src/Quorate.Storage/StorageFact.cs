@@ -28,7 +28,7 @@ public abstract record StorageFact
         public override string ToString() => $"torn batch {Batch} truncated at {Path}:{Offset}";
     }
 
-    /// <summary>One of a frame's two copies is damaged, and the other was used.</summary>
+    /// <summary>A WAL frame that was stored twice has one damaged copy. The other copy was used.</summary>
     public sealed record FrameCopyBad(string Path, long Offset, ulong Batch) : StorageFact
     {
         /// <inheritdoc/>
@@ -136,7 +136,8 @@ public abstract record StorageFact
     }
 
     /// <summary>
-    /// One of the log's two state slots is damaged, by a power failure or the disk. The next write replaces it.
+    /// The WAL records its state in a file with two slots. A power failure or a disk fault has damaged one slot, so the
+    /// other is used. The next write to the file replaces the damaged slot.
     /// </summary>
     public sealed record SlotBad(string Path) : StorageFact
     {

@@ -16,7 +16,7 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
     private const long AllocatedBytesMax = 2 << 20;
     private const long GrowthBytesMin = 16 << 20;
 
-    // A heap with more bytes of small objects is not collected, because the GC pause grows with their number.
+    // Skip the collection if small objects take more bytes than this, because the GC pause grows with their number.
     private const long SmallObjectBytesMax = 32 << 20;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);

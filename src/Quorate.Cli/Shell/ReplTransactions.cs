@@ -26,7 +26,7 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
 
     /// <summary>Returns the open transaction, or null if there is none and each command commits separately.</summary>
     /// <exception cref="CommandException">
-    /// The outcome of its commit is unknown, so it accepts no more commands.
+    /// The transaction accepts no more commands, because the outcome of its commit is unknown.
     /// </exception>
     public ITransaction? FindOpen() => Current is { State: TransactionState.InDoubt }
         ? throw new CommandException(
@@ -39,7 +39,10 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
     public ITransaction Require() => Current ?? throw new CommandException("no transaction is open; `begin` opens one");
 
     /// <summary>Replaces the current transaction with a new one, and fixes its read revision.</summary>
-    /// <returns>Null on an unconfigured node, where an empty read-only transaction succeeds, as in Permazen.</returns>
+    /// <returns>
+    /// The state that the transaction reads. Null if the node belongs to no cluster yet: as in Permazen, an empty
+    /// read-only transaction still succeeds there.
+    /// </returns>
     public async Task<BasisAnswer?> BeginAsync(TransactionOptions options, CancellationToken cancellationToken)
     {
         ITransaction transaction;

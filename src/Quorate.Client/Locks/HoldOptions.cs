@@ -22,8 +22,8 @@ public sealed record HoldOptions
     public Action<KeyValue>? OnWaiting { get; init; }
 
     /// <summary>
-    /// Overrides the signal that reports <see cref="Lease"/> as lost. The lease's owner can set the signal so that the
-    /// lock's key is left to expire instead of being deleted.
+    /// Replaces the signal that tells the lock that <see cref="Lease"/> is lost. Once the lease's owner triggers this
+    /// signal, releasing the lock does not delete its key, which expires with the lease instead.
     /// </summary>
     internal CancellationSignal? LeaseLost { get; init; }
 }

@@ -34,9 +34,10 @@ internal sealed record LockMode(Bytes Value, Func<IEnumerable<KeyValue>, KeyValu
         new("upgradeable", static (others, own) => Older(others, own).Where(key => !IsReader(key)).TakeLast(1));
 
     /// <summary>
-    /// An upgradeable lock that is being upgraded to a write lock. It waits for every reader whose key was written
-    /// before the upgrade and is not queued behind a writer, because those readers may hold the lock. If one of them is
-    /// in fact still waiting, it rewrites its key. That key is then newer than the upgrade and no longer blocks it.
+    /// An upgradeable lock that is being upgraded to a write lock. It waits for the readers that may hold the lock:
+    /// those that wrote their keys before the upgrade and are not queued behind a writer. Such a reader may itself be
+    /// waiting for the upgrade. To break that deadlock, the reader rewrites its key, which makes the key newer than the
+    /// upgrade.
     /// </summary>
     public static LockMode Upgraded { get; } = new(Write.Value, static (others, own) => others
         .TakeWhile(key => !IsWriter(key)).Where(key => IsReader(key) && key.ModRevision < own.ModRevision).TakeLast(1));
@@ -55,7 +56,10 @@ internal sealed record LockMode(Bytes Value, Func<IEnumerable<KeyValue>, KeyValu
     public static LockMode Counted(int count) => new(Bytes.Empty, (others, own) =>
         Older(others, own).Count() < count ? [] : Older(others, own).TakeLast(count));
 
-    /// <summary>Whether a waiting reader is blocked by an upgrade that is in turn waiting for that reader.</summary>
+    /// <summary>
+    /// Whether a reader and a lock upgrade are waiting for each other. If so, the reader must rewrite its key to let
+    /// the upgrade go first.
+    /// </summary>
     public static bool MustYield(KeyValue own, KeyValue blocker) =>
         IsReader(own) && blocker.ModRevision > own.ModRevision;
 

@@ -10,14 +10,14 @@ public static class CommandLimits
     public const int BytesMax = 1_572_864;
 
     /// <summary>
-    /// The maximum number of compares, or of operations per branch. For a nested transaction, the limit is reduced by
-    /// the length of its parent's longest list.
+    /// The maximum length of each of a transaction's three lists: compares, success operations and failure operations.
+    /// For a nested transaction, the limit is reduced by the length of its parent's longest list.
     /// </summary>
     public const int TxnOperationsMax = 128;
 
     /// <summary>
-    /// The maximum nesting depth, counting the outermost transaction. It is part of the command format. It follows from
-    /// the operation limit, because each level but the last uses up one operation.
+    /// The maximum nesting depth, counting the outermost transaction. It is part of the command format. Deeper nesting
+    /// would exceed <c>TxnOperationsMax</c>, because each nested transaction is an operation of its parent.
     /// </summary>
     public const int TxnDepthMax = TxnOperationsMax + 1;
 

@@ -26,7 +26,7 @@ internal sealed class FloorTable : ReplicatedTable
     public FloorRange[] Ranges { get; }
 
     /// <summary>
-    /// The Unix time that the last history expiry used as the current time; 0 while no policy retains history.
+    /// The Unix time against which retention periods were last checked; 0 while no policy retains history.
     /// </summary>
     public long ClockMs { get; }
 

@@ -5,6 +5,9 @@ namespace Quorate.Mvcc;
 /// <param name="RangeEnd">The end of the range; see <see cref="KeyRange"/>.</param>
 internal sealed record PurgeCommand(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd) : Command;
 
-/// <summary>Discards the compacted history that policies no longer keep, even if no compaction follows.</summary>
+/// <summary>
+/// Discards history that a retention policy has protected from an earlier compaction, once its retention period is
+/// over. Without this command, that history would stay until the next compaction.
+/// </summary>
 /// <param name="UnixMs">The cluster's time.</param>
 internal sealed record ExpireHistoryCommand(long UnixMs) : Command;

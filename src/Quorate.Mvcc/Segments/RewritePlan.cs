@@ -1,12 +1,14 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Chooses the segments that a checkpoint replaces by new ones with only their live versions.</summary>
+/// <summary>
+/// Chooses the segment files that a checkpoint rewrites. A rewrite copies only the live key versions to new files.
+/// </summary>
 internal static class RewritePlan
 {
     // Frequent checkpoints leave small segments. This many in a row are merged.
     private const int SmallRunMin = 8;
 
-    /// <summary>Marks the segments to replace, oldest first.</summary>
+    /// <summary>Returns, for each segment, whether to rewrite it. Older segments are chosen first.</summary>
     /// <param name="segments">All segments.</param>
     /// <param name="segmentBytes">The size of a full segment.</param>
     /// <param name="bytesMax">About how many bytes may be copied. Segments without a live version cost nothing.</param>
@@ -15,8 +17,9 @@ internal static class RewritePlan
     {
         var chosen = Array.ConvertAll(segments, static segment => segment.Info.LiveBytes == 0);
 
-        // After a purge, every segment that is a linked WAL file must be rewritten, which can take long. Choose the
-        // segments with dead versions first, because they are the most likely to hold the purged values.
+        // Purged values can remain in a segment's dead key versions, or in its hard-linked WAL file. After a purge,
+        // every older segment that has either must be rewritten, which can take a long time. Start with those that have
+        // dead versions, because they are the most likely to hold the purged values.
         for (var at = 0; at < segments.Length && bytesMax > 0; at++)
         {
             if (segments[at] is { Info.Dead.Length: > 0, File.Damage: not SegmentDamage.Value } segment
@@ -34,8 +37,8 @@ internal static class RewritePlan
                 end++;
             }
 
-            // Merge all of these adjacent segments only if there are many. Otherwise choose just those that need a
-            // rewrite.
+            // Each segment in this run is small or needs a rewrite. Merge the whole run if it is long enough.
+            // Otherwise, leave the segments that are merely small.
             var mergesAll = end - first >= SmallRunMin;
             for (var at = first; at < end && bytesMax > 0; at++)
             {

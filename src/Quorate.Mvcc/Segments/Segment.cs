@@ -14,8 +14,8 @@ internal sealed record Segment(
     ISegmentFile File, SegmentInfo Info, long FirstRevision, long FirstRow, long[]? Rows, int[] Offsets)
 {
     /// <summary>
-    /// The number of the first write batch whose published state uses the file; 0 until the writer has added the
-    /// segment to its state.
+    /// The number of the write batch that first made this file visible to readers; 0 until the segment has been added
+    /// to the store's state.
     /// </summary>
     public long BornIn { get; init; }
 

@@ -6,7 +6,7 @@ namespace Quorate.Mvcc;
 internal sealed unsafe class FirstRecords(
     SortTarget target, bool descends, int wanted, ValueReader leftValue, ValueReader rightValue)
 {
-    /// <summary>The largest supported N.</summary>
+    /// <summary>The largest number of records that a caller may ask for.</summary>
     public const int WantedMax = 1 << 30;
 
     private readonly List<nint> _records = [];

@@ -56,7 +56,9 @@ internal readonly unsafe struct KvReader(
         : (value & KeyIndex.TombstoneBit) != 0 ? null
         : index.RecordOf(value);
 
-    /// <summary>How many keys of a range exist at a revision. For the newest one it reads no records.</summary>
+    /// <summary>
+    /// Counts the keys of a range that exist at a revision. Counting at the newest revision uses only the index.
+    /// </summary>
     public long Count(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, long revision)
     {
         var count = 0L;

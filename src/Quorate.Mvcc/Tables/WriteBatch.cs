@@ -49,7 +49,10 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <inheritdoc cref="StoreRoot.LastStampMs"/>
     public long LastStampMs { get; set; }
 
-    /// <summary>The time in the current command's header, or 0. It can be before <see cref="LastStampMs"/>.</summary>
+    /// <summary>
+    /// The Unix time in the current command's header, or 0 if it has none. It can be earlier than the time of the
+    /// newest revision, <see cref="LastStampMs"/>.
+    /// </summary>
     public long EntryTimeMs => CommandHead.StampOf(_command.Span).UnixMs;
 
     /// <summary>The tables other than the keys.</summary>
@@ -170,10 +173,15 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         _command = default;
     }
 
-    /// <summary>Adds a number to the state hash, for an effect that is not stored as a key version.</summary>
+    /// <summary>
+    /// Adds a number to the state hash, so that the hash also covers effects other than key writes, such as compaction.
+    /// </summary>
     public void HashEffect(ulong number) => _hash.Add(number);
 
-    /// <summary>Adds bytes to the state hash, for an effect that is not stored as a key version.</summary>
+    /// <summary>
+    /// Adds bytes to the state hash, so that the hash also covers effects other than key writes, such as a member's new
+    /// name.
+    /// </summary>
     public void HashEffect(ReadOnlySpan<byte> bytes) => _hash.Add(bytes);
 
     /// <summary>The newest version of a key, changes of this entry included; null when it does not exist.</summary>
@@ -256,9 +264,9 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         _hash.Add(_lastChange, value: []);
     }
 
-    // Returns the time and author to record with a change. An entry's first change also advances the store's time.
-    // A command carries neither field if it was proposed before the feature level enabled them. Its changes get the
-    // store's last recorded time and an unknown author.
+    // Returns the time and author to record with a change. A log entry's first change also advances the store's time.
+    // Commands that were proposed at an older feature level have no time or author. Their changes get the store's last
+    // recorded time and an unknown author.
     private Stamp TakeStamp()
     {
         var stamp = FeatureLevel < Stamp.FirstLevel ? default : CommandHead.StampOf(_command.Span);

@@ -58,8 +58,9 @@ public sealed class ClaimTable : ReplicatedTable
     }
 
     /// <summary>
-    /// True for commit, claim and release commands. They involve keys as well as this table, so
-    /// <see cref="TransactionApplier"/> applies them on the table's behalf.
+    /// True for the commands that commit a transaction, or that add or release its compaction pins and key
+    /// reservations. <see cref="TransactionApplier"/> applies them, because they need the store's keys as well as this
+    /// table.
     /// </summary>
     internal override bool Applies(byte kind) =>
         kind is CommandFormat.Commit or CommandFormat.Claim or CommandFormat.Release;

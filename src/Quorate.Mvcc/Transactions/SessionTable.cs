@@ -124,7 +124,7 @@ public sealed class SessionTable : ReplicatedTable
         : new SessionTable(_byIndex.RemoveAt(0).Add(request), _byId.Remove(_byIndex[0]).Add(request));
 
     /// <summary>One request and its result.</summary>
-    /// <param name="Id">Session (the lower half) and number, from the command's head.</param>
+    /// <param name="Id">The session id (low 64 bits) and request number from the command's header.</param>
     /// <param name="Fingerprint">A hash of the command's kind and body.</param>
     /// <param name="Index">Its log index.</param>
     internal sealed record Row(UInt128 Id, ulong Fingerprint, ulong Index)

@@ -49,7 +49,8 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
             && realMs - _progress.RealMs > 2 * CheckpointMs;
         IsRunning = !isStalled && IsInContact(raft);
 
-        // A long gap between two ticks means that this process was paused, so the excess counts as an outage.
+        // A long gap between two ticks means that this process was paused. Leases age by at most contactMs per tick,
+        // and the rest of the gap counts as an outage.
         var passedMs = realMs - _realMs;
         var contactMs = (long)(_contactTicks * options.TickInterval).TotalMilliseconds;
         var countedMs = IsRunning ? Math.Min(passedMs, contactMs) : 0;
@@ -90,9 +91,9 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         var ageMs = _entries.AgeMs(lease.RenewedAt, NowMs);
         if (checkpoints.AgeMs(lease) is { } checkpointedMs)
         {
-            // The age according to the replicated checkpoints is the same on all members. It is slightly too low,
-            // because it starts at the first checkpoint after the renewal. So use the locally measured age, but clamp
-            // it to stay close to the replicated one.
+            // The lease's age is known in two ways. The age from the replicated checkpoints is the same on all members,
+            // but slightly too low: it counts from the first checkpoint after the renewal. So use the age that this
+            // member measured, but clamp it to stay close to the replicated age.
             var replicatedMs = checkpointedMs + ReplicatedMs(checkpoints) - checkpoints.ClockMs;
             ageMs = Math.Clamp(ageMs, replicatedMs, replicatedMs + MarkMs);
         }

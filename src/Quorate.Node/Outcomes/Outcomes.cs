@@ -82,7 +82,8 @@ public interface IWaiter
 public interface IProposalWaiter : IWaiter
 {
     /// <summary>
-    /// Whether the waiter itself runs the deferred reads in <see cref="ApplyResult.Pending"/>, and then disposes it.
+    /// Whether the waiter completes and disposes <see cref="ApplyResult.Pending"/>, the reads that are still needed to
+    /// fill in the command's result.
     /// </summary>
     internal bool OwnsPendingResult => false;
 

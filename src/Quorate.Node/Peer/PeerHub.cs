@@ -34,7 +34,7 @@ public sealed partial class PeerHub
     private long _ticks;
     private ulong _twinTold;
 
-    /// <summary>A hub that does not listen yet; see <see cref="Listen"/>.</summary>
+    /// <summary>Creates an instance, which accepts no connections until <see cref="Listen"/> is called.</summary>
     public PeerHub(
         PeerHubOptions options, IPeerTransport transport, IRandomSource random, ILogger logger, PeerMetrics metrics)
     {
@@ -66,7 +66,7 @@ public sealed partial class PeerHub
         _own.Note(new Promise(group, durable));
     }
 
-    /// <summary>Creates the link through which a group sends messages.</summary>
+    /// <summary>Creates the object through which a Raft group sends messages to its peers.</summary>
     public GroupLink LinkOf(GroupId group) => new(this, group, _options.Self);
 
     /// <summary>Starts accepting connections, and reports process-wide events to the sink.</summary>
@@ -92,7 +92,10 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>Probes an address for the identity of its node. The sink receives the result once.</summary>
+    /// <summary>
+    /// Connects to an address to find out which node is there. The result is reported once, to the sink that was passed
+    /// to <c>Listen</c>.
+    /// </summary>
     /// <param name="url">The address.</param>
     /// <param name="token">A nonzero id for the probe.</param>
     public void Inquire(string url, ulong token)
@@ -304,8 +307,8 @@ public sealed partial class PeerHub
         }
     }
 
-    // Sends the addresses of moved peers to the other members. This repeats until the configuration has the new
-    // address, because frames can be lost and links can come up later.
+    // If a peer's address has changed, sends the new address to the other members. A frame can be lost and a member can
+    // connect later, so this repeats until the cluster configuration has the new address.
     private void SendAddressHints()
     {
         (PeerSession Session, AddressHint AddressHint)[] due;
@@ -415,7 +418,8 @@ public sealed partial class PeerHub
         }
     }
 
-    // A member is dialed while any group lists it. It counts as removed if a group has removed it and none lists it.
+    // Combines the member lists of all Raft groups. A member is dialed while it belongs to any group. It counts as
+    // removed if a group has removed it and it no longer belongs to any group.
     private void FollowGroups()
     {
         foreach (var link in _links)

@@ -88,7 +88,8 @@ internal static class NodeStarter
         return DataDirectory.Create(seams.Files, options.DataDirectory, identity, start);
     }
 
-    // With two or more initial members, the ids are derived from the list. A single node picks random ones.
+    // With two or more initial members, the cluster id and member ids are derived from the cluster token and the member
+    // list. A single node picks random ids.
     internal static (DirectoryIdentity Identity, IReadOnlyList<MemberInfo> Members) NewCluster(
         MemberOptions options, IRandomSource random)
     {
@@ -140,7 +141,8 @@ internal static class NodeStarter
     {
         try
         {
-            // Looking for snapshots first avoids reading a large log twice.
+            // A directory with a snapshot is past bootstrap. Check that before reading the log, which may be large and
+            // which startup reads again later.
             if (directory.NeedsMigration || directory.LastHeld != EntryId.Zero
                 || directory.OpenSnapshots().List().Count > 0)
             {
@@ -339,8 +341,8 @@ internal static class NodeStarter
         }
         catch (DamageException) when (snapshots.Unreadable is { } unreadable)
         {
-            // An unreadable snapshot may be the cause of the gap before the log. Report the read error rather than data
-            // loss, because the snapshot may be readable at the next startup.
+            // Entries seem to be missing before the start of the log, but they may be in the snapshot that could not be
+            // read. Report the read error rather than data loss, because the read may succeed at the next startup.
             throw unreadable;
         }
     }

@@ -5,21 +5,23 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// The checkpoints of one group. Each is a small snapshot file, its root, and the segment files that the root lists;
-/// see docs/format/segment.md. One thread saves checkpoints and deletes garbage. Any thread may open one.
+/// The checkpoints of one Raft group; see docs/format/segment.md. A checkpoint consists of segment files, which hold
+/// the values, and a small snapshot file that lists them, called the root. One thread saves checkpoints and deletes
+/// garbage. Any thread may open a checkpoint.
 /// </summary>
 /// <remarks>
-/// A root gets its name only after it and its segments are durable and have been read back. A segment is deleted only
-/// when no root lists it and nothing has it open.
+/// A root is renamed into place only after it and its segments are durable and have been read back. A segment is
+/// deleted only when no root lists it and nothing has it open.
 /// </remarks>
 internal sealed class CheckpointStore
 {
-    // Freeing a whole segment at once can stall the log's syncs for 10 ms, so each tick frees only a part. The limit is
-    // lifted when many segments are waiting, because free space then matters more.
+    // Deleting a whole segment file at once can stall the WAL's fsyncs for 10 ms, so each tick truncates it by only
+    // this much. The limit is lifted when many files await deletion, because free space then matters more.
     private const int FreedBytesPerTick = 2 * 1024 * 1024;
     private const int PacedFilesMax = 256;
 
-    // Prevents a segment from being deleted as garbage after a checkpoint's root is read but before its files are open.
+    // Opening a checkpoint reads its list of segment files, and then opens them. This lock prevents a listed file from
+    // being deleted as garbage in between.
     private readonly Lock _gate = new();
     private readonly Queue<ulong> _garbage = new();
     private long _changes = 1;
@@ -110,8 +112,8 @@ internal sealed class CheckpointStore
                 _pauseTicks = 1;
                 if (!isPaced || !Segments.TryShorten(id, FreedBytesPerTick))
                 {
-                    // If the segment keeps data in a linked WAL file, deleting it frees that file all at once. To keep
-                    // the average rate, pause for as long as freeing a segment in parts would take.
+                    // A segment's hard-linked WAL file cannot be truncated in steps, so it is freed all at once. Pause
+                    // afterwards, so that the average stays near FreedBytesPerTick.
                     _pauseTicks += isPaced && Segments.IsLinked(id) ? StateOptions.SegmentBytes / FreedBytesPerTick : 0;
                     Segments.Delete(_garbage.Dequeue());
                 }

@@ -55,8 +55,8 @@ internal sealed class SegmentStore : IRecordStore
     public bool HasNoPeers { get; set; }
 
     /// <summary>
-    /// Whether a segment can be opened even if its hard-linked WAL file, or the map of the byte ranges stored there, is
-    /// lost. Only salvage sets this.
+    /// Whether to open a segment even if it has lost its hard-linked WAL file, or the map that locates its values in
+    /// that file. Set only when salvaging a damaged data directory.
     /// </summary>
     public bool IgnoresLostLinks { get; set; }
 
@@ -106,8 +106,9 @@ internal sealed class SegmentStore : IRecordStore
         }
         catch (StorageException fault) when (fault is not DiskFullException)
         {
-            // If the WAL file exists, hard links do not work here, so stop trying until the next startup. If it is
-            // gone, a snapshot from the leader has just replaced the log, and later links may succeed.
+            // If linking failed although the WAL file exists, hard links do not work here: stop trying until the next
+            // startup. If the file is gone, a snapshot from the leader has just replaced the log, and later links may
+            // succeed.
             _canLink = !Files.FileExists(source.Path);
             return null;
         }
@@ -229,8 +230,8 @@ internal sealed class SegmentStore : IRecordStore
         }
         catch (DamageException) when (IgnoresLostLinks)
         {
-            // Substitute an empty file for the lost WAL file. Keep the map if it was readable, because it is also
-            // needed to locate the values in the segment's own file.
+            // Substitute an empty file for the segment's lost WAL file. Keep the LinkMap if it was readable: even the
+            // values in the segment's own file cannot be located without it.
             return map is null ? null : new SegmentLink(new MemoryFile(values), map);
         }
     }

@@ -38,7 +38,7 @@ internal sealed class EntryRecords
     /// <summary>Reports that every write up to this one is durable.</summary>
     public void Persisted(WriteId upTo) => _arena.Persisted(upTo);
 
-    /// <summary>Called when all batches up to this number are applied.</summary>
+    /// <summary>Reports that the apply loop has finished all batches of entries up to this batch number.</summary>
     public void AppliedBatch(ulong number) => _arena.AppliedBatch(number);
 
     /// <summary>
@@ -55,7 +55,7 @@ internal sealed class EntryRecords
         }
     }
 
-    /// <summary>Creates the records of proposals that the core has appended.</summary>
+    /// <summary>Encodes and stores the log entries for proposals that the Raft core has appended.</summary>
     public void Make(
         IReadOnlyList<ProposalHeader> proposals, IReadOnlyList<ReadOnlyMemory<byte>> payloads, in StepOutcome taken)
     {
@@ -98,7 +98,9 @@ internal sealed class EntryRecords
         }
     }
 
-    /// <summary>Creates the records of the entries that the core has appended itself.</summary>
+    /// <summary>
+    /// Encodes and stores the entries that the Raft core creates itself: a term's first entry, and configurations.
+    /// </summary>
     public void MakeCoreEntries() => MakeCoreEntries(_core.Last.Index);
 
     /// <summary>
@@ -148,7 +150,10 @@ internal sealed class EntryRecords
         return [.. tail];
     }
 
-    /// <summary>Returns the headers and records of a write, and pins the records until it is durable.</summary>
+    /// <summary>
+    /// Returns the headers and bytes of the entries in a WAL write. The bytes stay in memory until the write is
+    /// durable.
+    /// </summary>
     public (EntryHeader[] Headers, ReadOnlyMemory<byte>[] Records) HandToDisk(LogWrite write)
     {
         var count = write.Entries.Count;
@@ -170,7 +175,7 @@ internal sealed class EntryRecords
         return (headers, records);
     }
 
-    /// <summary>Pins the records of a range until their batch is applied.</summary>
+    /// <summary>Keeps the bytes of these entries in memory until the apply loop has finished the given batch.</summary>
     public void HandedToApply(ulong batch, EntryRange range) => _arena.HandedToApply(batch, range);
 
     /// <inheritdoc/>

@@ -12,7 +12,8 @@ namespace Quorate.Node;
 /// </remarks>
 internal sealed class LogWriter : ILogDiskListener, IDisposable
 {
-    // A write to a full btrfs forces a transaction commit, so it is not retried at every tick.
+    // The delay before retrying a write that failed on a full disk. Retries are spaced out because on btrfs each one
+    // forces a file system transaction commit.
     private const int RetryTicks = 10;
 
     private readonly List<GroupWriter> _groups = [];
@@ -51,9 +52,9 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
 
     /// <summary>Opens a group's log and creates its writer. Call it before the group's first write.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="sender">Sends held messages; called when a write completes.</param>
+    /// <param name="sender">Sends the messages that were waiting for a write to become durable.</param>
     /// <param name="inbox">The inbox to notify of durable writes.</param>
-    /// <param name="sealTicks">The log is sealed once all groups have been idle for this many ticks.</param>
+    /// <param name="sealTicks">How long all groups must be idle before an empty frame (a seal) is appended.</param>
     public GroupWriter Open(GroupId group, IHeldSender sender, Inbox inbox, int sealTicks)
     {
         lock (Gate)
@@ -83,7 +84,8 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
             isWriting = _writing;
         }
 
-        // If another write has been submitted, this thread must perform it next, so it must not run the node loop.
+        // Notifying a group may run its node loop inline on this thread. Forbid that if another WAL write has been
+        // submitted, because this thread has to perform that write next.
         foreach (var (group, upTo) in write.HandOvers)
         {
             WriterOf(group).Inbox.PostPersisted(upTo, mayRunLoop: !isWriting);
@@ -109,8 +111,8 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     }
 
     /// <summary>
-    /// Retries writes that are waiting for a WAL segment. Called after each step of background WAL maintenance, which
-    /// may have prepared one.
+    /// Retries the writes that did not fit in any preallocated WAL file. The background loop calls this whenever it may
+    /// have preallocated another file.
     /// </summary>
     public void SegmentsChanged()
     {
@@ -171,8 +173,9 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     {
         if (_stalled is { } stalled)
         {
-            // Reject proposals only if a Raft group has writes waiting for space. If only an idle log's empty frame has
-            // stalled, keep accepting them: the leader transfers leadership only once a group's write is overdue.
+            // Reject proposals only if a Raft group has writes waiting for disk space. The failed write may be just the
+            // empty frame that an idle log appends. In that case, keep accepting proposals: a leader with a full disk
+            // transfers leadership only after one of its group's writes has become overdue.
             _noRoom = _groups.Exists(static group => group.HasWrites);
             if (++_stalledTicks == RetryTicks)
             {

@@ -26,8 +26,9 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     // The most revisions in one batch, as in etcd.
     private const int BatchRevisionsMax = 1000;
 
-    // If more views of compacted history than this are retained, the oldest is released even if a lagging watcher needs
-    // it. A view that the synced watchers need is never released.
+    // Read views are kept open after a compaction, so that watchers can still read the compacted history. Above this
+    // many views, the oldest is released even if a lagging watcher needs it. A view that the synced watchers need is
+    // never released.
     private const int RetainedViewsMax = 64;
 
     // The number of pending batches is limited, because each may keep a read view open.
@@ -43,7 +44,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     /// <summary>Compacted history that watchers may still read.</summary>
     public RetainedHistory History { get; } = new(loader.Release);
 
-    /// <summary>The first revision that the synced watchers have not been offered.</summary>
+    /// <summary>The next revision to deliver to the synced (up-to-date) watchers.</summary>
     public long Next => _synced.Next;
 
     /// <summary>How many watchers are not synced.</summary>
@@ -72,7 +73,10 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         SetBehind(watcher, isBehind: false);
     }
 
-    /// <summary>Called when the loader has finished a batch. Delivers that watcher's ready batches, in order.</summary>
+    /// <summary>
+    /// Called when the values for a batch of events have been read from disk. Delivers the ready batches of the batch's
+    /// watcher, in order.
+    /// </summary>
     public void OnLoaded(PendingBatch loaded)
     {
         var watcher = loaded.Watcher;
@@ -113,7 +117,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     /// <summary>Resumes delivery to a watch stream that was blocked and now accepts events again.</summary>
     public void Resume(OwnerState owner) => _queue.Unblock(owner);
 
-    /// <summary>Does one bounded step, and returns whether there was anything to do.</summary>
+    /// <summary>Does a bounded amount of event delivery. Returns false if there was nothing to do.</summary>
     public bool Step(ReadView latest)
     {
         var worked = StepSynced(latest);
@@ -121,7 +125,10 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         return StepScan(latest) || worked;
     }
 
-    /// <summary>Releases the compacted history that no watcher needs, or whose grace period is over.</summary>
+    /// <summary>
+    /// Releases the compacted history that was kept for watchers, once none needs it. Lagging watchers can keep it only
+    /// for a grace period.
+    /// </summary>
     public void TrimHistory(long now) => History.Trim((view, expiresAt) =>
         _synced.Next <= view.CompactRevision.Value
         || (now < expiresAt && History.Count <= RetainedViewsMax && _behind.Any(watcher =>
@@ -143,8 +150,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
 
         if (!TryAdvance(_synced, latest, last))
         {
-            // A snapshot was installed in which the group's next revision is already compacted, so disband the group.
-            // Watchers that start at a future revision have missed nothing.
+            // A snapshot was installed in which the synced watchers' next revision is already compacted. Handle each
+            // watcher separately, because one that starts at a future revision may have missed nothing.
             var missed = _synced.Next;
             _synced.Next = last + 1;
             Disband(_synced, missed);
@@ -281,8 +288,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
 
     private ChangeReader? ReadThroughIndex(Watcher watcher, ReadView view, ref int budget)
     {
-        // If a watcher of the same range is in a shared scan, the range is already known to have too many keys to read
-        // through the key index.
+        // Watchers join a shared scan of the log when their range has too many keys to read through the key index. If a
+        // watcher of this same range has already joined one, do not try the index again.
         var query = watcher.Query;
         if (_scan.Watchers.Contains(query) || _nextScan.Watchers.Contains(query))
         {
@@ -339,8 +346,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     {
         lock (watcher.Gate)
         {
-            // A watcher that has exceeded its size limit for events must be cancelled by its stream. Offer its events
-            // even if the stream's buffer is full, so that the stream can do so.
+            // If a watcher's events exceed its size limit, the watch stream cancels the watcher when it is offered
+            // them. So offer those events even if the stream's buffer is full.
             return !watcher.IsActive
                 || ((!watcher.OwnerState.IsBlocked || watcher.HasOverflowed)
                     && watcher.Owner.TryTake(watcher, batch, upTo));
@@ -450,6 +457,6 @@ internal sealed class WatcherGroup
     /// <summary>The watchers.</summary>
     public WatcherIndex Watchers { get; } = new();
 
-    /// <summary>The first revision that has not been read for them.</summary>
+    /// <summary>The next revision to read for this group's watchers.</summary>
     public long Next { get; set; }
 }

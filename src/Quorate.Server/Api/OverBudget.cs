@@ -9,14 +9,14 @@ using Quorate.Server.Transport.Http2;
 namespace Quorate.Server;
 
 /// <summary>
-/// The error response for a request that gets no handler because of the memory budget or the connection limit, in the
-/// format of the API that it was sent to.
+/// Builds the error response for a request that is rejected by the memory budget or the connection limit before it
+/// reaches a handler. The response has the format of the API that was called.
 /// </summary>
 internal static class OverBudget
 {
     private const string Json = "application/json";
 
-    /// <summary>The header block and the body for a stream of our own HTTP/2 listener.</summary>
+    /// <summary>Encodes the error's headers and body for Quorate's own HTTP/2 server.</summary>
     public static (byte[] Headers, byte[] Body) ResponseTo(RequestHead head, Failure rejection)
     {
         if (head.Find("content-type")?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) == true)

@@ -56,8 +56,8 @@ internal sealed class Authenticator(
         }
     }
 
-    // Identifies the caller by the certificate's common name. The auth revision is set to the maximum, so that the
-    // certificate is valid even if its user is created later.
+    // Identifies the caller by the certificate's common name. The caller gets the highest possible auth revision, so
+    // that the certificate never counts as outdated, even if its user is created later.
     private static Caller OfCertificate(in Credentials credentials) =>
         credentials.Certificate?.CommonName is { Length: > 0 } name && !AuthTable.IsReserved(name)
             ? Accept(credentials, name, ulong.MaxValue)
@@ -140,8 +140,8 @@ internal sealed class Authenticator(
             return Reject(credentials, AuthFailures.WrongPassword);
         }
 
-        // If catching up fails for lack of a quorum, use the local auth table, so that an operator can still read the
-        // status.
+        // Try to bring the auth table up to date. Without a quorum that fails, and the password is checked against the
+        // local table anyway, so that an operator can still read the node's status.
         await CatchUpAsync(cancellationToken);
         var user = member.Auth.Users.Find(name);
         var error = await passwords.CheckAsync(
@@ -182,8 +182,8 @@ internal sealed class Authenticator(
                 return Reject(credentials, Behind);
             }
 
-            // If the token's auth revision is still ahead after catching up, an external issuer chose it. etcd accepts
-            // such tokens too.
+            // This member has now caught up. If the token's auth revision is still higher than the cluster's, the token
+            // was issued outside the cluster. As in etcd, that is no reason to reject it.
             table = member.Auth;
             claims.CaughtUpAt = table.Revision;
         }

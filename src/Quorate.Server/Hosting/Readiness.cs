@@ -15,7 +15,7 @@ internal static class Readiness
     private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1);
     private static readonly TimeSpan WarningDelayMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>Completes when the line is logged, or when the node stops before it is ready.</summary>
+    /// <summary>Waits until the node is ready, and logs that it is. Returns early if the node stops first.</summary>
     public static async Task LogWhenReadyAsync(
         IHostedMember member, MemberOptions settings, SecurityStatus security, ILogger logger, TimeProvider time,
         CancellationToken stopping)

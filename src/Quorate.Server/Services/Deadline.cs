@@ -15,8 +15,8 @@ internal readonly struct Deadline
     }
 
     /// <summary>
-    /// The remaining time, but at least 1 ms even after the deadline. An overdue request thus still reaches the member,
-    /// which determines its outcome.
+    /// The remaining time, but at least 1 ms even after the deadline. An overdue request is thus still passed to the
+    /// Raft member with a valid timeout, and the member determines its outcome.
     /// </summary>
     public TimeSpan Left
     {

@@ -182,8 +182,8 @@ internal sealed class Format1Log : IDisposable
     }
 
     /// <summary>
-    /// Searches the rest of a segment for a later frame, which would prove that frames are missing from the log. If
-    /// there is none, returns the offset of a torn write, or -1.
+    /// Searches a WAL segment beyond the apparent end of the log. <c>Later</c> is a newer frame found there, which
+    /// proves that frames are missing. If there is none, <c>Remains</c> is the offset of a torn write, or -1.
     /// </summary>
     private (Format1Frame? Later, int Remains) SearchTail(SegmentImage image, int start)
     {

@@ -70,13 +70,13 @@ internal sealed class GroupReplay(GroupId id)
 
         _hardState = part.HardState;
 
-        // Take the maximum, because the empty frame that seals an idle log may carry an older commit index.
+        // Never lower the commit index: the empty frame that is appended to an idle log may carry an older one.
         _commitHint = LogIndex.Max(_commitHint, part.CommitHint);
         _install = marker?.Metadata ?? _install;
     }
 
-    /// <summary>Records that a full disk has postponed the writes that make the recovered log durable.</summary>
-    /// <param name="unconfirmed">The parts of the last frame if it may not be on the disk; otherwise none.</param>
+    /// <summary>Records that the recovered log could not be made durable yet, because the disk is full.</summary>
+    /// <param name="unconfirmed">Each group's part of the last frame; empty if it is known to be durable.</param>
     public void PostponeSync(ReadOnlySpan<FramePart> unconfirmed)
     {
         _pendingSync = new PendingSync(DurableUpTo: null);
@@ -144,7 +144,8 @@ internal sealed class GroupReplay(GroupId id)
         return null;
     }
 
-    // Trims the headers and configurations to match the entry table, which loses entries only at its ends.
+    // Drops the headers and configurations of the entries that were removed from Table. Entries are removed only from
+    // the start or the end of the log.
     private void KeepInStep(LogIndex before)
     {
         if (Table.Count == 0)

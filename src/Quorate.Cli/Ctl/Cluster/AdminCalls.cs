@@ -26,8 +26,8 @@ internal static class AdminCalls
             $"check with `quorate member list`; {SafeToRepeat}");
 
         /// <summary>
-        /// Requests a leadership change. Set <c>isAboutThisNode</c> if it concerns the contacted node's own role, so
-        /// that a "not leader" error is not retried beyond <c>--wait</c>.
+        /// Requests a leadership change. Set <c>isAboutThisNode</c> if the contacted node itself must be the leader.
+        /// Retries then stop when <c>--wait</c> expires, with no extra time for an election to finish.
         /// </summary>
         public Task<LeaderInfo> ChangeLeaderAsync(
             Func<IAdminClient, Task<LeaderInfo>> change, bool isAboutThisNode, CancellationToken cancellationToken) =>

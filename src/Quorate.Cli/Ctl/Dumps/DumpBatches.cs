@@ -56,9 +56,9 @@ internal sealed class DumpBatches(TransactionLimits limits, long count, long byt
         var (removes, puts, size) = (new List<KeyRange>(), new List<(Bytes, Bytes)>(), 0L);
         foreach (var write in writes)
         {
-            // Until a batch has a put, it may grow to the full commit limit. A delete of all keys therefore commits
-            // together with the first put. If the cluster rejects puts, the delete fails too, and the store is not
-            // wiped.
+            // The writes may begin by deleting all keys. That delete must commit together with the first put, so that a
+            // cluster that rejects puts is not left empty. A batch that has no put yet may therefore grow to the full
+            // commit limit.
             if (size > 0 && size + write.SizeIn(limits) > (puts.Count == 0 ? limits.CommitBytes : bytesMax))
             {
                 yield return new WriteBatch { Removes = removes, Puts = puts };

@@ -12,8 +12,8 @@ internal sealed class ServeStart
 {
     private static readonly string[] Prefixes = [Variables.OwnPrefix, Variables.EtcdPrefix];
 
-    // The settings that identify a node. If a flag or environment variable sets any of them, the balsa-compatible
-    // environment variables are not used.
+    // The settings that identify a node. If a flag or environment variable sets any of them, the node ignores the
+    // environment variables that it accepts for compatibility with balsa.
     private static readonly string[] SaysWhoItIs =
         ["name", "data-dir", "listen-client-urls", "listen-peer-urls", "initial-cluster", SettingTable.ConfigFileFlag];
 
@@ -74,8 +74,8 @@ internal sealed class ServeStart
             draft.Default("warning-apply-duration", "24h", "--warning-apply-duration");
         }
 
-        // etcd-style flags can be mixed with one other style. Both are translated into the same draft, so that it can
-        // detect a setting that was given twice.
+        // etcd-style flags can be mixed with the flags of one other system. Both are translated into one SettingDraft,
+        // which detects a setting that was given in both styles.
         _etcd.Translate(given, draft);
         Pick(given, draft)?.Translate(given, draft);
         var file = ReadConfigFile(draft);
@@ -115,7 +115,8 @@ internal sealed class ServeStart
             : null;
     }
 
-    // Returns the style (raftdb, Permazen or balsa) of the settings that were not given in etcd's style, or null.
+    // Returns the flag style that is in use besides etcd's: raftdb's, Permazen's or balsa's. Returns null if there is
+    // none, or if two styles conflict.
     private Spelling? Pick(GivenFlags given, SettingDraft draft)
     {
         var (raftdb, permazen) = (_raftdb.FirstUsed(given), _permazen.FirstUsed(given));

@@ -81,9 +81,9 @@ internal sealed class IncrCommand(KeyArguments keys) : ReplCommand
         }
     }
 
-    // Rejects incrementing a text value. The server cannot check this: to replay existing logs, it must accept any 8
-    // bytes as a counter. A counter below 6 * 10^17 is never mistaken for text.
-    // Inside a transaction, this read skips conflict checking, so that concurrent increments do not conflict.
+    // Rejects incrementing a value that looks like text. A counter below 6 * 10^17 never does. The server cannot make
+    // this check: existing logs may increment any 8-byte value, and must replay with the same result. Inside a
+    // transaction, the value is read without conflict checking, so that concurrent increments do not conflict.
     private static async Task RejectTextAsync(Bytes key, ReplSession session, CancellationToken cancellationToken)
     {
         var open = session.Transactions.FindOpen();

@@ -5,8 +5,9 @@ using static Quorate.Server.Services.AdminReasons;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// etcd's checks before a membership change, which count a member as a voter as soon as it is added as one. Tools rely
-/// on these errors to pace themselves. Safety does not, because the leader validates every change again.
+/// The checks that etcd makes before a membership change. As in etcd, a member that was added as a voter counts as one
+/// at once, even if it cannot vote yet. Tools rely on these errors to know when to wait before the next change. Safety
+/// does not depend on these checks, because the leader validates every change again.
 /// </summary>
 internal static class ReconfigRules
 {
@@ -40,7 +41,8 @@ internal static class ReconfigRules
     }
 
     /// <summary>
-    /// Returns an error if the learner limit is reached. Duplicate URLs are left to the leader to reject.
+    /// Returns an error if the learner limit is reached. Skips the check if a member already has one of the URLs, so
+    /// that the leader reports the duplicate URL instead.
     /// </summary>
     public static Failure? CheckLearner(MemberStatus status, IReadOnlyList<string> urls, int learnersMax) =>
         status.Members.Count(static member => member.StaysLearner) < learnersMax

@@ -71,7 +71,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
                 };
             }
 
-            // A concurrent retry of this edit has used the request id. Plan again, which finds that retry's result.
+            // A concurrent retry of this edit was applied first, under the same request id. The next iteration finds
+            // its stored result.
             if (error.Result?.Error == ApplyError.RequestIdReused && attempt <= AttemptsMax)
             {
                 continue;
@@ -119,8 +120,9 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
                 isDryRun ? null : plan.ToCommit(), id));
     }
 
-    // Returns the result of an earlier attempt at this edit, or null along with an unused request id. An attempt that
-    // failed with LeaseNotFound has used up its id without writing, so the search continues with the hash of that id.
+    // Returns the stored result of an earlier attempt at this edit. If there is none, returns null and sets id to an
+    // unused request id. An attempt that failed with LeaseNotFound wrote nothing, but its id cannot be used again. The
+    // next attempt's id is the hash of that id, so the search follows this chain of hashes.
     private static ApplyResult? FindEarlier(ReadView view, KeyEdit edit, CallOptions options, out byte[] id)
     {
         id = [.. SHA256.HashData(edit.Identify()), .. options.RequestId.Span];

@@ -40,8 +40,8 @@ internal static class ApplyPrefetch
         }
         catch (DamageException)
         {
-            // The failed read may have marked the value as lost. A retry can then succeed, because an equality
-            // comparison uses the checksum of a lost value instead of its bytes.
+            // Try once more, because the failed read may have marked the damaged value as lost. A transaction that only
+            // compares a lost value for equality uses its checksum, and no longer needs to read its bytes.
             state.Inputs.Read(state.View);
         }
 

@@ -144,7 +144,8 @@ internal sealed class UserLimits(
             return null;
         }
 
-        // Recounts of a user's leases are rate-limited, so those above may have been skipped. Wait, then try once more.
+        // The attempts above may have used a stale lease count, because recounting a user's leases is rate-limited.
+        // Wait, then try once more.
         await DelayAsync(options.Caller, limit.Rejecting, bytes: 0, options.Deadline.Left);
         return await SweepAndBeginAsync(name, limit) ? null : rejections.Count(options.Caller, limit.TooManyLeases);
     }

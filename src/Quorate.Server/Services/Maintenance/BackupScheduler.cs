@@ -13,8 +13,8 @@ internal sealed partial class BackupScheduler(
     BackupCatalog catalog, BackupOptions options, IHostedMember member, KvCalls kv, ClusterCalls cluster,
     TimeProvider time, ILogger logger)
 {
-    // With more unverified uploads than this, failed backups are retried only at the normal interval. The uploads can
-    // evidently be neither verified nor deleted, so quick retries would only fill the bucket.
+    // A failed backup can leave behind a file that could be neither verified nor deleted. With more such files than
+    // this, retry only at the normal backup interval, because quick retries would fill the destination.
     private const int UnverifiedMax = 2;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
@@ -114,7 +114,8 @@ internal sealed partial class BackupScheduler(
     }
 
     // A backup is also due if the store's revision is below the latest backup's, which means that the disks were rolled
-    // back. Backing up now lets the retention rules see the rollback, before new writes raise the revision again.
+    // back. A backup with the lower revision reveals the rollback to the rules that delete old backups. It must be
+    // taken before new writes raise the revision again.
     private bool IsDue(long revision) => UntilDue <= TimeSpan.Zero || revision < Latest?.Name.Revision;
 
     // The read is linearizable, so that a partitioned member does not replace good backups with stale ones.

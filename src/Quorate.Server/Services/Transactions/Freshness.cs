@@ -13,8 +13,9 @@ internal sealed class Freshness(IHostedMember member)
     private ulong _provedFor = NodeId.None.Value;
 
     /// <summary>
-    /// Records the start time of a confirmed read or an applied write. If two calls race, the older time may be kept.
-    /// That is safe, because the local state then only appears staler than it is.
+    /// Records that the local state was up to date when the given call began. The call must be a read that a quorum
+    /// confirmed, or an applied write. If two calls race, the older time may be kept. That is safe, because the local
+    /// state then only appears staler than it is.
     /// </summary>
     public void OnProved(in Deadline call)
     {

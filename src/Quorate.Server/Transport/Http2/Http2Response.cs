@@ -76,7 +76,8 @@ internal sealed class Http2Response(Http2Sender sender, Http2Stream stream, Func
     {
         lock (_gate)
         {
-            // Copy the body: the writer may still hold its buffers, which must not be reused for another response.
+            // Send a copy of the body, because the handler may still be writing to its buffers. Sending the buffers
+            // themselves would let another response reuse them.
             var rest = new ByteChain();
             BodyToSend.CopyTo(rest);
             return sender.SendAsync(stream, TakeHeaders(), rest, Encode([], Trailers));
