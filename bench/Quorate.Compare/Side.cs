@@ -70,7 +70,7 @@ internal sealed class Side : IAsyncDisposable
         return Cluster.WaitForHealthAsync(Patience);
     }
 
-    /// <summary>Puts every key, and reads for a second.</summary>
+    /// <summary>Writes all of the benchmark's keys, then runs gets for one second.</summary>
     public Task<LoadReport> FillAsync() => Load.RunAsync(
         "--grpc", "--prefill", "--keys", $"{_keys}", "--puts-each", "100", "--outstanding", "16", "--mix", "get=100",
         "--seconds", "1");
@@ -170,8 +170,8 @@ internal sealed class Side : IAsyncDisposable
         var load = await RunAsync(workload, seconds, async () => before = await ReadUsageAsync(leader));
         var idle = await SettleAsync(workload.IsWrite);
 
-        // Subtract the CPU time that the nodes used while idle. Read it before fetching the metrics, so that serving
-        // them is not counted either.
+        // Exclude the CPU time of the idle intervals after the workload. Read the CPU time before fetching the metrics,
+        // so that the cost of serving them is excluded too.
         var cpu = (Cluster.ProcessorTime - idle).TotalMicroseconds;
         var after = await ReadUsageAsync(leader);
         return (load, (after with { CpuMicroseconds = cpu }).Since(before!));
@@ -210,8 +210,8 @@ internal sealed class Side : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    // Returns null if the system does not count disk writes, as on tmpfs. A count of zero indicates this, because every
-    // node writes at startup.
+    // The bytes that a node has written to disk; null if the system does not count them, as on tmpfs. Every node writes
+    // at startup, so zero means that writes are not counted.
     private static double? WrittenBy(ClusterNode node)
     {
         try

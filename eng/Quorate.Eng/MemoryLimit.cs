@@ -80,7 +80,7 @@ public sealed class MemoryLimit : IDisposable
         }
     }
 
-    /// <summary>The same build, started inside the cgroup.</summary>
+    /// <summary>Wraps a build's command line so that its process starts inside this cgroup.</summary>
     public Build Apply(Build build) =>
         new(["sh", "-c", """echo $$ >"$0" && exec "$@" """, Path.Combine(_path, "cgroup.procs"), .. build.Command]);
 

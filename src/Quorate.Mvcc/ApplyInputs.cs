@@ -74,8 +74,8 @@ internal readonly struct ApplyInputs
         }
     }
 
-    // Inputs are stored as compares. A plain read of a key becomes a "value greater than" compare, because evaluating
-    // one always loads the value.
+    // This type represents each value to read as a transaction compare. A plain read of a key becomes a "value greater
+    // than" compare, because evaluating one always loads the value.
     private static TxnCompare ReadOf(ReadOnlyMemory<byte> key) =>
         new(key, RangeEnd: default, CompareTarget.Value, CompareRelation.Greater);
 }

@@ -79,13 +79,17 @@ public sealed class StateMachine : IDisposable
     /// <summary>The operations applied since the state machine was created or loaded.</summary>
     public AppliedWork Work => _batch.Work;
 
-    /// <summary>Whether compactions have freed enough to be worth a checkpoint. Thread-safe.</summary>
+    /// <summary>
+    /// Whether compactions since the last checkpoint have freed enough bytes to justify a new one. Thread-safe.
+    /// </summary>
     internal bool HasCompactedSinceCheckpoint =>
         _table.Segments is not null
         && _table.CompactedBytes - Volatile.Read(ref _checkpointedCompactedBytes)
             >= Math.Max(Options.SegmentBytes / 4, _table.KeptBytes / 16);
 
-    /// <summary>Whether the last checkpoint left segments that should be rewritten. Thread-safe.</summary>
+    /// <summary>
+    /// Whether the last checkpoint left value files (segments) that should be rewritten. Thread-safe.
+    /// </summary>
     internal bool HasSegmentsToRewrite => _table.Segments is { HasRewriteLeft: true };
 
     /// <summary>The replicated policies. Thread-safe.</summary>
@@ -143,9 +147,9 @@ public sealed class StateMachine : IDisposable
             hasPendingReads |= result.Pending is not null;
             if (_batch.HasRaisedFloors)
             {
-                // Earlier entries in this batch may have deferred reads that need the history just compacted. If so,
-                // record the compaction as part of the following batch, so that the compactor keeps that history while
-                // a view of this batch is open.
+                // This entry compacted history. The results of earlier entries in the batch may still have to read that
+                // history. If so, attribute the compaction to the next batch, so that the compactor keeps the history
+                // while a view of this batch is open.
                 _compactor.Note(_batch.Floors, hasPendingReads ? NextBatch + 1 : NextBatch);
             }
 
@@ -183,13 +187,14 @@ public sealed class StateMachine : IDisposable
     }
 
     /// <summary>
-    /// Whether the cluster's feature level allows a command, so that every member supports it. This holds on all
-    /// members, because the entry that raised the level precedes the command in every log. Thread-safe.
+    /// Whether the cluster's feature level is high enough for a command, which means that every member supports it.
+    /// Checking the local level is enough: every member applies the entry that raised the level before it applies the
+    /// command. Thread-safe.
     /// </summary>
     public bool Allows(ReadOnlySpan<byte> encodedCommand)
     {
-        // Reject header fields above the cluster's feature level. A member that does not support them would either
-        // stop, or miss a duplicate and apply the command twice.
+        // Reject a command whose request id, time stamp or write id needs a higher feature level. An older member would
+        // either stop at such a header field, or fail to recognize a retry and apply the command twice.
         if ((CommandHead.NamesRequest(encodedCommand) && FeatureLevel < SessionTable.Empty.Level)
             || (CommandHead.HasStamp(encodedCommand) && FeatureLevel < Stamp.FirstLevel)
             || (CommandHead.HasWriteId(encodedCommand) && FeatureLevel < WriteSlots.FirstLevel))
@@ -259,7 +264,9 @@ public sealed class StateMachine : IDisposable
         return new StateCheckpoint(this, _table.Segments.TailEnd, rewrites);
     }
 
-    /// <summary>Switches to the segments of a checkpoint that is durable. Only the writer may call this.</summary>
+    /// <summary>
+    /// Switches reads to the value files (segments) of a durable checkpoint. Only the writer may call this.
+    /// </summary>
     internal void Adopt(StateCheckpoint checkpoint)
     {
         DemandWhole();

@@ -6,7 +6,8 @@ namespace Quorate.Mvcc;
 public readonly ref struct StoredKeyValue
 {
     /// <summary>
-    /// Creates an instance from a stored record. An object initializer would need a temporary copy of the struct.
+    /// Creates an instance from a stored record. Unlike an object initializer, this constructor needs no temporary copy
+    /// of the struct.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal unsafe StoredKeyValue(Record* record, ReadOnlySpan<byte> value, int unreadLength)
@@ -39,7 +40,10 @@ public readonly ref struct StoredKeyValue
     /// <summary>The lease that the key is attached to; 0 for none.</summary>
     public long Lease { get; init; }
 
-    /// <summary>The length of a value that was left out; see <see cref="ValueUse"/>.</summary>
+    /// <summary>
+    /// The stored value's length, if the read left <c>Value</c> empty instead of loading it. Callers use it to estimate
+    /// the size or cost of a read. <see cref="ValueUse"/> determines when it is set.
+    /// </summary>
     internal int UnreadLength { get; init; }
 
     /// <summary>Creates an instance that refers to the bytes of a <c>KeyValue</c> without copying them.</summary>

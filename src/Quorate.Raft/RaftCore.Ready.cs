@@ -94,7 +94,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// The highest matched index that was submitted to the disk. It may be acknowledged once it is durable.
+    /// The highest index that is known to match the leader's log and has been submitted to the disk. The follower may
+    /// acknowledge it once it is durable.
     /// </summary>
     private LogIndex AnswerableIndex(RoleState.Follower follower) => LogIndex.Min(follower.Matched, _writes.Handed);
 
@@ -126,8 +127,8 @@ public sealed partial class RaftCore
         }
     }
 
-    // Moves the held messages, such as votes and rejections, into the next Ready. They depend on the whole log, so this
-    // happens only once every entry has been submitted to the disk.
+    // Moves the messages that must wait for an fsync, such as votes and rejections, into the next Ready. Their content
+    // depends on the whole log, so they move only once every entry has been submitted to the disk.
     private void ReleaseHeld()
     {
         if (_writes.Handed < _log.LastIndex)

@@ -149,7 +149,8 @@ public sealed partial class RaftCore
         _next.AppendList.Add(new AppendToSend(peer.Id, _hard.Term, previous, _log.IdAt(last), commit));
     }
 
-    // Capped at the follower's match index, because its later entries may be from another leader.
+    // The commit index to send to a follower. It is capped at the follower's match index, because the follower's later
+    // entries may be from another leader.
     private LogIndex CommitToTell(Progress peer) => LogIndex.Min(_commit, peer.Match);
 
     private void SendCommitNews(Progress peer)

@@ -9,7 +9,7 @@ public sealed class RaftOptions
     /// <summary>Shortest election timeout. Default 100 ticks.</summary>
     public int ElectionTicks { get; init; } = 100;
 
-    /// <summary>The exclusive upper bound of the random election timeout; 0 for twice the shortest.</summary>
+    /// <summary>The exclusive upper bound of the random election timeout; 0 means twice <c>ElectionTicks</c>.</summary>
     public int ElectionTicksMax { get; init; }
 
     /// <summary>
@@ -52,8 +52,8 @@ public sealed class RaftOptions
     public int PendingReadsMax { get; init; } = 10_000;
 
     /// <summary>
-    /// The record size of a no-op entry, which the core creates itself. A configuration's record is this plus the
-    /// encoded configuration. Default 64.
+    /// The size of a log record without a payload. The core uses it for the entries that it creates itself: a no-op has
+    /// this size, and a configuration entry adds the encoded configuration. Default 64.
     /// </summary>
     public int NoopBytes { get; init; } = 64;
 

@@ -11,15 +11,15 @@ public sealed record DirectoryStart
     /// <summary>Settings of the log.</summary>
     public WalOptions Log { get; init; } = new();
 
-    /// <summary>The first frame; without one an empty frame of term 0 is written.</summary>
+    /// <summary>The first WAL frame to write; null for an empty frame of term 0.</summary>
     public WalBatch? FirstFrame { get; init; }
 
     /// <summary>Writes the snapshot that precedes the log; null for a log that starts at index 1.</summary>
     public Action<SnapshotDirectory>? WriteSnapshot { get; init; }
 
     /// <summary>
-    /// The record of the quorum recovery that creates this identity, if any. If set, the directory's previous contents
-    /// are retained.
+    /// Describes the recovery from a lost quorum, if that is why the data directory gets a new identity. If set, the
+    /// directory's previous contents are retained.
     /// </summary>
     public RecoveryNote? Recovery { get; init; }
 

@@ -81,7 +81,7 @@ internal sealed class FilePool(IFileSystem files, int openMax)
 
         if (lease.Handle != handle)
         {
-            // Another thread has reopened it at the same time.
+            // Another thread reopened the file first, so this handle is not needed.
             handle.Dispose();
         }
 

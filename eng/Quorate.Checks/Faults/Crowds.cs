@@ -201,7 +201,8 @@ internal sealed class Crowds(CheckContext context) : ICheck
         ];
         foreach (var (name, headers, body) in reads)
         {
-            // Start the puts first, so that they also run while the node cleans up the previous connection.
+            // Start timing puts before connecting, so that the timing also covers the node's cleanup of the previous
+            // iteration's connection.
             var puts = scene.Puts.TimesAsync(_sample);
             using var wire = await Http2Wire.ConnectAsync(scene.Node.Url, window: 0);
             await wire.RepeatAsync(headers, body, Calls);

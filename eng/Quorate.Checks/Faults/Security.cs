@@ -121,7 +121,8 @@ internal sealed class Security(CheckContext context) : ICheck
             + $"connections, {_failures.Count} failures.");
         Require(await LeadershipAsync() == before, "the leader or the term changed during the rotations");
 
-        // Peers keep their connections, so only a restart shows which certificates they present when they dial.
+        // Existing peer connections outlive a certificate rotation. Restart a follower to check that new peer
+        // connections use the new certificates.
         var follower = Cluster.Nodes.Last(node => node.Name != before.Leader);
         await follower.StopAsync();
         Overwrite(_nextCa.CaFile, _live.CaFile);

@@ -29,8 +29,8 @@ internal sealed class Storm(Cluster cluster)
     /// <summary>Runs until it is canceled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        // Connections send no ClientHello, half of one, or a complete one. The last kind reconnects often, because each
-        // complete ClientHello costs the node a key exchange and a signature.
+        // There are three kinds of stalled connection: they send nothing, half a ClientHello, or a complete one. The
+        // third kind reconnects often, to make the node repeat the costly key exchange and signature.
         var hello = await CaptureClientHelloAsync();
         (byte[] Sent, TimeSpan Held)[] kinds =
         [
@@ -97,7 +97,7 @@ internal sealed class Storm(Cluster cluster)
 
     private static async Task RepeatAsync(Func<Task> attempt, CancellationToken stop)
     {
-        // The first attempts are spread over two seconds.
+        // Start after a random delay of up to two seconds, so that the storm's clients do not all start at once.
         for (var pause = Pause * 10 * Random.Shared.NextDouble(); !stop.IsCancellationRequested; pause = Pause)
         {
             try
@@ -117,7 +117,7 @@ internal sealed class Storm(Cluster cluster)
         var sent = new MemoryStream();
         await using var tls = new SslStream(sent);
 
-        // The handshake fails after its first message, because nothing responds.
+        // The handshake writes its ClientHello to the memory stream, and then fails because nothing responds.
         await tls.AuthenticateAsClientAsync("localhost").ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return sent.ToArray();
     }

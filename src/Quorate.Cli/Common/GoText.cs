@@ -7,7 +7,7 @@ namespace Quorate.Cli.Common;
 /// <summary>Quoted strings in the syntax of Go's <c>%q</c>, which etcdctl uses.</summary>
 internal static class GoText
 {
-    /// <summary>The supported escape sequences, for messages.</summary>
+    /// <summary>The supported escape sequences, as error messages list them.</summary>
     public const string Escapes = "\\\\ \\\" \\a \\b \\f \\n \\r \\t \\v \\xNN \\uNNNN";
 
     private const string Escaped = "\"\\\a\b\f\n\r\t\v";

@@ -47,7 +47,7 @@ internal sealed class DevPlan
 
     public IReadOnlyList<DevNodePlan> Nodes { get; }
 
-    /// <summary>The arguments that restart this cluster with its data. The ports are part of its identity.</summary>
+    /// <summary>The arguments that restart this cluster with its data, which requires the same ports.</summary>
     public IReadOnlyList<string> DevArguments { get; }
 
     private string Cluster { get; }
@@ -55,7 +55,7 @@ internal sealed class DevPlan
     private string[] RootFlags =>
         Certificates is null ? [] : TlsFlags.OfClient(Certificates, CertificateSubject.RootUser);
 
-    /// <summary>The same as <see cref="PortBaseMax"/> for a cluster of any size.</summary>
+    /// <summary>The highest base port for which a cluster of this size has only valid ports.</summary>
     public static int PortBaseMaxFor(int nodes) =>
         ushort.MaxValue - Math.Max(PortStep - 1, (PortStep * (nodes - 1)) + 1);
 

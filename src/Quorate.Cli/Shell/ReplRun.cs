@@ -41,7 +41,7 @@ internal sealed class ReplRun(ReplSettings settings, CliContext context)
 
         if (session.Transactions.Current is { WriteCount: > 0, State: not TransactionState.InDoubt } open)
         {
-            // A script that exits without committing must not report success.
+            // Exiting with uncommitted writes is an error in a script, but only a warning in an interactive session.
             isWell &= session.Lines.IsTyped;
             context.Error.WriteLine(
                 $"{(isWell ? "warning" : "error")}: the shell exited before `commit`; rolled back "

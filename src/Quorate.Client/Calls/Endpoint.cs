@@ -124,7 +124,9 @@ internal sealed class Endpoint : IDisposable
         }
     }
 
-    /// <summary>Explains an authentication error that results from withheld credentials.</summary>
+    /// <summary>
+    /// Adds a hint to an authentication error if the client sent no credentials because the endpoint lacks TLS.
+    /// </summary>
     public string Annotate(QuorateErrorReason reason, string message) =>
         WithholdsCredentials && reason == QuorateErrorReason.Unauthenticated
             ? $"{message} (credentials are not sent to {Name}, because it does not use TLS)"

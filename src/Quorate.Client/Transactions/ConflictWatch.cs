@@ -47,8 +47,8 @@ internal sealed class ConflictWatch(
                 return;
             }
 
-            // Ask the member for the conflict's details. If the transaction is going to fail without a commit, the
-            // member also adds the conflict to its statistics.
+            // Ask a member for the conflict's details. With EarlyConflict.Fail, no commit will be sent, so this check
+            // also adds the conflict to the member's statistics.
             var check = new CheckRequest
             {
                 BaseRevision = revision,
@@ -58,7 +58,7 @@ internal sealed class ConflictWatch(
             };
             var conflict = await calls.CheckAsync(check, [keys], _stop.Token).ConfigureAwait(false)
 
-                // If the local check finds no conflict, that member has not applied the change yet. Ask a quorum.
+                // The watch saw a change, so a member that finds no conflict is lagging. Check again with a quorum.
                 ?? await calls.CheckAsync(new CheckRequest(check) { Local = false }, [], _stop.Token)
                     .ConfigureAwait(false);
             if (conflict is not null)

@@ -4,8 +4,8 @@ using Quorate.Client.Calls;
 namespace Quorate.Client;
 
 /// <summary>
-/// A client's watches that each wait for one change of a key. They are ordinary watches, with limits on how many are
-/// open and how long each lasts.
+/// Lets callers wait for the next change of a key. Each wait uses an ordinary watch. This class limits how many of
+/// those watches are open, and how long each lasts.
 /// </summary>
 /// <param name="watches">A client whose watches end when the member installs a snapshot.</param>
 /// <param name="calls">Records the revision that completes each watch.</param>

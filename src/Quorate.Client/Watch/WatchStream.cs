@@ -24,8 +24,8 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
 {
     private const long NoWatcher = -1;
 
-    // The maximum number of successor streams, each opened because an auth token was rejected. At the limit, the last
-    // stream is reopened with all its watches instead of getting a successor.
+    // When the server rejects a stream's auth token, new watches go to an additional (successor) stream. This limits
+    // the number of those streams. At the limit, the last stream is reopened with all its watches instead.
     private const int SuccessorsMax = 16;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -41,7 +41,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     private readonly CancellationTokenSource _ends = new();
     private readonly Dictionary<long, Watcher> _standing = [];
 
-    // Watches are created one at a time, because a rejection does not identify its watch.
+    // Watches are created one at a time, because the server's rejection does not say which watch it is for.
     private readonly Queue<Watcher> _waiting = new();
     private Watcher? _creating;
     private long _lastId;

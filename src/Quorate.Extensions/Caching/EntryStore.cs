@@ -47,7 +47,9 @@ internal sealed class EntryStore(IQuorateClient client)
     public Task RemoveAsync(Bytes key, CancellationToken cancellationToken) =>
         RunAsync([], [new Op.Delete(key), new Op.Delete(ExpiryKeyOf(key))], cancellationToken);
 
-    /// <summary>Extends an entry, unless it has been replaced, removed or extended since it was read.</summary>
+    /// <summary>
+    /// Extends a cache entry's expiration, unless the entry was replaced, removed or extended since it was read.
+    /// </summary>
     public Task ExtendAsync(StoredEntry stored, CacheEntry extended, long now)
     {
         if (stored.Expiry is { } expiry)

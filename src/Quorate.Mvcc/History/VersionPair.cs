@@ -5,13 +5,15 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal readonly record struct VersionPair(KeptVersion? Before, KeptVersion? After)
 {
-    // The approximate memory overhead of one item: its numeric fields, its time and author, and its objects.
+    // The approximate size of a copied pair without its keys and values: numbers, time, author and object overhead.
     private const int FixedBytes = 128;
 
     /// <summary>The put or delete between the two versions, if the pair describes a single change.</summary>
     public KeptVersion? Change { get; init; }
 
-    /// <summary>The destination key, if <see cref="After"/> is a version of another key that is being copied.</summary>
+    /// <summary>
+    /// When a key is copied to another key, the destination key. <see cref="After"/> is then a version of the source.
+    /// </summary>
     public byte[]? NewKey { get; init; }
 
     /// <inheritdoc cref="KeyTransition.Omitted"/>
@@ -24,7 +26,7 @@ internal readonly record struct VersionPair(KeptVersion? Before, KeptVersion? Af
 
     public long ValueBytes => (long)(Before?.ValueLength ?? 0) + (After?.ValueLength ?? 0);
 
-    /// <summary>The approximate size of the copy.</summary>
+    /// <summary>The approximate memory size of the result of <c>Copy</c>.</summary>
     public long Bytes => FixedBytes + (2L * Key.Length) + (HasValues ? ValueBytes : 0);
 
     public static VersionPair Of(KeptVersion change) =>
@@ -73,7 +75,7 @@ internal sealed record KeyTransition(ReadOnlyMemory<byte> Key, KeyValue? Before,
 {
     public bool HasValues { get; init; }
 
-    /// <summary>The lengths of the values, even if those are left out.</summary>
+    /// <summary>The lengths of the old and the new value, even if the values themselves were not copied.</summary>
     public (int Before, int After) Sizes { get; init; }
 
     /// <summary>The revision of the change, if this describes a single change; otherwise 0.</summary>

@@ -55,7 +55,8 @@ internal sealed unsafe class LimitCheck
 
         CountPutKeys(writes);
 
-        // Deletes of other keys can only lower usage, so skip scanning their ranges if no limit is exceeded.
+        // So far, only the keys that are put have been counted. Deletes of other keys can only lower the usage, so scan
+        // the deleted ranges only if a limit appears to be exceeded.
         if (FindExceeded() is null)
         {
             return null;

@@ -7,8 +7,8 @@ namespace Quorate.Mvcc;
 internal sealed unsafe class FloorApplier(WriteBatch batch)
 {
     /// <summary>
-    /// The most that one entry advances <see cref="FloorTable.ClockMs"/>. Expiry cannot be undone, so a clock that
-    /// jumps ahead must not expire everything at once.
+    /// The most that one log entry advances <see cref="FloorTable.ClockMs"/>, the clock by which history expires.
+    /// Without a limit, a wall clock that jumps ahead could irreversibly expire all history at once.
     /// </summary>
     public const long ClockStepMsMax = 60 * 60 * 1000;
 
@@ -118,8 +118,9 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         return ApplyError.None;
     }
 
-    // Finds the lowest compact revision that leaves only the current version of each of these keys. The result cannot
-    // exceed the store's newest revision, so a tombstone in that revision survives, but it holds no value.
+    // Finds the lowest compact revision that leaves only the current version of each of these keys. The result is
+    // capped at the store's newest revision. A delete in that revision therefore stays in the history, which is
+    // harmless because a tombstone holds no value.
     private long FindPurgeFloor(KeySpan keys)
     {
         var history = new KeptKeys(batch.Reader, batch.Floors);
@@ -158,8 +159,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         return seconds;
     }
 
-    // Returns a new compact revision for a key range, together with its timestamp. The timestamp is saved now because
-    // it is read from a record, which may belong to another key range and be compacted away later.
+    // Pairs a key range's new compact revision with its timestamp. The timestamp cannot be looked up later: it comes
+    // from a key version that may belong to another key range, and may be compacted by then.
     private FloorRange FloorAt(long revision)
     {
         var (floors, scan) = (batch.Floors, RecordScan.From(batch.Records, revision));

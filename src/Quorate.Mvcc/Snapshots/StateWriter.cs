@@ -77,7 +77,8 @@ internal sealed class StateWriter
     }
 
     /// <summary>
-    /// Reserves space for a row. The caller fills <paramref name="body"/> and commits the returned span.
+    /// Reserves space for one row of a snapshot table, and writes its length prefix. The caller fills
+    /// <paramref name="body"/>, then commits the returned span, which covers both prefix and body.
     /// </summary>
     public static Span<byte> Row(IBufferWriter<byte> target, int bytes, out Span<byte> body)
     {

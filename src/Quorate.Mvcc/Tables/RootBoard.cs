@@ -51,8 +51,9 @@ internal sealed class RootBoard(KvTable table)
     }
 
     /// <summary>
-    /// Whether the store version that a reader has just pinned is still the newest, so that the writer will see the pin
-    /// before it frees that version. If not, pins the newest instead, and the caller must check again.
+    /// Whether the store version that a reader has just marked as in use (pinned) is still the newest. If so, the
+    /// writer is sure to see the pin before it frees that version. If not, this moves the pin to the newest version,
+    /// and the caller must check again.
     /// </summary>
     public bool IsSafe(ref StoreRoot root, PinTable.Slot slot)
     {

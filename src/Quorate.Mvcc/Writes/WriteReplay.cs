@@ -14,7 +14,8 @@ internal sealed class WriteReplay(WriteSlots.Row first, Revision compact)
     private bool _isLost;
 
     /// <summary>
-    /// Rebuilds the original result. <c>wantsResult</c> does not affect the error, so all members return the same one.
+    /// Rebuilds the result of the original write. The result's error must be the same on all members, so it does not
+    /// depend on <c>wantsResult</c>, which says whether a local caller is waiting.
     /// </summary>
     public ApplyResult Run(Command? command, bool wantsResult)
     {

@@ -115,7 +115,9 @@ internal readonly record struct NodeUrl(string Host, int Port)
         return UsesTcp(url) && rest.StartsWith(':') ? url[..^rest.Length] + defaultHost + rest : url;
     }
 
-    /// <summary>The reverse of <see cref="FromAddress(string)"/>: only <c>http://</c> is left out.</summary>
+    /// <summary>
+    /// The reverse of <see cref="FromAddress(string)"/>: removes <c>http://</c>, but keeps any other scheme.
+    /// </summary>
     public static string ToAddress(string url) => (SchemeOf(url) == "http" ? WithoutScheme(url) : url).TrimEnd('/');
 
     /// <summary>
@@ -144,7 +146,8 @@ internal readonly record struct NodeUrl(string Host, int Port)
     private static string WithoutScheme(string url) =>
         url[(url.IndexOf(Separator, StringComparison.Ordinal) + Separator.Length)..];
 
-    // Uri is no help here: in "localhost:2379012" the digits are part of a file name, and need not be a valid port.
+    // Parses a unix socket path without System.Uri. A file may be named "localhost:2379012", which Uri would read as a
+    // host with an invalid port.
     private static string? ParseSocket(string rest, bool isTls, out NodeUrl url)
     {
         url = default;

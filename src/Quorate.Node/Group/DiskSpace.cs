@@ -18,7 +18,7 @@ namespace Quorate.Node;
 internal sealed class DiskSpace(
     GroupContext context, StateInUse state, CheckpointStore store, Wal wal, Func<DiskRoom?>? measure, ILogger logger)
 {
-    // The apply loop pauses when the unflushed values would fill this many segments.
+    // The apply loop pauses when the values not yet written by a checkpoint would fill this many value files.
     private const int UnflushedSegmentsMax = 4;
 
     // A disk shortage ends only when free space exceeds the reserve by a quarter, to avoid flapping.
@@ -50,12 +50,16 @@ internal sealed class DiskSpace(
     /// <summary>The size of the committed entries that wait for apply.</summary>
     public required Func<long> UnappliedBytes { get; init; }
 
-    /// <summary>Whether free space is below the reserve once all accepted values are flushed. Thread-safe.</summary>
+    /// <summary>
+    /// Whether free space will be below the configured reserve once all committed values have been written by a
+    /// checkpoint. Thread-safe.
+    /// </summary>
     public bool IsShort => _isShort;
 
     /// <summary>
-    /// Whether the disk's free space is at least the reserve. Unlike <c>IsShort</c>, this does not subtract unflushed
-    /// values, so it suits a member that will never flush them. Thread-safe.
+    /// Whether the disk's current free space is at least the configured reserve. A corrupt member waits for this before
+    /// it starts its repair. Unlike <c>IsShort</c>, this ignores the values that await a checkpoint, because that
+    /// member will never write them. Thread-safe.
     /// </summary>
     public bool HasReserve => _hasReserve;
 
@@ -69,8 +73,8 @@ internal sealed class DiskSpace(
     public long AvailableBytes { get; private set; }
 
     /// <summary>
-    /// Roughly how many bytes a checkpoint may rewrite, given the free space. The limit always allows two small
-    /// segments to be merged.
+    /// Roughly how many bytes a checkpoint may copy from old value files (segments) to new ones, given the free space.
+    /// The limit always allows two small files to be merged.
     /// </summary>
     public long RewriteBytesMax => Math.Max(_segmentBytes / 4, _headroomBytes - _segmentBytes);
 
@@ -133,8 +137,8 @@ internal sealed class DiskSpace(
     }
 
     /// <summary>
-    /// Called before a snapshot of this size is received. Releases the ballast file's space if that may make the
-    /// snapshot fit.
+    /// Called before a snapshot of this size is received. Frees the disk space that the placeholder (ballast) file
+    /// reserves, if that may make the snapshot fit.
     /// </summary>
     public void OnSnapshotOffered(long bytes)
     {
@@ -166,8 +170,9 @@ internal sealed class DiskSpace(
             : _isShort || _headroomBytes < UnflushedSegmentsMax * _segmentBytes ? DiskPressure.Low
             : DiskPressure.None;
 
-        // A checkpoint has priority for free space, because it lets the WAL reuse its segments. But if the WAL stays
-        // stalled, the WAL gets all the space: its next entries may be a delete and a compaction that free more.
+        // Free space is normally kept for a checkpoint, which lets the WAL reuse its old files. But if the WAL stays
+        // stalled for lack of space, give it all the free space: its next entries may be a delete and a compaction that
+        // free more.
         _walFlowedTick = isStalled ? _walFlowedTick : Now;
         var isWalFirst = !_isCheckpointing && Now - _walFlowedTick > 2 * _options.HeartbeatTicks;
         var spare = disk.FreeBytes - pending - (_segmentBytes / 4);
@@ -184,9 +189,9 @@ internal sealed class DiskSpace(
         wal.Limit(Pressure == DiskPressure.None ? null : isWalFirst ? disk.FreeBytes : spare, _isExhausted);
     }
 
-    // The ballast file must reserve space for one checkpoint: the unflushed values, a tombstone for every key, and the
-    // file that lists the segments. A small store needs no ballast, because the space of a preallocated WAL segment is
-    // enough.
+    // Returns how much disk space the ballast file must reserve for one checkpoint. A checkpoint writes the unflushed
+    // values, up to one tombstone per key, and the list of value files. A small store needs no ballast, because its
+    // checkpoint fits in the space of a preallocated WAL file.
     private long ComputeBallastBytes(StateMachineStats stats, DiskRoom disk)
     {
         var stored = stats.SegmentBytes + stats.UnflushedBytes;

@@ -9,8 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class HistoryExpirer(MemberOptions options, ClusterClock clock) : IProposalWaiter
 {
-    // History expires by a replicated clock, which each command advances by at most ClockStepMsMax. Commands are
-    // proposed six times in that period, so that the clock can catch up with real time after an outage.
+    // History expires by a replicated clock, which each expiry command advances by at most ClockStepMsMax. Proposing
+    // six commands per ClockStepMsMax lets that clock catch up with real time after an outage.
     private readonly int _interval = options.Ticks(TimeSpan.FromMilliseconds(FloorApplier.ClockStepMsMax / 6));
     private long _lastTick;
 

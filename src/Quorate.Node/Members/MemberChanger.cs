@@ -7,7 +7,9 @@ namespace Quorate.Node;
 /// <param name="config">The current configuration.</param>
 internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
 {
-    /// <summary>The maximum cluster size, including learners and announced members.</summary>
+    /// <summary>
+    /// The maximum cluster size, including learners and members that were added but have not started.
+    /// </summary>
     public const int MembersMax = 31;
 
     private const string HowToEmpty = "clear its data with `quorate reset --data-dir DIR`, then add it";
@@ -79,7 +81,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     }
 
     /// <summary>
-    /// Plans to record the directory ids that the configuration lacks. Returns null if there is nothing to record.
+    /// Returns a configuration that fills in the members' missing data directory ids. Returns null if no id is missing,
+    /// or if one is not known yet.
     /// </summary>
     public ClusterConfig? PlanDirectories(Func<NodeId, UInt128?> known)
     {
@@ -137,8 +140,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
 
         if (_roster.Members.FirstOrDefault(member => member.IsAnnounced && SharesUrl(member, urls)) is { } announced)
         {
-            // If the member to replace is the announced member at this same address, there is nothing to replace: the
-            // node that responded is that member, and has now started.
+            // A member was added at this address before it started, and the responding node becomes that member. Ignore
+            // a request to replace that same member, because it would replace itself.
             var heirOf = announced.Id == replaces ? NodeId.None : replaces;
             var asked = announced with { StaysLearner = staysLearner, Replaces = heirOf };
             return PlanContact(asked, found, name);

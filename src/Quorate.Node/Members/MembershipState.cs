@@ -39,7 +39,10 @@ internal sealed class MembershipState(PeerNotes notes, StateInUse store)
     /// <summary>The cluster's feature level, as applied on this member.</summary>
     public uint FeatureLevel => store.FeatureLevel;
 
-    /// <summary>A member's directory id from the configuration, or else from the first contact with it.</summary>
+    /// <summary>
+    /// The id of a member's data directory. If the configuration lacks it, returns the id that was recorded at the
+    /// first contact with that member.
+    /// </summary>
     public UInt128? DirectoryOf(NodeId id) =>
         _roster.Find(id) is { } member && member.Directory != UInt128.Zero ? member.Directory : notes.Find(id);
 

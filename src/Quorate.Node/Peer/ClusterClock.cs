@@ -21,12 +21,12 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
 
     private const int AgreementMs = 1000;
 
-    // The allowance for network delay, which makes the peers' clock reports late. A local clock within this distance of
-    // the median is more accurate than those reports, so it is used instead of the median.
+    // How far network delay is assumed to distort the peers' clock reports. If the local clock is this close to the
+    // median of all clocks, it is used instead of the median, because it has no such delay.
     private const int DelayMs = 250;
 
-    // How long a clock difference must last before it is logged. This exceeds a report's lifetime, so stale reports
-    // that were queued during a process pause cause no warning.
+    // How long the local clock must differ from the cluster time before a warning is logged. Peer reports that were
+    // queued during a process pause expire sooner than this, so they cause no false warning.
     private const int WarningTicks = ReportTicks * 3 / 2;
 
     private readonly Lock _gate = new();
@@ -174,7 +174,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         _votes.Sort();
     }
 
-    // With an even number of clocks, this picks one of the middle two. Their average would be wrong if either is.
+    // With an even number of clocks, this picks whichever of the middle two is closer to the last known cluster time.
+    // It does not average them, because one wrong clock would make the average wrong.
     private double ComputeMedian()
     {
         var (early, late) = (_votes[(_votes.Count - 1) / 2], _votes[_votes.Count / 2]);

@@ -62,8 +62,8 @@ public static partial class PeerCodec
     }
 
     /// <summary>
-    /// Copies forwarded proposals without their payloads, which is enough to reject them. Returns false if the body is
-    /// malformed.
+    /// Copies a message of forwarded proposals, omitting their payloads. It is used for proposals that the node loop
+    /// will only reject. Returns false if the message is malformed.
     /// </summary>
     internal static bool TryStripForward(ReadOnlySpan<byte> body, PeerBuffer target)
     {
@@ -166,7 +166,7 @@ public static partial class PeerCodec
                 head.From, head.To, head.Term, previous, entries, commit, configs is null ? [] : configs), records);
     }
 
-    // Thesis 3.5: entries are consecutive, and terms in a log never fall.
+    // Raft thesis, section 3.5: the indexes of a log's entries are consecutive, and their terms never decrease.
     private static bool Follows(EntryId id, EntryId before, Term leaderTerm) =>
         before.Index.Value != ulong.MaxValue && id.Index == before.Index.Next && id.Term >= before.Term
         && id.Term <= leaderTerm;

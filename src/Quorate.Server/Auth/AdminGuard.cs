@@ -4,8 +4,9 @@ using Quorate.Node;
 namespace Quorate.Server;
 
 /// <summary>
-/// Decides who may make admin calls while auth is off: loopback, members, holders of a trusted certificate, and clients
-/// of etcd's API, whose tools would not work from another machine otherwise. It prevents accidents, not attacks.
+/// Decides who may make admin calls while auth is off. It prevents accidents, not attacks. It allows loopback
+/// addresses, members and holders of a trusted certificate. It also allows clients of etcd's API, so that etcd's tools
+/// work from other machines.
 /// </summary>
 /// <param name="member">Lists the members.</param>
 /// <param name="isOpen">Allows every caller.</param>
@@ -22,7 +23,7 @@ internal sealed class AdminGuard(IHostedMember member, bool isOpen, bool allowsR
             return null;
         }
 
-        // Check this before trusting loopback, because a web page in a local browser also connects from there.
+        // Reject web pages before trusting loopback addresses, because a page in a local browser has such an address.
         if (caller.IsWebPage)
         {
             return new Failure(

@@ -104,8 +104,8 @@ internal sealed partial class AuditLog : IAsyncDisposable
     [LoggerMessage(2260, LogLevel.Error, "Cannot write the audit log; events are lost until this is fixed: {Reason}")]
     private static partial void LogWriteFailed(ILogger logger, string reason);
 
-    // The number of dropped events is normally logged with the next event, but there may never be one. To get the
-    // number logged, this writes the last dropped event after all, with the count of the others.
+    // Logs the most recently dropped event, with the number of other dropped events. Normally the next event's line
+    // reports the drops, but there may never be a next event.
     private void FlushDropped(bool isFinal)
     {
         lock (_gate)
@@ -150,7 +150,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
         }
     }
 
-    // Opened for each batch, so that the file can be rotated by renaming it.
+    // Reopens the file for each batch of lines, so that the file can be rotated by renaming it.
     private void Append(ReadOnlySpan<byte> lines)
     {
         var options = new FileStreamOptions

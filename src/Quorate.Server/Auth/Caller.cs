@@ -17,12 +17,14 @@ internal sealed record Caller(Credentials Credentials)
     public string? User { get; init; }
 
     /// <summary>
-    /// The auth revision at which the user's token or password was checked. For a certificate it is the maximum value,
-    /// because a certificate identifies whichever user currently has its name.
+    /// The auth revision at which the user's token or password was checked. It is <c>ulong.MaxValue</c> for a client
+    /// certificate, which stays valid across auth changes: it identifies whichever user has the name in it.
     /// </summary>
     public ulong AuthRevision { get; init; }
 
-    /// <summary>Why the credentials were rejected. It is reported when the caller needs a permission.</summary>
+    /// <summary>
+    /// Why the credentials were rejected, if they were. A request fails with this error when it needs a permission.
+    /// </summary>
     public Failure? Error { get; init; }
 
     /// <summary>Describes the caller, for example <c>a request from 10.0.0.9</c>.</summary>

@@ -47,7 +47,8 @@ public sealed class BackupFile
         var newest = ReadOnlyMemory<byte>.Empty;
         foreach (var entry in EntriesOf(BackupSchema.Keys))
         {
-            // Keep only the last --bump-revision marker, because etcd treats all markers as versions of one key.
+            // Each restore with --bump-revision writes a marker entry. Remember only the last one, because etcd treats
+            // all markers as versions of one key.
             (newest, _marker) = (entry.Key, BackupSchema.IsBumpMarker(entry) ? entry.Key : _marker);
         }
 
@@ -78,7 +79,7 @@ public sealed class BackupFile
     /// <summary>Whether the file ends with a SHA-256. A file copied from etcd's data directory does not.</summary>
     public bool HasDigest => _file.Length % SectorBytes == SHA256.HashSizeInBytes;
 
-    // All key versions, oldest first. The marker that --bump-revision writes is skipped, because it has no key.
+    // All key versions, oldest first. Skips the keyless marker entry that a restore with --bump-revision writes.
     internal IEnumerable<KeyVersion> Versions => BackupExtras
         .Merge(EntriesOf(BackupSchema.Keys), ExtrasOf(BackupExtras.History))
         .Select(BackupSchema.DecodeVersion).Where(static version => !version.Kv.Key.IsEmpty);
@@ -89,7 +90,7 @@ public sealed class BackupFile
     /// </summary>
     internal bool HasStaleExtras { get; }
 
-    /// <summary>The oldest revision at which the backup has all keys.</summary>
+    /// <summary>The oldest revision that is not compacted for any key range of the backup.</summary>
     internal Revision OldestRevision => new(
         Floors.Ranges.Select(static range => range.Floor).DefaultIfEmpty(CompactRevision.Value).Append(1).Max());
 
@@ -148,7 +149,8 @@ public sealed class BackupFile
             return state;
         }
 
-        // Leases that have ended since that revision are recreated, because their keys would otherwise never expire.
+        // A restored key may have a lease that ended before the backup was taken. Recreate such leases, or their keys
+        // would never expire.
         state = state.UpTo(at);
         var known = state.Leases.Select(static lease => lease.Id).Append(0).ToHashSet();
         var recreated = SortedHistory.Of(state.Versions, static version => version.Kv.Lease)

@@ -36,7 +36,7 @@ internal sealed class ServerListeners : IDisposable
             ports.Urls.Count > 0 ? new ClientListener(ports, handlers, options, loggers, Connections, tls) : null;
     }
 
-    /// <summary>The limit that both listeners share.</summary>
+    /// <summary>The connection limit that the client and metrics listeners share.</summary>
     public ConnectionLimit Connections { get; }
 
     /// <summary>The client listener; null if there are no client URLs.</summary>

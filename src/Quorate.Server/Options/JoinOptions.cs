@@ -15,8 +15,8 @@ public sealed record JoinOptions
     public IReadOnlyList<string> Targets { get; init; } = [];
 
     /// <summary>
-    /// Gets the peer addresses to join with. The next one is tried if the cluster cannot reach the current one. An
-    /// address without a host, such as <c>:12000</c>, uses the source address of the join request.
+    /// Gets this node's own peer addresses, which it offers to the cluster in order until one is reachable. An address
+    /// without a host, such as <c>:12000</c>, uses the source address of the join request.
     /// </summary>
     public IReadOnlyList<string> Addresses { get; init; } = [];
 
@@ -60,7 +60,7 @@ public sealed record JoinOptions
         return isValid ? null : $"'{text}' is not HOST:PORT or :PORT";
     }
 
-    /// <summary>The client URL that a target stands for.</summary>
+    /// <summary>Converts an address from <c>Targets</c> to a client URL.</summary>
     internal static string UrlOf(string target) => NodeUrl.FromAddress(target, LocalHost);
 
     internal IEnumerable<string> Faults() =>

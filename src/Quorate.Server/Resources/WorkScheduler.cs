@@ -64,7 +64,7 @@ internal abstract class WorkScheduler
         return await done.Task;
     }
 
-    /// <summary>Whether the caller already runs as this kind of work.</summary>
+    /// <summary>Whether the caller is already on a thread for this kind of work.</summary>
     protected virtual bool IsCurrent(WorkKind kind) => false;
 
     /// <summary>Queues work, and returns a function that tries to remove it before it starts.</summary>

@@ -46,7 +46,10 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
             ? attempt.OnceAsync(member, options.Deadline.Left)
             : AskAsync<TAttempt, TOutcome>(attempt, options);
 
-    /// <summary>Retries if the outcome of <see cref="FirstAsync"/> requires it.</summary>
+    /// <summary>
+    /// Takes the outcome of <see cref="FirstAsync"/>, and retries while the request had no effect and may still
+    /// succeed. Returns the last outcome.
+    /// </summary>
     public async ValueTask<TOutcome> SettleAsync<TAttempt, TOutcome>(
         TAttempt attempt, TOutcome outcome, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome>
@@ -80,7 +83,9 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         }
     }
 
-    /// <summary>Pauses before the store is polled again. Returns false after the deadline or during shutdown.</summary>
+    /// <summary>
+    /// A short delay for callers that poll the store. Returns false after the call's deadline or during shutdown.
+    /// </summary>
     public async ValueTask<bool> PauseAsync(CallOptions options)
     {
         await Task.Delay(LookPause, time, options.CallerGone);

@@ -7,7 +7,7 @@ namespace Quorate.Server.Services;
 internal sealed record StopOrder(string? ClusterId, string? MemberId, string? OnBehalf)
 {
     /// <summary>
-    /// The stop request that the node coordinating a cluster shutdown uses for itself, after the other nodes.
+    /// The request with which the coordinator of a cluster shutdown stops itself, after stopping the other nodes.
     /// </summary>
     public static StopOrder OfAll { get; } = new(ClusterId: null, MemberId: null, "a cluster shutdown");
 

@@ -33,7 +33,9 @@ internal sealed class FrameBuilder(uint crcStart)
         Records = 0;
     }
 
-    /// <summary>Adds one group's install marker, if any, and then its entries.</summary>
+    /// <summary>
+    /// Adds one Raft group's records to the frame: the marker of an installed snapshot, if any, then the log entries.
+    /// </summary>
     public void Add(GroupId group, InstallMarker? marker, WalBatch? batch)
     {
         if (marker is not null)

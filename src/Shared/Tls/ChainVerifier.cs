@@ -36,7 +36,10 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
         };
     }
 
-    /// <summary>Returns null if there is a valid path. The leaf's names can then be read without an error.</summary>
+    /// <summary>
+    /// Returns null if the certificate has a valid chain to a trusted certificate, and otherwise the error. After a
+    /// success, reading the certificate's common name and alternative names cannot throw.
+    /// </summary>
     public CertificateError? Verify(PresentedCertificate certificate)
     {
         try
@@ -62,7 +65,8 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
 
     private static CertificateError? CheckStatus(X509Certificate2 leaf, X509ChainElement element, bool isAnchor)
     {
-        // Ignore date errors, which are checked separately, and an untrusted issuer of the trust anchor itself.
+        // Ignore validity dates, which are checked separately. If this certificate is a trust anchor, also ignore
+        // whether its own issuer is trusted.
         var flags = element.ChainElementStatus.Aggregate(
             X509ChainStatusFlags.NoError, static (all, one) => all | one.Status);
         flags &= ~(X509ChainStatusFlags.NotTimeValid | (isAnchor ? NoRoot : 0));

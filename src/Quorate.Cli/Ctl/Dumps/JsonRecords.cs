@@ -4,8 +4,9 @@ using System.Text.Json;
 namespace Quorate.Cli.Ctl.Dumps;
 
 /// <summary>
-/// Finds the records in a sequence of JSON values: on their own, in arrays, and in the responses to get, txn, watch,
-/// put and del. Only watch events are held in memory, because a later event replaces an earlier one.
+/// Extracts key-value records from a sequence of JSON values. A record may stand alone, or be in an array or in a
+/// response to get, txn, watch, put or del. Records are streamed, except watch events: those are held until the end,
+/// because a later event for a key replaces an earlier one.
 /// </summary>
 internal sealed class JsonRecords(JsonTokens json, DumpOptions options, DumpNotes notes)
 {

@@ -79,7 +79,8 @@ internal sealed class SnapshotOutput : IDisposable
         }
         catch (Exception fault) when (fault is IOException or OperationCanceledException)
         {
-            // Ignore a failed cleanup: the snapshot is saved, and the credentials may not allow listing uploads.
+            // The snapshot is saved, so ignore a failure to delete unfinished uploads. The S3 credentials may not allow
+            // listing them.
         }
     }
 

@@ -8,7 +8,7 @@ namespace Quorate.Cli.Ctl.Policies;
 /// <summary>The settings of <c>quorate policy set</c>.</summary>
 internal sealed class PolicyOptions
 {
-    // A unit is required: reading "30" as seconds would discard the history that was meant to be kept.
+    // A unit is required. If a user meant 30 days, reading "30" as seconds would discard history that they wanted.
     private readonly Option<TimeSpan> _history = Create<TimeSpan>(
         "--keep-history", "DURATION", "Keep the prefix's changes this long, despite compactions.",
         "a duration with a unit, such as 12h or 30d",

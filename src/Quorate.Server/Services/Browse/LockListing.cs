@@ -4,9 +4,9 @@ using Quorate.Mvcc;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Lists locks and elections. The store has no table of them, so they are recognized by their keys:
-/// <c>NAME/LEASE</c>, attached to the lease whose id they end with, in hexadecimal. As for the Leader call, the user
-/// needs read permission on all of <c>NAME/</c>.
+/// Lists locks and elections. The store has no table of them, so they are recognized by their keys. Such a key is named
+/// <c>NAME/LEASE</c>, where LEASE is the hexadecimal id of the key's lease. The user needs read permission on all of
+/// <c>NAME/</c>, as the Election service's Leader call also requires.
 /// </summary>
 internal sealed class LockListing : IRangeSink
 {
@@ -66,7 +66,8 @@ internal sealed class LockListing : IRangeSink
     private static bool IsIdOf(long lease, ReadOnlySpan<byte> text) =>
         long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var id) && id == lease;
 
-    // Every key under the prefix is in the queue, whatever its name, and the oldest one holds the lock.
+    // Every key under the lock's prefix counts as a contender, even if it is not named after its lease. The oldest key
+    // holds the lock.
     private static LockSummary Summarize(
         ReadView view, SpanSet readable, Func<Lease, ReadView, LeaseFound> timeOf, ReadOnlyMemory<byte> prefix)
     {

@@ -22,7 +22,9 @@ internal sealed class ClusterCalls(
     /// <summary>Whether another member is known to be the leader.</summary>
     public bool FollowsAnother => !LeadsHere && member.Raft.Leader != NodeId.None;
 
-    /// <summary>Why this node cannot serve requests; null if it can, or only needs an election.</summary>
+    /// <summary>
+    /// Why this node cannot serve requests; null if it can, or if it is only waiting for a leader to be elected.
+    /// </summary>
     public Outage? PlightOf(MemberStatus status) => outages.Of(status);
 
     /// <summary>

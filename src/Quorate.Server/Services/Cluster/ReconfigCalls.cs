@@ -66,8 +66,8 @@ internal sealed class ReconfigCalls(
             return refused;
         }
 
-        // A removed voter stays listed until the joint configuration ends. Wait for that, unless this is the removed
-        // member, which may never learn of it.
+        // A removed voter stays listed until the joint configuration ends, so wait until it is gone. Do not wait if
+        // this member removed itself, because it may never receive the final configuration.
         await member.SeesAsync(status => status.Raft.Self == id || status.Find(id) is null, options);
         var now = member.Status;
         return now with { Members = [.. now.Members.Where(other => other.Id != id)] };

@@ -234,7 +234,7 @@ internal sealed class KvCalls(
     }
 }
 
-/// <summary>A write that has passed all checks, and the bytes of the quota that it holds until it ends.</summary>
+/// <summary>A write that has passed all checks, and the storage quota reserved for it until it completes.</summary>
 internal readonly record struct AdmittedWrite(Proposal Proposal, long ReservedBytes);
 
 /// <summary>The hash of a store.</summary>

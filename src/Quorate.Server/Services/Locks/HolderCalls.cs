@@ -165,8 +165,8 @@ internal sealed class HolderCalls(
                 found = await FindHolderAsync(name, newCall());
                 if (found.Refused is { Code: FailureCode.NotHeld })
                 {
-                    // This wait also ends if an installed snapshot skips the watched changes. The next iteration reads
-                    // the holder again.
+                    // Wait for a candidate. The wait also ends if this member installs a snapshot, which skips watch
+                    // events. In both cases, the next iteration looks for the leader again.
                     await arrivals.NextAsync(options.CallerGone);
                     continue;
                 }
@@ -206,7 +206,7 @@ internal sealed class HolderCalls(
 
     private static WatchQuery QueryOf(in RangeQuery range) => new(range.Key, range.RangeEnd);
 
-    // Waits until the ticket is first in the lock's queue, and returns the revision at which it was.
+    // Waits until the caller's key is the oldest in the lock's queue. Returns the store's revision at that moment.
     private async ValueTask<Outcome<Revision>> WaitForTurnAsync(
         LockTicket ticket, long unattended, Func<CallOptions> newCall)
     {
@@ -256,7 +256,8 @@ internal sealed class HolderCalls(
     private Outcome<WatchReader> WatchDelete(ReadOnlyMemory<byte> key, Revision after, CallOptions options) =>
         watches.Read(new WatchQuery(key, default) { From = after.Value + 1, NoPuts = true }, options.Caller);
 
-    // A lease that the server granted for the call is renewed while the call waits.
+    // Waits for an event on any of the watches. If the server granted the caller's lease ("unattended" is its id),
+    // renews that lease while waiting.
     private async Task WaitForAnyAsync(
         WatchReader[] readers, long unattended, Func<CallOptions> newCall, CancellationToken callerGone)
     {

@@ -3,7 +3,10 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Replicates the use of simple tokens at this member, so that they stay valid at the others.</summary>
+/// <summary>
+/// Renews through the Raft log the simple (non-JWT) auth tokens that clients use at this member, so that the tokens
+/// stay valid at the other members too.
+/// </summary>
 internal sealed class TokenRenewer : IDisposable
 {
     private const int UsesPerEntry = 512, ChecksPerTtl = 10;

@@ -21,7 +21,7 @@ internal sealed class ByteChain : IBufferWriter<byte>
     {
         if (_last is null || _last.Bytes.Length - _last.End < Math.Max(sizeHint, 1))
         {
-            // Buffers grow with the chain, because a long chain is likely to get more data.
+            // A longer chain gets a larger new buffer, because it is likely to receive more data.
             var usual = (int)Math.Clamp(2 * Length, PieceBytesMin, Frame.PayloadBytesMax);
             var piece = new Piece(ArrayPool<byte>.Shared.Rent(Math.Max(sizeHint, usual)));
             Link(piece, piece);

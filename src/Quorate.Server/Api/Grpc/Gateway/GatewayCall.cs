@@ -68,8 +68,8 @@ internal sealed class GatewayCall(GatewayMethod method, InProcessContext context
         }
         catch (RpcException refused)
         {
-            // End the call explicitly. A watch stays open after its request stream ends, so the client would otherwise
-            // never see the error.
+            // End the call, so that the client gets the error. Ending only the request stream is not enough, because a
+            // watch stays open after that.
             _badInput = refused;
             context.End();
             throw;

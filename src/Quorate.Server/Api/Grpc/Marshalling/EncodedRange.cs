@@ -35,7 +35,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     // The tag of the RangeStreamResponse field that holds the range.
     private const byte StreamedTag = (1 << 3) | 2;
 
-    // The buffers of encoded key-values. No key-value spans two buffers, so each can be parsed as a message.
+    // The buffers of encoded key-values. No key-value spans two buffers, so each buffer can be parsed on its own.
     private readonly List<(byte[] Rented, int Length, bool IsPooled)> _pieces = [];
     private int _free = -1;
     private long _length;
@@ -47,10 +47,13 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     /// </summary>
     public long NeededBytes { get; private set; }
 
-    /// <summary>Whether a key was left out because it exceeded the size limit or the memory budget.</summary>
+    /// <summary>Whether a key was left out of the response because of the size limit or the memory budget.</summary>
     public bool IsFull { get; private set; }
 
-    /// <summary>If not 0, this object is a placeholder for an already sent message of this length.</summary>
+    /// <summary>
+    /// If not 0, a response of this length was already written directly to the client, and this object is only an empty
+    /// placeholder for it.
+    /// </summary>
     public int SentBytes { get; init; }
 
     /// <summary>The response without its key-values.</summary>
@@ -179,7 +182,8 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         var chain = output as ByteChain;
         foreach (ref var piece in CollectionsMarshal.AsSpan(_pieces))
         {
-            // Hand over only nearly full buffers. A mostly empty one would hold more memory than is charged for it.
+            // Give the output a buffer without copying only if the buffer is nearly full. A mostly empty one would hold
+            // more memory than is charged to the memory budget.
             if (chain is not null && piece is { IsPooled: true, Rented.Length: PieceBytes, Length: > FullBytes })
             {
                 keys.End();

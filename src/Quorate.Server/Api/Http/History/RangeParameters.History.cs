@@ -9,7 +9,10 @@ internal sealed partial class RangeParameters
 {
     private static readonly string[] Bounds = ["prefix", "start", "end"];
 
-    /// <summary>Reads a query. Check <see cref="Fault"/> only after converting it.</summary>
+    /// <summary>
+    /// Parses the query string of a history route. Conversions such as <c>ToDiff</c> validate it further, so check
+    /// <see cref="Fault"/> only after calling one.
+    /// </summary>
     /// <param name="path">The key in the path; null if the route has none.</param>
     /// <param name="text">The query.</param>
     /// <param name="known">The route's own parameters.</param>
@@ -19,7 +22,8 @@ internal sealed partial class RangeParameters
         var read = new RangeParameters();
         read.Take(text, [.. known, "key"], timeoutMax);
 
-        // Unlike /key, accept only base64url. A plain key such as /app/pw could be mistaken for standard base64.
+        // Unlike the /key route, reject standard base64 in ?key= and accept only base64url. Otherwise an unencoded key
+        // such as /app/pw could be mistaken for base64.
         read.Require(
             Base64Url.IsValid(read.Bytes("key")),
             "key= must be base64url (letters, digits, '-' and '_'); put a plain key in the path, as on /key/<key>");
