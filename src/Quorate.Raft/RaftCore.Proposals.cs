@@ -56,8 +56,8 @@ public sealed partial class RaftCore
             : null;
     }
 
-    // Small batches are accepted until the limit is exceeded by a quarter, so that one client's large values do not
-    // cause the small writes of other clients to be rejected.
+    // Whether the backlog of unpersisted or unapplied bytes is too large to accept these proposals. Small batches are
+    // accepted up to 125% of the limit, so that one client's large values do not block other clients' small writes.
     private static bool IsOverLimit(long bytes, long limit, IReadOnlyList<ProposalHeader>? proposals) =>
         bytes >= limit
         && !(bytes - limit < limit / 4 && proposals?.Sum(static proposal => (long)proposal.Length) < limit / 1024);

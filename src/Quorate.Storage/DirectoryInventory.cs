@@ -65,8 +65,8 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     }
 
     /// <summary>
-    /// Removes temporary files, and the files of generations that are neither current nor retained. A file that cannot
-    /// be removed is reported as a <c>LeftoverStays</c> event, and the next call tries again.
+    /// Removes temporary files and the files of the node's other identities, except those that <c>Kept</c> lists. A
+    /// file that cannot be removed is reported as a <c>LeftoverStays</c> event, and the next call tries again.
     /// </summary>
     public void Clean(DirectoryLife current)
     {
@@ -94,7 +94,10 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
         }
     }
 
-    /// <summary>Removes the recovery history and the files that retain earlier generations.</summary>
+    /// <summary>
+    /// Removes <c>recovered.json</c> and the saved copies of earlier identity files. Without those copies, the next
+    /// <c>Clean</c> removes the logs and snapshots of the earlier identities.
+    /// </summary>
     public void ForgetRecoveries()
     {
         foreach (var name in files.List(path).Where(name => name == RecoveryNotes.Name || KeptLifeOf(name) is not null))
@@ -117,7 +120,9 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
         }
     }
 
-    /// <summary>Removes the files that were kept after damage, and returns whether it removed any.</summary>
+    /// <summary>
+    /// Removes the old files that were set aside when the node lost its log. Returns whether it removed any.
+    /// </summary>
     public bool RemoveDamaged(DirectoryLife current)
     {
         try
@@ -201,8 +206,8 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
             return true;
         }
 
-        // A recovery keeps a copy of the identity that it replaces. If that identity is still current, the recovery was
-        // interrupted or undone, and the copy is a leftover.
+        // A recovery saves a copy of the identity file before replacing it. A copy of the current identity means that
+        // the recovery was interrupted or undone, so that copy can be removed.
         return KeptLifeOf(name) is { } keptLife
             ? keptLife == current
             : DirectoryLife.Of(name) is { } life && life != current && !kept.Contains(life);

@@ -45,7 +45,10 @@ public interface IFileSystem
     IDisposable? TryLock(string path);
 }
 
-/// <summary>A file system that may support hard links, which let a checkpoint keep a WAL file.</summary>
+/// <summary>
+/// A file system that may support hard links. A checkpoint hard-links a WAL file to reuse the values in it, instead of
+/// writing them again.
+/// </summary>
 internal interface ILinkingFileSystem
 {
     /// <summary>Whether this operating system supports <c>Allocate</c> and <c>Link</c>.</summary>
@@ -96,7 +99,7 @@ internal interface IUncachedFile
     bool TryReadUncached(long offset, Span<byte> target);
 }
 
-/// <summary>A file that can be read without waiting for the disk, as far as it is in the page cache.</summary>
+/// <summary>A file that supports reading from the page cache only, so that a read never waits for the disk.</summary>
 internal interface IResidentFile
 {
     /// <summary>Fills <paramref name="target"/> from memory. Returns false if that is not possible.</summary>

@@ -135,7 +135,9 @@ public sealed class LogStore
         }
     }
 
-    /// <summary>The index of the last entry in the WAL segments that are being erased; 0 if there are none.</summary>
+    /// <summary>
+    /// The index of the last entry in the WAL segments that a history purge must still erase; 0 if there are none.
+    /// </summary>
     internal LogIndex ErasingUpTo
     {
         get

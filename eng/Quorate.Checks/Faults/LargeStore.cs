@@ -274,7 +274,8 @@ internal sealed class LargeStore(CheckContext context) : ICheck
         }
     }
 
-    // The watched keys are in the middle, so the node must skip half of the history before the first event.
+    // Watches from revision 1. The watched keys were written halfway through the fill, so the node must skip half of
+    // the history before the first event.
     private async Task CheckWatchAsync()
     {
         var (from, count) = (_keys / 2, Math.Min(10_000, _keys / 2));

@@ -4,8 +4,9 @@ using System.Globalization;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Applies each mutant to a copy of the sources under artifacts/mutants, and runs seeds or tests until one fails. The
-/// seed that fails must pass without the mutant. Each --part has its own copy, so that several can run at once.
+/// Checks that injected bugs (mutants) are caught. It applies each to a copy of the sources under artifacts/mutants,
+/// and runs simulator seeds or tests until one fails. A failing seed must pass without the mutant. --part selects a
+/// share of the mutants and uses its own copy, so several parts can run at once.
 /// </summary>
 internal sealed class Mutants(CheckContext context) : ICheck
 {
@@ -28,7 +29,7 @@ internal sealed class Mutants(CheckContext context) : ICheck
         var copy = new SourceCopy(_part.Number);
         var lived = 0;
 
-        // Consecutive mutants of one project rebuild only that project.
+        // Sort by file to run each project's mutants together, so that only that project is rebuilt between them.
         foreach (var mutant in chosen.OrderBy(static mutant => mutant.File, StringComparer.Ordinal))
         {
             var clock = Stopwatch.StartNew();

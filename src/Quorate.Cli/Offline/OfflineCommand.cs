@@ -65,7 +65,8 @@ internal static class OfflineCommand
             }
         });
 
-    // An I/O error may leave the files partly changed. A rejection leaves them untouched.
+    // An I/O error is reported with the outcome "unknown", because it may leave the files partly changed. A rejected
+    // command or recovery leaves them untouched.
     private static CommandError ErrorOf(Exception fault)
     {
         var message = LogText.OneLine(fault.Message);

@@ -75,7 +75,7 @@ internal static class SrvStart
         }
         catch (SocketException)
         {
-            // A member that has not started yet may have no address.
+            // The host name of a member that has not started yet may not resolve.
             return [];
         }
     }

@@ -90,8 +90,8 @@ internal sealed class ReplCompletion(ReplCommands commands, ReplSession session)
         var found = new List<Bytes>();
         while (found.Count < KeysMax)
         {
-            // If the list is about to be full, end it with the range's last key. Tab completion inserts the list's
-            // common prefix, which must also be a prefix of the omitted keys.
+            // Tab completion inserts the common prefix of the listed keys, which could be too long if the list is
+            // truncated. Fill the last slot with the range's last key, so that the prefix fits the omitted keys too.
             var next = new ScanOptions { Limit = 1, KeysOnly = true, IsReverse = found.Count == KeysMax - 1 };
             if (await view.ScanAsync(keys, next, cancellationToken).FirstOrDefaultAsync(cancellationToken)
                 is not { Key: var key })

@@ -19,7 +19,9 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
     /// <summary>Whether the last attempt carried an id, which makes it safe to resend.</summary>
     public bool HasId => _support is { Floor: > 0 };
 
-    /// <summary>Adds the id to an attempt's headers, if the cluster supports ids.</summary>
+    /// <summary>
+    /// Adds the write id to an attempt's headers, if the cluster supports write ids for detecting retries.
+    /// </summary>
     /// <exception cref="RpcException">The attempt must not be sent.</exception>
     public async ValueTask<CallOptions> PrepareAsync(Endpoint endpoint, CallOptions limits, bool isInDoubt)
     {

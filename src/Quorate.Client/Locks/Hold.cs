@@ -17,8 +17,8 @@ internal sealed class Hold : IHeldLock, ILeadership
     private readonly Release _release;
     private volatile Task _notified = Task.CompletedTask;
 
-    // The queue entries to delete on release: this caller's own, and any inherited from failed acquisitions that used
-    // the same key.
+    // The lock queue entries to delete on release. Besides this caller's own entry, these include the entries of
+    // callers that shared its key but failed to acquire the lock.
     private volatile Ticket[] _owned;
 
     /// <summary>Creates a hold. It is added to the client's table later, when it joins the queue.</summary>
@@ -51,7 +51,8 @@ internal sealed class Hold : IHeldLock, ILeadership
     public CancellationSignal Signal { get; }
 
     /// <summary>
-    /// A token that is canceled together with <see cref="Lost"/>, but that the application's callbacks cannot delay.
+    /// A token that is canceled together with <see cref="Lost"/>. Slow callbacks that the application has registered on
+    /// <c>Lost</c> cannot delay this token.
     /// </summary>
     public CancellationToken Ended => _ended.Token;
 
@@ -92,8 +93,8 @@ internal sealed class Hold : IHeldLock, ILeadership
     /// <summary>Joins the queue, as <see cref="Ticket.JoinAsync"/> does, and starts to monitor the key.</summary>
     public async Task<bool> JoinAsync(long? freeAt, CancellationToken cancellationToken)
     {
-        // Finish pending releases first. With a shared lease, this call could otherwise adopt a key that is about to be
-        // deleted.
+        // Callers with the same lock name and lease share one key. Finish their pending releases first, or this call
+        // could reuse the key just before a release deletes it.
         foreach (var released in _table.Add(this).Where(static other => other.IsReleased))
         {
             await released.RemoveKeyAsync(cancellationToken).ConfigureAwait(false);
@@ -190,8 +191,8 @@ internal sealed class Hold : IHeldLock, ILeadership
 
         try
         {
-            // Keep this hold in the table until the first revoke attempt finishes, so that disposing the client waits
-            // for the attempt.
+            // Keep this hold in the client's table of holds until the first attempt to revoke its lease finishes.
+            // Disposing the client then waits for that attempt.
             _forgetting.Dispose();
             await ((_ownLease as KeptLease)?.RevokeAsync(cancellationToken)
                 ?? _ownLease.ReleaseAsync(cancellationToken)).ConfigureAwait(false);

@@ -21,7 +21,10 @@ internal sealed class ExpiryLeases(ILeaseClient leases)
     private readonly Lock _gate = new();
     private readonly Dictionary<long, (Task<LeaseAnswer> Grant, int Writes)> _byEnd = [];
 
-    /// <summary>Runs a write with a lease that outlives an entry. Times are UTC ticks.</summary>
+    /// <summary>
+    /// Calls <c>write</c> with a lease that expires after the cache entry does. <c>expiresAt</c> and <c>now</c> are in
+    /// UTC ticks.
+    /// </summary>
     public async Task<T> WriteAsync<T>(
         long expiresAt, long now, Func<PutOptions?, Task<T>> write, CancellationToken cancellationToken)
     {

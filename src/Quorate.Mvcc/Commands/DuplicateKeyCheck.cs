@@ -74,8 +74,9 @@ internal sealed class DuplicateKeyCheck
         }
     }
 
-    // The two branches may write the same key, so one branch's writes are removed from the counts while the other is
-    // checked. Always removing the smaller branch touches each write only O(log n) times.
+    // Only one of the success and failure branches runs, so both may write the same key. Check the smaller branch
+    // first, and hide its writes while checking the larger one. Hiding the smaller branch means that each write is
+    // touched only O(log n) times in nested transactions.
     private bool TryAdd(TxnCommand txn)
     {
         var (smaller, larger) = TxnSize.Of(txn.Success).Operations < TxnSize.Of(txn.Failure).Operations

@@ -19,7 +19,8 @@ internal sealed class VersionSelection
     public HistoryFault? Fault { get; init; }
 
     /// <summary>
-    /// For a diff, the starting revision. For a list of changes, the revision after which no change is missing.
+    /// For a diff, the starting revision. For a list of changes, the highest compact revision of the requested keys:
+    /// their history is complete only after this revision.
     /// </summary>
     public long From { get; init; }
 
@@ -29,7 +30,7 @@ internal sealed class VersionSelection
     /// <summary>The cursor for the next page; empty on the last page.</summary>
     public byte[] Cursor { get; set; } = [];
 
-    /// <summary>The approximate size of the copies.</summary>
+    /// <summary>The approximate number of bytes needed to copy the selected key versions.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>

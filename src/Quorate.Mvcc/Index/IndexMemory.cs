@@ -10,7 +10,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposable
 {
-    /// <summary>The byte that fills freed memory when poisoning is enabled.</summary>
+    /// <summary>The byte that overwrites freed blocks if <c>poison</c> is set, to expose any use after free.</summary>
     public const byte PoisonByte = 0xDD;
 
     private const int SpareMax = 4096;
@@ -30,7 +30,7 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
     /// <summary>The number of blocks that have left the tree but are not freed yet.</summary>
     public int RetiredCount => _fresh.Count + _held.Count;
 
-    /// <summary>Whether enough blocks have been retired to make an attempt to free them worthwhile.</summary>
+    /// <summary>Whether enough blocks have been removed from the tree to make a <c>Sweep</c> worthwhile.</summary>
     public bool IsSweepDue => _fresh.Count >= retiredMax;
 
     public IndexNode* NewNode(BlockKind kind, long batch)
@@ -117,7 +117,9 @@ internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposa
         }
     }
 
-    /// <summary>Frees all blocks that are not in the tree. The tree's owner must free the others first.</summary>
+    /// <summary>
+    /// Frees all blocks that have left the tree. The caller must first free the blocks that are still in it.
+    /// </summary>
     public void Dispose()
     {
         foreach (var retired in _fresh.Concat(_held))

@@ -2,8 +2,8 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// Maps a key to the position of its newest record: a copy-on-write B+tree in native memory (see
-/// <see cref="IndexNode"/>). A batch copies each node it touches once; roots of earlier batches stay as they were. One
-/// writer; any thread searches a root that it has pinned.
+/// <see cref="IndexNode"/>). A write batch copies a node before first changing it, so earlier versions of the tree stay
+/// intact. There is one writer. Any thread may search a version that it has pinned to keep it from being freed.
 /// </summary>
 /// <remarks>
 /// Invariants: keys ascend through the leaves; every leaf has an entry; a node changes only in the batch that made it.

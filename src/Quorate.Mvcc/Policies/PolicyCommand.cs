@@ -12,7 +12,7 @@ namespace Quorate.Mvcc;
 internal sealed record PolicyCommand(bool IsForUser, ReadOnlyMemory<byte> Name, long? First, long? Second, long? Third)
     : Command
 {
-    /// <summary>The encoding of a null setting.</summary>
+    /// <summary>The number that an encoded command uses to mean "leave this setting unchanged".</summary>
     public const long Unchanged = -1;
 
     private const int FixedBytes = 1 + (3 * sizeof(long)) + sizeof(ushort);

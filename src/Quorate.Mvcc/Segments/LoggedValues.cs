@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Tracks where the log holds the large values that were applied since the last checkpoint.</summary>
+/// <summary>Records the location in the Raft log of each large value written since the last checkpoint.</summary>
 internal sealed class LoggedValues(StateMachineOptions options)
 {
     // A value is large if its size is at least the segment size divided by this. The threshold is 16 KiB by default.

@@ -22,8 +22,8 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         new([], [], TailStart: 1, TailRevision: 0, HistoryFloors.None, new ValueCache(bytes: 0));
 
     /// <summary>
-    /// The sequence number (row) of the next value, and the size that everything appended so far has in the segment
-    /// file format.
+    /// The append position. Values are numbered consecutively, and <c>Row</c> is the number of the next one.
+    /// <c>Bytes</c> is the space that all appended versions would take in segment files.
     /// </summary>
     public (long Row, long Bytes) TailEnd { get; private set; } = (1, 0);
 
@@ -36,15 +36,17 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
     /// <inheritdoc cref="StateMachineStats.SegmentBytes"/>
     public long FileBytes { get; private set; }
 
-    /// <summary>Whether some segments should be rewritten. Thread-safe.</summary>
+    /// <summary>
+    /// Whether a checkpoint should rewrite some segment files, keeping only their live versions. Thread-safe.
+    /// </summary>
     public bool HasRewriteLeft => _hasRewriteLeft;
 
     /// <summary>Whether any replaced files or caches are still waiting to be released by <c>Sweep</c>.</summary>
     public bool HasRetired => _retired.Count > 0;
 
     /// <summary>
-    /// Sets the number of the current apply batch. Storage is tagged with the batches in which it was added and
-    /// replaced, which determine the readers that may still use it.
+    /// Sets the number of the batch that is being applied. Each file and memory block records which batch added it and
+    /// which replaced it. Only readers of the store versions between those batches can be using it.
     /// </summary>
     public void BeginBatch(long batch) => _batch = batch;
 
@@ -72,7 +74,10 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         Use(files, [], TailEnd.Row, meta, tables);
     }
 
-    /// <summary>Takes ownership of a durable checkpoint's segments, and retires the storage they replace.</summary>
+    /// <summary>
+    /// Takes ownership of a durable checkpoint's segment files. The files and memory blocks that they replace are
+    /// released later, when no reader uses them.
+    /// </summary>
     public void Adopt(StateCheckpoint checkpoint)
     {
         StoreInvariant.Holds(checkpoint.Base == Current.Files, "one checkpoint is under way at a time");

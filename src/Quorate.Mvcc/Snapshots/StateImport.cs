@@ -33,8 +33,8 @@ public sealed record StateImport(
 
     /// <summary>
     /// Returns a copy with the data that feature level 8 added: the time and author of each revision, the policies, and
-    /// the compact revision of each key range. The copy has a different hash, so an older release that ignores this
-    /// data derives a different cluster id from the same backup.
+    /// the compact revision of each key range. This also changes <c>Hash</c>, from which the cluster id is derived. An
+    /// older release that restores the backup without this data therefore gets a different cluster id.
     /// </summary>
     internal StateImport WithExtras(IEnumerable<SavedStamp> stamps, PolicyTable policies, FloorTable floors) =>
         this with { Stamps = stamps, Policies = policies, Floors = floors, Hash = Hash ^ (1UL << 62) };
@@ -80,15 +80,16 @@ public sealed record StateImport(
     }
 
     /// <summary>
-    /// Returns a copy with the users and roles, unless auth was never configured. They change the hash, so an older
-    /// release that ignores them derives a different cluster id from the same backup.
+    /// Returns a copy with the users and roles, unless auth was never configured. This also changes <c>Hash</c>, from
+    /// which the cluster id is derived. An older release that restores the backup without users and roles therefore
+    /// gets a different cluster id.
     /// </summary>
     internal StateImport WithAuth(AuthTable auth) =>
         auth is { IsEmpty: true, Revision: 1 } ? this : this with { Auth = auth, Hash = Hash ^ (1UL << 63) };
 
     /// <summary>
-    /// Returns a copy with the marker that --bump-revision leaves. It changes the hash, so an older release that
-    /// ignores the marker derives a different cluster id from the same backup.
+    /// Returns a copy with <c>BumpMarker</c> set. This also changes <c>Hash</c>, from which the cluster id is derived.
+    /// An older release that restores the backup without the marker therefore gets a different cluster id.
     /// </summary>
     internal StateImport WithBumpMarker(long revision) =>
         this with { BumpMarker = revision, Hash = Hash ^ (ulong)revision };
@@ -179,8 +180,8 @@ public sealed record StateImport(
         return loader.Complete();
     }
 
-    // Rebuilds the clock table, which records gaps between revision timestamps. If the clock was running ahead when the
-    // backup was taken, the restored cluster needs this table to correct the timestamps.
+    // Rebuilds the table of possible clock jumps from the backup's revision timestamps. If the original cluster's clock
+    // had jumped ahead, the restored cluster needs this table to correct the timestamps written since the jump.
     private (ClockTable Clock, long LastStampMs) ReplayClock() => (Stamps ?? [])
         .Select(static one => Stamp.Read(one.Stamp.Span).UnixMs)
         .Aggregate((Clock: ClockTable.Empty, Ms: 0L), static (last, ms) => (last.Clock.Advance(last.Ms, ms), ms));

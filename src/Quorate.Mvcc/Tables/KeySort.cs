@@ -33,7 +33,7 @@ internal sealed unsafe class KeySort(IRecordChunks records)
 
     private void Sort(Span<ulong> positions, Span<ulong> heads, int depth, int level)
     {
-        // Skip the prefix that all keys share. A sample of the keys usually finds it, which saves a full pass.
+        // Skip the prefix that all keys share. Guess it from a sample, and scan all keys only if the guess is wrong.
         var common = FindCommonPrefix(positions, depth, stride: (positions.Length / SampleCount) + 1);
         while (!TryReadHeads(positions, common, heads))
         {

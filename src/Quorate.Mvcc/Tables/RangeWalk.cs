@@ -172,7 +172,8 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         return (goesDown ? seen : key)[..(common + 1)].ToArray();
     }
 
-    // Sorting must visit every key before it can return the first. The cursor is the next key to return.
+    // Reads a range that is sorted by something other than the key, which requires visiting every key first. The
+    // query's cursor, if any, is the key to resume at. Returns false if that key does not exist.
     private bool TryReadSorted()
     {
         Record* first = null;

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Checks whether any key in a set of ranges has changed since a revision. The result is the same on every node,
-/// whatever each has reclaimed, because all keep every version and tombstone newer than the compact revision.
+/// Checks whether any key in a set of ranges has changed since a revision. Nodes free compacted history at different
+/// times, but they all get the same result: each keeps every version and tombstone newer than the compact revision.
 /// </summary>
 /// <param name="reader">The state, by key.</param>
 /// <param name="records">The same state, by revision.</param>

@@ -18,8 +18,8 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
     private int _underWay;
 
     /// <summary>
-    /// Records the store's size and whether puts have increased it. Followers do this too, so that a newly elected
-    /// leader already has both values.
+    /// Records the store's size and whether puts have increased it, which decide whether the quota raises NOSPACE.
+    /// Followers record this too, so that they can check the quota as soon as they become the leader.
     /// </summary>
     public void Note(ReadView view)
     {
@@ -74,9 +74,9 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
                 yield return new Alarm(vitals.Member.Value, AlarmKind.Corrupt);
             }
 
-            // Low disk space raises the alarm only if no quorum has enough, since a member with a full disk just falls
-            // behind. Low memory on any member raises it, since that member would be killed and could not reload its
-            // store.
+            // Low memory on any member raises NOSPACE: that member would be killed and could not reload its store. Low
+            // disk space raises NOSPACE only if the members with enough space are not a quorum. Until then, a member
+            // with a full disk just falls behind.
             if (vitals.IsShortOfMemory || (vitals.IsShortOfRoom && cluster.LacksRoom))
             {
                 yield return new Alarm(vitals.Member.Value, AlarmKind.NoSpace);
@@ -104,7 +104,8 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
         }
     }
 
-    // As in etcd, the alarm names member 0 when the corrupt member cannot be identified.
+    // Raises CORRUPT if the members' hashes keep differing and no hash has a quorum. It is then unknown which member is
+    // corrupt, so the alarm names member 0, as in etcd.
     private void WatchForDeadlock(string? deadlock, List<AlarmCommand> commands)
     {
         _deadlockRounds = deadlock is null ? 0 : _deadlockRounds + 1;

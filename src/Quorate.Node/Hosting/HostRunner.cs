@@ -25,7 +25,7 @@ public sealed class HostRunner : IAsyncDisposable
     // The threads that read values from disk for watchers. The watch thread owns the list, and starts them on demand.
     private readonly List<PumpThread> _watchReaders = [];
 
-    // Accessed only by the thread that is running the node loop.
+    // Whether the node loop has committed a small batch to apply inline. Only the thread running that loop uses this.
     private bool _isApplyDue;
 
     private HostRunner(NodeHost host, MemberOptions options, TimeProvider time)

@@ -46,7 +46,7 @@ public abstract record IdentityStep
         }
     }
 
-    /// <summary>Becomes unconfigured, with new ids.</summary>
+    /// <summary>Resets the node so that it belongs to no cluster, and gives it new ids.</summary>
     public sealed record LeaveAll : IdentityStep
     {
         /// <inheritdoc/>

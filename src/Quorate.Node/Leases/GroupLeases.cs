@@ -16,7 +16,7 @@ internal sealed class GroupLeases
     private readonly LeaseExpirer _expirer;
     private readonly LeaseCheckpointer _checkpointer;
 
-    /// <summary>Starts the clock.</summary>
+    /// <summary>Starts the clock that measures the ages of leases.</summary>
     public GroupLeases(GroupContext context, CoreView core, StatusPublisher status, StateInUse store, MemberTime time)
     {
         (_context, _core, _status, _store) = (context, core, status, store);
@@ -48,7 +48,8 @@ internal sealed class GroupLeases
         var state = _store.Root;
         _clock.Advance(state, _status.Raft);
 
-        // Until it has applied an entry of its own term, a leader may not have seen every lease checkpoint.
+        // Only the leader expires leases, and only after it has applied an entry of its own term. Before that, it may
+        // not have applied every checkpoint of the lease clock, which it needs to compute lease ages.
         if (_core.Leader != _context.Self || state.Applied.Term != _core.Term.Value)
         {
             _expirer.Deactivate();

@@ -49,7 +49,9 @@ internal sealed class BackgroundLoop(
     /// <summary>Signals that there may be work.</summary>
     public void Wake() => Signal?.Invoke();
 
-    /// <summary>Queues a peer's directory id to be persisted, and notifies the inbox when it is durable.</summary>
+    /// <summary>
+    /// Queues a write that records the id of a peer's data directory. Notifies <c>told</c> when the write is durable.
+    /// </summary>
     public void Note(PeerNote note, Inbox told)
     {
         lock (_gate)
@@ -60,7 +62,10 @@ internal sealed class BackgroundLoop(
         Wake();
     }
 
-    /// <summary>Advances the backoff and retries, because disk space may have been freed.</summary>
+    /// <summary>
+    /// Counts down the retry delay of writes that failed on a full disk, and wakes the loop, because space may have
+    /// been freed.
+    /// </summary>
     public void Tick()
     {
         lock (_gate)

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>When a batch of entries went through apply, in timestamps of the member's clock.</summary>
+/// <summary>The times at which a batch of entries was committed and applied, on the member's clock.</summary>
 /// <param name="Entries">The entries of the batch.</param>
 /// <param name="Committed">When they were committed and durable here, and so were queued.</param>
 /// <param name="Began">When apply started.</param>

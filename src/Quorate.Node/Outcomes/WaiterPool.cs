@@ -16,8 +16,8 @@ internal sealed class WaiterPool<T>
         {
             var waiter = _free.TryPop(out var free) ? free : new Waiter(this);
 
-            // A request that starts in a Burst (the work for one socket read or fsync) always has a short continuation,
-            // so it may be completed inline.
+            // Burst.IsOpen means that this thread is handling a socket read or a finished fsync. Only short work may
+            // start there, so the code that awaits this request can run inline on the thread that completes it.
             waiter.IsBrief = Burst.IsOpen;
             return waiter;
         }

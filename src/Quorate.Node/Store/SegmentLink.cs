@@ -2,7 +2,10 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>The WAL file that holds a segment's large values, and the map of where they are in it.</summary>
+/// <summary>
+/// A checkpoint's segment file can omit large values that are already in a WAL file. <c>File</c> is a hard link to that
+/// WAL file, or a copy of it. <c>Map</c> locates the omitted values in <c>File</c>.
+/// </summary>
 internal sealed record SegmentLink(IFile File, LinkMap Map)
 {
     public static string ValuesPathOf(string segment) => Path.ChangeExtension(segment, SnapshotFormat.ValuesExtension);
@@ -10,13 +13,14 @@ internal sealed record SegmentLink(IFile File, LinkMap Map)
     public static string MapPathOf(string segment) => Path.ChangeExtension(segment, SnapshotFormat.MapExtension);
 
     /// <summary>
-    /// Whether the segment at this path stores values in a hard-linked WAL file. Also true if only one of that file and
-    /// its map file remains.
+    /// Whether the checkpoint segment at this path has a linked WAL file, a map of the values in such a file, or both.
     /// </summary>
     public static bool Exists(IFileSystem files, string segment) =>
         files.FileExists(MapPathOf(segment)) || files.FileExists(ValuesPathOf(segment));
 
-    /// <summary>Decodes a map file, which holds two copies of the map. Fails only if neither copy is usable.</summary>
+    /// <summary>
+    /// Reads a segment's <c>LinkMap</c>. The file holds two copies of it, and the read fails only if neither is usable.
+    /// </summary>
     public static LinkMap ReadMap(IFile file, ulong id)
     {
         const int bytesMax = 16 << 20;

@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Backpressure for a watch stream's buffer. Once it is found full, it stays full until half of it has been read, so
-/// that watchers resume with batches rather than with single events.
+/// Backpressure for a watch stream's buffer. Once <c>IsFull</c> returns true, events are rejected until the buffer has
+/// drained to half of its limit. Watchers then resume with batches rather than with single events.
 /// </summary>
 /// <param name="max">How much may be buffered before events are rejected. The last batch may exceed it.</param>
 public sealed class WatchRoom(long max)
@@ -10,7 +10,7 @@ public sealed class WatchRoom(long max)
     private readonly Lock _gate = new();
     private long _taken;
 
-    // While the buffer is full, the limit that it reached; otherwise null.
+    // The size limit that applied when the buffer became full. Null while the buffer accepts events.
     private long? _fullAt;
 
     /// <summary>

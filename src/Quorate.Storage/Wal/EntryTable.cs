@@ -74,8 +74,8 @@ internal sealed class EntryTable
 
         if (frameBase.Index < Before.Index)
         {
-            // The frame overwrites the log from before the table's first entry, because older segments have since been
-            // removed. It replaces every entry in the table, so clear the table and continue from frameBase.
+            // This WAL frame overwrites the log from an index that the table no longer covers, because older WAL
+            // segments were removed. All entries in the table are thus replaced: clear it and continue from frameBase.
             Restart(frameBase);
             return null;
         }
@@ -117,9 +117,9 @@ internal sealed class EntryTable
         }
     }
 
-    // Whether the record of a snapshot install can be skipped. It can if the install kept the entries after the
-    // snapshot, and the table already starts beyond the snapshot. If frameBase is the snapshot's last entry, no later
-    // entries were kept, so the install must still be applied.
+    // Whether a snapshot install recorded in the WAL can be skipped: the install kept the log entries after the
+    // snapshot, and this table already starts beyond the snapshot. The exception is a frame that continues directly
+    // from the snapshot's last entry. No later entries were kept then, so the install must be applied.
     private bool IsPassed(InstallMarker marker, EntryId frameBase) =>
         marker.KeepSuffix && marker.Metadata.Last.Index < Before.Index && frameBase != marker.Metadata.Last;
 

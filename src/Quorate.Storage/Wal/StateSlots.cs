@@ -92,8 +92,8 @@ internal sealed class StateSlots : IDisposable
         var firstIsNewer = first && (!second || firstSequence > secondSequence);
         var sequence = firstIsNewer ? firstSequence : secondSequence;
 
-        // If both slots are valid, skip a sequence number so that the next write replaces the newer slot. That slot may
-        // be only in the page cache, which would make the older one the only durable copy.
+        // The newer slot may not have been synced yet, so the older one may be the only durable copy and must not be
+        // overwritten next. Sequence numbers alternate between the slots, so skip one if both slots are valid.
         return new StateSlots(
             files.Open(path, writable: true),
             crcStart,
@@ -106,7 +106,8 @@ internal sealed class StateSlots : IDisposable
     }
 
     /// <summary>
-    /// Prepares the write of the next slot. Run it only after the frame that the slot refers to is durable.
+    /// Returns a write that stores the state in the next slot. Run that write only after the WAL frame that the state
+    /// refers to is durable.
     /// </summary>
     public SyncedWrite Next(SlotState state)
     {

@@ -51,7 +51,7 @@ internal sealed class S3Connection(Func<string, string?> environment) : IDisposa
             }
             catch (Exception fault)
             {
-                // The SDK and its credential providers have no common exception type.
+                // Catch every exception, because the AWS SDK and its credential providers share no exception type.
                 cancellationToken.ThrowIfCancellationRequested();
                 if (attempt == AttemptsMax || !IsTransient(fault))
                 {

@@ -53,7 +53,8 @@ internal static partial class DumpFormats
     };
 
     /// <summary>
-    /// Detects a file's format. The content overrides the file name, which <c>kvsave --format</c> may contradict.
+    /// Detects a file's format. The content overrides the file extension, because the shell's <c>kvsave --format</c>
+    /// can write a format that does not match the extension.
     /// </summary>
     public static DumpFormat Detect(Stream file, string name)
     {

@@ -13,7 +13,8 @@ internal sealed record ImportChange(Bytes Key, ValueDigest? Old, ValueDigest? Ne
 /// <param name="Reads">The ranges that were compared.</param>
 internal sealed record ImportPlan(IReadOnlyList<ImportChange> Changes, int Unchanged, IReadOnlyList<KeyRange> Reads)
 {
-    // Up to this many keys are read one by one, because the range between them may hold the whole store.
+    // If the file has at most this many keys, each is read from the store separately. A single range read from the
+    // lowest to the highest key could scan the whole store.
     private const int SingleReadsMax = 128;
 
     /// <summary>

@@ -23,7 +23,9 @@ internal sealed class JsonRecord(List<JsonField> fields, long line)
     /// <summary>Whether the record is part of a response of etcd's API or the HTTP API.</summary>
     public bool IsInResponse { get; init; }
 
-    /// <summary>Whether the record is in a response with an etcd header, which implies base64.</summary>
+    /// <summary>
+    /// Whether the record is part of a response that has etcd's header. Its key and value are then base64-encoded.
+    /// </summary>
     public bool HasHeader { get; init; }
 
     /// <summary>The encoding that the file states; null if it states none.</summary>

@@ -270,6 +270,9 @@ internal sealed class HttpApi
 /// <summary>Dependencies shared by all parts of the HTTP API.</summary>
 internal sealed record HttpApiServices(TimeProvider Time, ServerMetrics Metrics, ILogger Logger)
 {
-    /// <summary>The certificates and warnings for status and metrics; null if there are no real listeners.</summary>
+    /// <summary>
+    /// What status and metrics report about certificates and insecure listeners. Null if the API runs without network
+    /// listeners.
+    /// </summary>
     public SecurityStatus? Security { get; init; }
 }

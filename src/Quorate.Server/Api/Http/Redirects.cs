@@ -18,7 +18,9 @@ internal sealed class Redirects(ClusterCalls cluster, Responder responder)
         return responder.RedirectAsync(http.Response, url + RawTarget.PathAndQuery(http));
     }
 
-    /// <summary>Sends an error response. A follower that is out of space redirects to the leader instead.</summary>
+    /// <summary>
+    /// Sends an error response. For a <c>NoSpace</c> error, a follower redirects the client to the leader instead.
+    /// </summary>
     public Task RefuseAsync(HttpContext http, Failure refused) =>
         refused.Code == FailureCode.NoSpace && cluster.FollowsAnother
         && cluster.FindLeaderUrl(http.Request.Scheme).Refused is null

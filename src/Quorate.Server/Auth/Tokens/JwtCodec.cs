@@ -12,8 +12,9 @@ namespace Quorate.Server;
 internal sealed record JwtClaims(string User, ulong Revision, double Expires, double NotBefore)
 {
     /// <summary>
-    /// This member's auth revision after this token last made it catch up with the leader. It keeps a token with a
-    /// higher revision from causing a catch-up on every use.
+    /// A token with a newer auth revision makes this member catch up with the leader. This is the member's auth
+    /// revision after that catch-up. It is recorded so that a token that is still ahead does not cause a catch-up on
+    /// every use.
     /// </summary>
     public ulong CaughtUpAt { get; set; }
 

@@ -11,8 +11,8 @@ internal sealed record PendingCopy<T>(long Bytes, Func<T> Run);
 internal static class HistoryRead
 {
     /// <summary>
-    /// Runs the three steps as an expensive read. The select and copy steps may wait for the disk, and may run more
-    /// than once.
+    /// Selects key versions, reserves memory for them and copies them. The read is always classed as
+    /// <c>ReadCost.Expensive</c>. Selecting and copying may wait for the disk, and may run more than once.
     /// </summary>
     public static ValueTask<Outcome<T>> RunAsync<T>(
         ReadPipeline reads, Privilege needed, CallOptions options, Func<ReadContext, Outcome<PendingCopy<T>>> select) =>

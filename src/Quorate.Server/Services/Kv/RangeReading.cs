@@ -53,8 +53,8 @@ internal sealed class RangeReading
         _rest.OrderBy == SortTarget.Key ? _rest : _rest with { Limit = Math.Min(_rest.Limit, SortedPieceKeysMax) };
 
     /// <summary>
-    /// Passes the remaining keys to a sink that measures the response and needs no values. The read's view must still
-    /// be open (pinned).
+    /// Passes the remaining keys to a sink that only computes the response's size. The read must have been started with
+    /// <c>isPinned</c>, and <c>Unpin</c> must not have been called yet.
     /// </summary>
     public ValueTask<Outcome<RangeResult>> MeasureAsync(IResponseSink sink)
     {
@@ -126,8 +126,8 @@ internal sealed class RangeReading
         }
         catch (Exception fault) when (fault is StorageException or BlockingReadException && tally.Taken > 0)
         {
-            // The sink already has the keys before the unreadable one, so move the cursor past them. If moving it fails
-            // too, return an error instead of throwing: a retry would give the sink those keys twice.
+            // The read failed after the sink had received some keys. Move the cursor past them, so that a retry does
+            // not deliver them twice. If that fails too, prevent the retry by returning an error instead of throwing.
             try
             {
                 Advance(view.Range(_rest with { Limit = tally.Taken }, new NullSink()));

@@ -118,8 +118,8 @@ internal sealed class AuthCalls(
             : failure;
     }
 
-    // Issues a JWT, unless the password has changed since it was verified. The token carries the latest auth revision,
-    // so a password change that has already been applied would not invalidate it.
+    // Issues a JWT, unless the password has changed since this login verified it. Without this check, the old password
+    // would yield a valid token: the token gets the latest auth revision, so it would look newer than the change.
     private async ValueTask<Outcome<string>> IssueJwtAsync(JwtTokens tokens, AuthUser user)
     {
         try

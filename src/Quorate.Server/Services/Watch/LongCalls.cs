@@ -49,7 +49,10 @@ internal sealed class LongCall(List<StreamSignal> signals, CancellationToken sto
         : signals.Find(static one => one.Token.IsCancellationRequested) is { } raised ? ErrorOf(raised.Reason)
         : null;
 
-    /// <summary>The error for a call whose member was stopped or replaced while the node keeps running.</summary>
+    /// <summary>
+    /// The error for a call that ends because the member restarts inside the running process, to join a cluster or to
+    /// be repaired.
+    /// </summary>
     public static Failure Replaced { get; } = new(
         FailureCode.NoLeader, "this member restarted to join a cluster or to be repaired; retry the call")
     {

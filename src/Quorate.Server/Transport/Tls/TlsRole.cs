@@ -1,6 +1,9 @@
 namespace Quorate.Server;
 
-/// <summary>Which connections a <see cref="TlsContext"/> is for, and the flags that its messages name.</summary>
+/// <summary>
+/// Whether a <see cref="TlsContext"/> serves clients or peers. This also selects which command-line flags its error
+/// messages mention.
+/// </summary>
 internal sealed class TlsRole
 {
     private readonly string _prefix;

@@ -84,7 +84,8 @@ internal sealed class DirectWrite<TRequest, TResponse>(
         }
     }
 
-    // This is a separate method because it usually completes synchronously, and then allocates no async state machine.
+    // Sends the response once the write's proposal has an outcome. This is a separate async method because it usually
+    // completes synchronously, in which case its state machine is never allocated on the heap.
     private async Task RespondAsync(
         RequestBytes request, DirectContext context, GrpcEdge.Call call, AdmittedWrite write,
         Node.ProposeOutcome first)
@@ -114,8 +115,8 @@ internal sealed class DirectWrite<TRequest, TResponse>(
         context.Answer(response);
     }
 
-    // Leaves the fast path and finishes the call through GrpcEdge, which may relay a failed call to the leader, and
-    // which charges a large response to the memory budget.
+    // Hands a failed write or a large response from the fast path to GrpcEdge. GrpcEdge may relay the failed write to
+    // the leader, and it charges the large response to the memory budget.
     private Task ContinueAsync(
         RequestBytes request, DirectContext context, GrpcEdge.Call call, Outcome<ApplyResult> outcome)
     {

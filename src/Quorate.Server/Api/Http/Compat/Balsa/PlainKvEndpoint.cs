@@ -6,8 +6,8 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Http.Compat;
 
 /// <summary>
-/// balsa's <c>/set</c>, <c>/get</c> and <c>/remove</c>. The key and value come from the query or a form, by GET or
-/// POST. A failed operation returns an error.
+/// Handles <c>/set</c>, <c>/get</c> and <c>/remove</c> for clients of the balsa key/value store. The key and value come
+/// from the query or a form, by GET or POST. A failed operation returns an error.
 /// </summary>
 internal sealed class PlainKvEndpoint(
     Responder responder, Writes writes, KeyReads reads, TimeProvider time, TimeSpan usualTimeout)

@@ -3,7 +3,9 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http.Compat;
 
-/// <summary>EASC's <c>POST /setup</c>: forms a cluster from empty nodes.</summary>
+/// <summary>
+/// Handles <c>POST /setup</c>, which forms a cluster from empty nodes. It imitates the API of EASC's Raft server.
+/// </summary>
 internal sealed class SetupEndpoint(SetupCalls setup, ClusterCalls cluster, Responder responder)
 {
     public async Task PostAsync(ClusterRequest request)
