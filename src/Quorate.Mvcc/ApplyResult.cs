@@ -58,8 +58,8 @@ public readonly struct ApplyResult
     }
 
     /// <summary>
-    /// For <see cref="ApplyError.LimitExceeded"/>, the policy limit that the write would have exceeded. It is also set
-    /// when a retry of that write gets the stored result.
+    /// For <see cref="ApplyError.LimitExceeded"/>, the policy limit that the write would have exceeded. It is set even
+    /// if the write was a duplicate (see <c>IsReplayed</c>).
     /// </summary>
     internal ExceededLimit? Exceeded
     {

@@ -1,9 +1,10 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Samples ("marks") of a chained hash: at the newest position, and at each position obtained by repeatedly clearing
-/// its lowest set bit, such as 13, 12, 8. So replicas at different positions share some marks without coordinating, and
-/// closer replicas share more recent ones. Immutable; at most 64 marks.
+/// Samples ("marks") of a running hash, which replicas use to compare their state. One sample is kept at the newest
+/// position. Older ones are kept at the positions found by repeatedly clearing its lowest set bit: for 13, at 12 and 8.
+/// Replicas at different positions thus share samples without coordinating: one at 14 also has 12 and 8. The closer the
+/// replicas are, the more recent their shared samples. Immutable; at most 64 samples.
 /// </summary>
 public sealed class HashMarks
 {

@@ -33,8 +33,9 @@ public sealed class KvHashScan
         _records = new RecordScan(view.Root.Records);
         _marker = view.Root.BumpMarker <= revision ? view.Root.BumpMarker : 0;
 
-        // Match etcd: its hash skips old versions that a compaction at this revision would drop, unless that compaction
-        // would leave the store empty. So check whether a key or the --bump-revision marker would remain.
+        // The hash must equal etcd's. etcd skips the old versions that a compaction at this revision would drop, but
+        // only if something would survive that compaction. That can be a key, or the marker that a restore with
+        // --bump-revision leaves.
         var anything = new RangeQuery(KeyRange.FromKey, KeyRange.FromKey) { Revision = revision, Limit = 1 };
         _dropsHistory = _marker > 0
             || (revision > 0 && view.Range(anything with { KeysOnly = true, NoCount = true }).Kvs.Count > 0);
@@ -79,7 +80,7 @@ public sealed class KvHashScan
             return true;
         }
 
-        // etcd releases differ in whether they keep a delete at the compact revision, so no hash includes it.
+        // Never hash a tombstone at the compact revision, because only some etcd releases keep it.
         return !record->IsTombstone && Record.IsKept(record, _dropsHistory ? _revision : _compact);
     }
 

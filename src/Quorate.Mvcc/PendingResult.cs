@@ -1,9 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The part of a result that returns stored key-values: the ranges of a transaction, and <c>prev_kv</c>. A small
-/// request can ask for gigabytes this way, so apply only records what to read. The member that responds measures and
-/// copies it afterwards, from a pinned view. Dispose it to release the view.
+/// The reads that a command's result still needs: a transaction's ranges, and <c>prev_kv</c>. These can return
+/// gigabytes for a small request, so applying the command only records what to read. The member that responds to the
+/// client measures and copies the data later, from a store view that this object keeps open until it is disposed.
 /// </summary>
 /// <param name="plan">The result, with a <see cref="PendingRead"/> in place of each part that is not read yet.</param>
 internal sealed class PendingResult(OperationResult plan) : IDisposable
@@ -13,8 +13,8 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
     private KvReader Reader => (_view ?? throw new InvalidOperationException("No view is attached.")).Reader;
 
     /// <summary>
-    /// Takes ownership of the store view that the result will be read from. The view must show the apply batch that
-    /// contained this result's log entry.
+    /// Takes ownership of the view to read the result from. The view must show the store as it was after applying the
+    /// batch of log entries that produced this result.
     /// </summary>
     public void Attach(ReadView view) => _view = view;
 
@@ -29,7 +29,7 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
         return counter.Bytes;
     }
 
-    /// <summary>Whether measuring or completing it may wait for the disk; see <see cref="ColdProbe"/>.</summary>
+    /// <summary>Whether measuring or completing the result may need a disk read; see <see cref="ColdProbe"/>.</summary>
     public bool IsCold()
     {
         var probe = new ColdProbe();
@@ -66,7 +66,7 @@ internal sealed class PendingResult(OperationResult plan) : IDisposable
         _ => part,
     };
 
-    // Collects the range queries of a result. The list is allocated lazily, because most read only single keys.
+    // Collects the multi-key queries of a result. The list is allocated lazily, because most results have none.
     private static List<RangeQuery>? AddRanges(OperationResult part, List<RangeQuery>? ranges)
     {
         if (part is PendingRead { Query.RangeEnd.IsEmpty: false } read)

@@ -18,7 +18,7 @@ public sealed class RaftStart
     /// <summary>The headers of all entries in the log, consecutive; all durable.</summary>
     public IReadOnlyList<EntryHeader> Entries { get; init; } = [];
 
-    /// <summary>The configurations carried by those entries.</summary>
+    /// <summary>The cluster configurations contained in the log's entries.</summary>
     public IReadOnlyList<ConfigEntry> Configs { get; init; } = [];
 
     /// <summary>The last entry applied to the state machine: that of its newest snapshot.</summary>

@@ -24,20 +24,23 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     private const int StringsOffset = 60;
 
     /// <summary>
-    /// The last entry that the member may have held in an earlier generation, whose log is lost; see
+    /// If the member lost its log and restarted with an empty one, the last entry that the lost log may have held; see
     /// docs/raft/lost-log.md.
     /// </summary>
     public EntryId LastHeld { get; init; }
 
-    /// <summary>Whether the data directory's log and snapshots are in format 1.</summary>
+    /// <summary>Whether the log and snapshots use the oldest data directory format, version 1.</summary>
     public bool IsFormat1 { get; private init; }
 
     private static ReadOnlySpan<byte> Magic => "QUORATID"u8;
 
-    /// <summary>Whether the file must be rewritten, because a copy is damaged or has an older format.</summary>
+    /// <summary>
+    /// Whether the file must be rewritten, because one of its two copies of the identity is damaged or its format is
+    /// outdated.
+    /// </summary>
     public bool IsToBeWritten { get; private init; }
 
-    /// <summary>What is wrong with one of the copies; null when nothing is.</summary>
+    /// <summary>Describes the damage to one of the file's two copies of the identity; null if there is none.</summary>
     public string? Fault { get; private init; }
 
     /// <summary>

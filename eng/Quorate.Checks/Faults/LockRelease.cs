@@ -8,9 +8,9 @@ using LockService = Quorate.Protocol.Lock;
 namespace Quorate.Checks;
 
 /// <summary>
-/// kills: clients acquire and release locks while the leader is killed repeatedly. No lock may remain for more than 3 s
-/// after its release began.
-/// pause: a Lock call is abandoned at a paused member and retried at another. The retry must keep the lock.
+/// Checks lock cleanup in two scenarios. In "kills", clients acquire and release locks while the leader is killed
+/// repeatedly. Each lock must be gone within 3 s of the start of its release. In "pause", a client abandons a Lock call
+/// at a paused member and retries at another. The client must still hold the lock after the paused member resumes.
 /// </summary>
 internal sealed class LockRelease(CheckContext context) : ICheck
 {
@@ -119,7 +119,7 @@ internal sealed class LockRelease(CheckContext context) : ICheck
         follower.Continue();
         await _cluster.WaitForHealthAsync(TimeSpan.FromMinutes(1));
 
-        // Wait long enough that a faulty follower would have deleted the key.
+        // Give the resumed follower time to clean up the abandoned Lock call, which must not delete the lock's key.
         await Task.Delay(2000);
         var isHeld = await HasKeyAsync();
         Console.WriteLine($"abandoned call, {name}: the retry {(isHeld ? "still holds" : "HAS LOST")} the lock");

@@ -84,7 +84,8 @@ internal sealed class Rot(CheckContext context) : ICheck
         var value = await MarkAsync(cluster, leader);
         if (kind.Pattern == Segments)
         {
-            // Wait for the checkpoint to finish. If it were unfinished, the node would delete its segments on shutdown.
+            // Wait for a checkpoint that contains the value. On shutdown, a node deletes the segment files of an
+            // unfinished checkpoint.
             var marked = (await cluster.WaitForStatusAsync(leader)).Commit;
             await Cluster.WaitAsync("checkpoint", Patience, () => hurt.HasCheckpoint(marked));
         }
@@ -218,9 +219,9 @@ internal sealed class Rot(CheckContext context) : ICheck
             lost == 0 && kind.IsValue && await ReadAsync(lone, node, value));
     }
 
-    // Waits until the node reports the damage. A checkpoint that merges small segments may replace the damaged snapshot
-    // root file before the scrubber reads it. This method then damages the replacement. It detects a replacement by
-    // write time as well as by name, because a checkpoint that begins before any entry is applied reuses the old name.
+    // Waits until the node logs the damage. A new checkpoint may replace a damaged .snap file before the background
+    // scrubber reads it, so any replacement is damaged too. Write times are compared as well as names, because the
+    // replacement has the same name if no entry was applied in between.
     private static Task WaitForReportAsync(ClusterNode node, Kind kind, string value, string damaged)
     {
         var damagedAt = File.GetLastWriteTimeUtc(damaged);

@@ -61,8 +61,8 @@ internal sealed class CertificateRevoker(CertificateDirectory directory, DateTim
         return certificate is not null && serials.Exists(one => certificate.SerialNumberBytes.Span.SequenceEqual(one));
     }
 
-    // Renames the key before the certificate. In the opposite order, an interruption could leave only the revoked key,
-    // and the next run would issue a new certificate for it.
+    // Renames a revoked certificate and its private key to *.revoked, the key first. In the opposite order, an
+    // interruption could leave the key without a certificate, and a later run would issue a new one for that key.
     private void Retire(CertificateSubject subject)
     {
         string[] files = [directory.KeyFile(subject.FileStem), directory.CertificateFile(subject.FileStem)];

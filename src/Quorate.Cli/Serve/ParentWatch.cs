@@ -20,7 +20,7 @@ internal static class ParentWatch
             Posix.DieWithParent();
         }
 
-        // If the parent exited before this call, this process has already been reparented.
+        // A different parent pid means that the original parent has already exited.
         if (!OperatingSystem.IsWindows() && Posix.ParentPid() != parentPid)
         {
             return;

@@ -116,7 +116,8 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         }
     }
 
-    // The whole line is parsed before any of it runs: in "put cs Host=db;Port=5432" the first half looks valid.
+    // Parses all commands of a line before any of them runs. Otherwise "put cs Host=db;Port=5432" would store the
+    // truncated value "Host=db" before "Port=5432" failed as an unknown command.
     private List<Call> ParseLine(string line)
     {
         var calls = new List<Call>();
@@ -161,9 +162,9 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         _ => new CommandError("internal", $"{fault.Message} (unexpected error; --verbose prints a stack trace)"),
     };
 
-    // Fixes the transaction state after a failure, because a script continues unattended. A transaction with a failed
-    // command is marked so that it cannot commit. A skipped begin or commit is accounted for, so that later lines still
-    // run inside or outside a transaction as intended.
+    // Updates the shell's transaction after a script line fails, because the script's later lines will still run. An
+    // open transaction is marked so that it cannot commit. If the failure skipped a begin or commit, the shell still
+    // enters or leaves the transaction, so that later lines run inside or outside it as intended.
     private async Task GuardTransactionAsync(IEnumerable<string> notDone)
     {
         var left = notDone.Select(commands.TryFind).ToList();
@@ -213,7 +214,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         }
         catch (Exception) when (isBuffered && session.Transactions.Current is { State: TransactionState.Failed })
         {
-            // The transaction had already failed, but the command belongs to it, so record it for a retry.
+            // Record the command even though its transaction has failed, so that "retry" replays it with the rest.
             session.Transactions.Record(step);
             throw;
         }

@@ -59,7 +59,7 @@ internal sealed class StallDetector(
         while (HasCalls && !Interlocked.Exchange(ref _isWatching, true));
     }
 
-    // Returns as soon as data has arrived or no call is waiting.
+    // Probes a silent endpoint, and fails over if it stays silent. Returns early if data arrives or no call is waiting.
     private async Task WatchSilenceAsync()
     {
         var reads = _traffic.Reads;
@@ -137,7 +137,8 @@ internal sealed class StallDetector(
         }
         catch (Exception error) when (error is RpcException or ObjectDisposedException)
         {
-            // An authentication error counts as serving, because our login may be stuck at the stalled member.
+            // Treat the endpoint as usable even if it rejects us as unauthenticated: our login request may be stuck at
+            // the stalled member.
             return error is RpcException cause && CallFault.Of(cause).Reason == QuorateErrorReason.Unauthenticated;
         }
     }

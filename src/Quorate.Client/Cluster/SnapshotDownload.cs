@@ -74,8 +74,8 @@ internal sealed class SnapshotDownload(Stream destination, Action<long, long>? p
         catch (RpcException cause) when (hasBegun && CallFault.Of(cause) is
         { Reason: QuorateErrorReason.Unauthenticated or QuorateErrorReason.PermissionDenied } fault)
         {
-            // Throw an error that is not retried: a retry with a new token would append a second snapshot to the
-            // output.
+            // Part of the snapshot is already written. Convert the auth error so that the client does not log in again
+            // and retry, which would append a second snapshot to the output.
             throw fault.ToException(endpoint);
         }
         catch (TimeoutException)

@@ -21,8 +21,8 @@ internal sealed class Release(
     }
 
     /// <summary>
-    /// Runs the release for <c>DisposeAsync</c>. A failure is not thrown. It is passed to <c>onFailed</c>, but only by
-    /// the call that started the release.
+    /// Runs the release without throwing, for <c>DisposeAsync</c>. If this call starts the release and the attempt
+    /// fails, the error is passed to <c>onFailed</c>.
     /// </summary>
     public async ValueTask RunOrReportAsync()
     {
@@ -45,7 +45,8 @@ internal sealed class Release(
     {
         try
         {
-            // Always yield, so that the caller stores this task in _current before a failure stores the retry there.
+            // Always yield, so that the caller stores this task in _current first. Otherwise an immediate failure would
+            // store its retry in _current, and the caller would overwrite it.
             await Task.Delay(delay, closed).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             await attempt(closed).ConfigureAwait(false);
             return null;

@@ -134,8 +134,8 @@ internal sealed class QuorateCache(IQuorateClient client, string prefix, TimePro
         return stored.Entry.Value;
     }
 
-    // Concurrent readers of an entry share one write that extends its expiration, so that write takes no cancellation
-    // token.
+    // Concurrent readers of an entry share one write that extends its expiration. The write takes no cancellation
+    // token, so that one reader cannot cancel it for the others.
     private Task ExtendOnceAsync(StoredEntry stored, CacheEntry extended, long now)
     {
         var version = (stored.Value.Key, (stored.Expiry ?? stored.Value).ModRevision);

@@ -16,7 +16,8 @@ internal static class CommandCost
     /// </summary>
     public static int CountOperations(ReadOnlySpan<byte> command)
     {
-        // A command with a request id counts as unbounded, because its cost depends on the session table.
+        // A command with a request id counts as unbounded, because its cost depends on the table that detects duplicate
+        // requests (SessionTable).
         var headBytes = command is [CommandFormat.Version, _, var flags, ..] && CommandHead.ArePlain(flags)
             ? CommandHead.TryRead(command, out _, out _, out _)
             : 0;

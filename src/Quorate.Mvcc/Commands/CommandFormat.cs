@@ -22,8 +22,8 @@ internal static class CommandFormat
     public const byte FeatureLevel = 6;
 
     /// <summary>
-    /// The highest command kind that exists at feature level 1, which is the <c>FeatureLevel</c> command. Higher kinds
-    /// are applied by the replicated tables that later levels added.
+    /// The highest command kind number at feature level 1. Commands with higher numbers were added by later feature
+    /// levels, and each is applied by a <c>ReplicatedTable</c>.
     /// </summary>
     public const byte LastOfFirstLevel = FeatureLevel;
 
@@ -39,8 +39,8 @@ internal static class CommandFormat
     public const byte Downgrade = 20;
 
     /// <summary>
-    /// The command kind for every alarm other than a NOSPACE alarm that must be disarmed manually. It needs a feature
-    /// level above 2. Its body has the same format as <see cref="Alarm"/>.
+    /// The command kind for corruption alarms and self-clearing alarms, which need feature level 3. Its body has the
+    /// same format as <see cref="Alarm"/>, which is used for NOSPACE alarms that must be disarmed manually.
     /// </summary>
     public const byte AnyAlarm = 25;
 

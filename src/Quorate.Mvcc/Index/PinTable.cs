@@ -1,9 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Tracks which versions of the store are being read ("pinned"), by the number of the write batch that published each.
-/// A reader owns a slot on its own cache line, which holds that number, or 0 if the slot is free. Slots are never
-/// removed, so their count is the peak number of concurrent readers.
+/// Tracks which versions of the store are being read ("pinned"). A version is identified by the number of the write
+/// batch that produced it. Each reader stores that number in a slot on its own cache line; a free slot holds 0. Slots
+/// are never removed, so their count is the peak number of concurrent readers.
 /// </summary>
 internal sealed class PinTable
 {
@@ -13,7 +13,10 @@ internal sealed class PinTable
     private readonly Segment _first = new();
     private int _hint;
 
-    /// <summary>Registers a reader of the given write batch in a free slot, with a full memory fence.</summary>
+    /// <summary>
+    /// Claims a free slot to record that a reader is using the store as of the given write batch. Acts as a full memory
+    /// fence.
+    /// </summary>
     public Slot Take(long batch)
     {
         var start = Interlocked.Increment(ref _hint);

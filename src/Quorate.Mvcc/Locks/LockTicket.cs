@@ -27,7 +27,9 @@ internal sealed record LockTicket(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte
         };
     }
 
-    /// <summary>Creates the key, or reads it if it exists.</summary>
+    /// <summary>
+    /// Builds a transaction that creates the caller's key in the lock's queue, or reads it if it exists.
+    /// </summary>
     public static TxnCommand Enqueue(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, long lease) => new(
         [CreatedIn(key, 0)],
         [new TxnOperation.Put(new PutCommand(key, value, lease))],
@@ -40,7 +42,7 @@ internal sealed record LockTicket(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte
         return new TxnCommand([CreatedIn(key, created)], [new TxnOperation.Put(put)], []);
     }
 
-    /// <summary>Deletes the key, unless it has been deleted and created again.</summary>
+    /// <summary>Builds a transaction that deletes the lock key if it still has the given create revision.</summary>
     public static TxnCommand Release(ReadOnlyMemory<byte> key, long created) =>
         new([CreatedIn(key, created)], [Delete(key)], []);
 
@@ -53,7 +55,10 @@ internal sealed record LockTicket(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte
         view.Range(QueueOf(Name) with { Order = SortOrder.Descend, MaxCreateRevision = Created - 1, KeysOnly = true })
             .Kvs is [var older, ..] ? older : null;
 
-    /// <summary>Leaves the queue, unless another call depends on the key. It is safe to repeat.</summary>
+    /// <summary>
+    /// Builds a transaction that removes this call's key from the lock's queue, unless another call with the same lease
+    /// depends on that key. It is safe to repeat.
+    /// </summary>
     public TxnCommand Abandon()
     {
         var isUntouched = new TxnCompare(Key, default, CompareTarget.ModRevision, CompareRelation.Equal, Written);

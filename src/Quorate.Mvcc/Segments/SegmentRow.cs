@@ -38,8 +38,8 @@ internal readonly ref struct SegmentRow
     public static bool CanRead(ReadOnlySpan<byte> index) => index.Length > OwnBytes && KvRow.HasHead(index[OwnBytes..]);
 
     /// <summary>
-    /// Converts a size in segment files to a size in a snapshot, where a length prefix replaces each entry's value
-    /// length and checksum.
+    /// Given the bytes that some key versions take in segment files, returns the bytes that they take in a snapshot. A
+    /// snapshot stores one length prefix per version instead of a value length and a checksum.
     /// </summary>
     public static long ToSnapshotBytes(long bytes, int rows) => bytes - ((long)rows * (OwnBytes - sizeof(uint)));
 
@@ -58,7 +58,7 @@ internal readonly ref struct SegmentRow
     public static unsafe SegmentRow Of(Record* record) =>
         new() { Version = KvRow.Of(record, []), ValueLength = record->ValueLength, Checksum = record->Checksum };
 
-    /// <summary>Decodes the first entry of a verified index.</summary>
+    /// <summary>Decodes the index entry at the start of the bytes, which the caller must have verified.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static SegmentRow Read(ReadOnlySpan<byte> index) => new()
     {

@@ -12,9 +12,9 @@ namespace Quorate.Mvcc;
 internal sealed record CorrectClockCommand(long LastStampMs, long NowMs) : Command;
 
 /// <summary>
-/// Records the gaps between revision timestamps that may have been forward jumps of the clock, and upper bounds
-/// ("caps") for the timestamps written during confirmed jumps. Stored stamps never change; readers apply the caps. See
-/// docs/format/stamps.md.
+/// Corrects revision timestamps that were written while the clock was wrongly ahead. It records each long gap between
+/// consecutive timestamps as a possible clock jump. Once a jump is confirmed, it records an upper bound ("cap") for the
+/// affected timestamps. Stored timestamps never change; readers apply the caps. See docs/format/stamps.md.
 /// </summary>
 internal sealed class ClockTable : ReplicatedTable
 {
@@ -29,8 +29,8 @@ internal sealed class ClockTable : ReplicatedTable
     // earlier timestamp to confirm that the clock jumped.
     private const long FirstToleranceMs = 2 * DayMs;
 
-    // The longest gap between timestamps that is assumed to be idle time. A longer gap may be another clock jump, so
-    // EarliestReturn excludes it from the time elapsed since an earlier jump.
+    // A gap between timestamps of up to this length is assumed to be real time in which the store was idle. A longer
+    // gap may be a clock jump, so EarliestReturn does not count it as elapsed time.
     private const long IdleMsMax = 30 * DayMs;
 
     private const int GapsMax = 32;
@@ -74,8 +74,9 @@ internal sealed class ClockTable : ReplicatedTable
     }
 
     /// <summary>
-    /// Whether the clock was set back after a forward jump. This is assumed if the current time is a plausible true
-    /// time within a recorded gap, which is a period that the revision timestamps skipped.
+    /// Whether the clock seems to have jumped forward and then been set back. A jump leaves a gap between revision
+    /// timestamps. The current time must lie within such a gap, and far enough into it to account for the time that has
+    /// passed since the jump.
     /// </summary>
     public bool HasReturned(long lastStampMs, long nowMs)
     {
@@ -164,8 +165,8 @@ internal sealed class ClockTable : ReplicatedTable
             caps = [(caps[1].Revision, caps[0].UnixMs), .. caps[2..]];
         }
 
-        // Keep the gap on record from its start up to the corrected time. The clock may be set back again, and that is
-        // recognized only within a recorded gap.
+        // Shorten the recorded gap to end at the corrected time, instead of deleting it. The clock may be set back
+        // further, and HasReturned detects that only if the new time lies within a recorded gap.
         var fromMs = _gaps.Last(gap => gap.FromMs <= nowMs).FromMs;
         return new ClockTable([.. _gaps.Where(gap => gap.FromMs < fromMs)], caps).Advance(fromMs, nowMs);
     }

@@ -24,7 +24,8 @@ internal static unsafe class ResidentGet
     }
 
     /// <summary>
-    /// Like <see cref="RangeReader"/>. Returns null, without touching the sink, if the read cannot take this fast path.
+    /// Reads one key into the sink, with the same result as <see cref="RangeReader"/>. Returns null and leaves the sink
+    /// unchanged if the read cannot take this fast path.
     /// </summary>
     [SkipLocalsInit]
     public static RangeResult? TryRead(ReadView view, in RangeQuery query, IRangeSink sink, out Miss miss)

@@ -26,7 +26,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     private const int WarningPercent = 80;
     private const int CompactionPercent = 50;
 
-    // An early compaction is worthwhile only if history takes at least 1/10 of the memory in use.
+    // Compacting to free memory is worthwhile only if history takes at least 1/10 of the memory in use.
     private const int HistoryShareMin = 10;
 
     // If the store's size changes by 1/16 of the alarm threshold, it is measured at once instead of at the next health
@@ -116,17 +116,17 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         return Math.Min(store.NativeBytes, (long)(valueShare * Math.Min(unflushed, BurstBytesMax)));
     }
 
-    // The alarm threshold is half of the available memory, because freeing memory needs the other half: deleting all
-    // keys doubles the number of versions until they are compacted.
+    // The alarm threshold is half of the available memory. The other half lets users delete keys to clear the alarm:
+    // each delete adds a tombstone, so deleting all keys doubles the number of versions until the next compaction.
     private long ComputeUsualAlarmBytes(long limit)
     {
         var reserved = OverheadBytes + (options.InMemory ? MemoryWalBytes : options.ValueCacheBytes);
         return Math.Max(limit / 6, (limit - reserved) / 2);
     }
 
-    // Returns a raised alarm threshold if only the last delete's tombstones keep the alarm on. Compaction cannot free
-    // tombstones in the newest revision, so another write must come first, but the alarm blocks puts. A threshold just
-    // above the current usage lets a put through.
+    // Raises the alarm threshold if only the tombstones of the latest delete keep memory usage above it. Compaction can
+    // free those tombstones only after another write, but the alarm blocks puts. A threshold just above the current
+    // usage lets a put through and breaks that deadlock.
     private long ComputeExtendedBytes(StateMachineStats store, bool isCompacted, long usual)
     {
         var extended = _usedBytes + usual - Relief(usual);

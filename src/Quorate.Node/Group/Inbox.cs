@@ -35,8 +35,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
     private volatile bool _isCrowded;
 
     /// <summary>
-    /// Called outside the lock for the first input since the node loop last ran. The argument is true if the posting
-    /// thread holds no lock and may run the loop inline.
+    /// Wakes the node loop. It is called outside the inbox's lock, when the first input arrives since the loop last
+    /// ran. The argument is true if the calling thread holds no lock and may run the loop inline.
     /// </summary>
     public Action<bool>? Signal { get; set; }
 
@@ -149,9 +149,9 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
             return TryPost(frame, _frames, _frameBytes, bounds.PeerBytesMax);
         }
 
-        // Read index requests are small, so they may use twice the per-peer byte limit. Forwarded proposals that exceed
-        // the normal limit lose their payloads and may then use the doubled limit too. They are queued only so that the
-        // node loop can reject them.
+        // Read index requests are small, so they may fill the queue to twice the per-peer byte limit. Forwarded
+        // proposals get the normal limit. Above it, they are queued without their payloads, up to twice the limit, so
+        // that the node loop can reject them.
         var isForward = kind == PeerFrameKind.ForwardedProposals;
         return TryPost(frame, _forwards, _forwardBytes, isForward ? bounds.PeerBytesMax : 2 * bounds.PeerBytesMax)
             || (isForward && TryPostRefused(from, body));
@@ -302,9 +302,10 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         }
     }
 
-    // Wakes the node loop. Under load, the wake-up is queued on the dispatcher, so that one iteration handles many
-    // requests. That is unnecessary inside a Burst (the handling of one socket read or fsync), which already defers the
-    // loop. A backlogged dispatcher cannot stall the loop, because ticks and frames still wake it directly.
+    // Wakes the node loop. Under load, the wake-up waits in the dispatcher's queue, so that more requests can arrive
+    // and share one iteration. A slow dispatcher cannot stall the loop, because ticks and peer messages wake it
+    // directly. A thread that is handling a socket read or fsync (a Burst) skips the dispatcher, because it already
+    // delays the loop until it has finished.
     private void WakeForRequest()
     {
         if (!_isCrowded || dispatcher is null || Burst.IsOpen)
@@ -345,7 +346,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
 /// </param>
 internal sealed class InboxTurn(int ticksMax)
 {
-    /// <summary>The maximum number of frames to take from each of the two frame queues.</summary>
+    /// <summary>The most peer messages that one iteration takes from each of the two peer message queues.</summary>
     public const int FramesMax = 256;
 
     public int TicksMax { get; } = ticksMax;

@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Sends messages directly, without waiting for the node loop: responses that were held until an fsync, and snapshot
-/// chunks.
+/// Sends messages to peers without waiting for the node loop. It is used for snapshot transfers, and for Raft responses
+/// that had to wait for an fsync.
 /// </summary>
 internal sealed class PeerSender(GroupLink link) : ISnapshotLink, IHeldSender
 {

@@ -17,12 +17,12 @@ internal sealed class IdentityChangeGuard(GroupContext context, CoreView core)
     /// </summary>
     public bool IsUnderWay => _hasLeft || IsUndecided;
 
-    /// <summary>Whether a check is in progress.</summary>
+    /// <summary>Whether an identity change is still waiting for the check that the node has no data.</summary>
     public bool IsUndecided => _told is not null;
 
     /// <summary>
-    /// Starts the check. The callback gets true if the node is empty and now rejects writes, or false if it keeps its
-    /// identity.
+    /// Starts checking that the node has no data. The callback gets true if the identity change may proceed, in which
+    /// case the node rejects all further writes. It gets false if the node keeps its identity.
     /// </summary>
     public void Begin(Action<bool> told)
     {

@@ -3,7 +3,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>A waiter together with its outcome.</summary>
+/// <summary>The outcome of a request, together with the callback (waiter) that must receive it.</summary>
 public interface ICompletion
 {
     /// <inheritdoc cref="IWaiter.IsBrief"/>
@@ -31,8 +31,8 @@ public readonly record struct ProposalCompletion(IProposalWaiter Waiter, Propose
         Waiter.Completed(Complete(pending));
     }
 
-    // If the result cannot be read from disk, the outcome is reported as unknown although the write was applied. A
-    // "done" outcome must carry a result, and "unknown" is always safe.
+    // Reads the key-values that the write returns, such as prev_kv. If the disk read fails, the outcome is "unknown"
+    // although the write was applied: a "done" outcome must carry its result, and "unknown" is always safe to report.
     private ProposeOutcome Complete(PendingResult pending)
     {
         using (pending)

@@ -4,15 +4,17 @@ using System.Runtime.InteropServices;
 namespace Quorate.Node;
 
 /// <summary>
-/// Completes waiters on the thread pool, so that the apply loop can continue. Each batch uses at most one work item per
-/// core, to avoid a thread wake-up per response. A few waiters with short continuations run inline instead, at the end
-/// of the current <see cref="Burst"/> (the work for one socket read or fsync).
+/// Runs the callbacks (waiters) of completed requests on the thread pool, so that the apply loop can continue.
+/// Callbacks are grouped into a few work items, to avoid waking a thread for every response. If a batch has only a few
+/// quick callbacks, those run on the calling thread instead, once it has handled its current socket read or fsync; see
+/// <see cref="Burst"/>.
 /// </summary>
 public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
 {
     private const int ItemSizeMin = 8;
 
-    // How many waiters with short continuations run together. They take a few tenths of a millisecond in all.
+    // The most quick callbacks that may run on the calling thread. Together they take a few tenths of a millisecond. If
+    // there are more, they go to the thread pool in groups of this size or larger.
     private const int BriefItemSize = 128;
 
     /// <inheritdoc/>

@@ -46,8 +46,8 @@ internal static class HandshakeValidator
     }
 
     /// <summary>
-    /// Checks a new connection from a member that still appears to be connected through a different process. Either the
-    /// member has restarted, or two processes are running on copies of its data directory.
+    /// Checks a connection from a member's process while another process with that member id still seems connected.
+    /// Either the member has restarted, or two processes are running on copies of its data directory.
     /// </summary>
     public static HandshakeRejection? CheckSuccession(
         PeerHello own, PeerHello other, PeerLink.Succession succession) => succession switch
@@ -114,8 +114,9 @@ internal static class HandshakeValidator
         };
     }
 
-    // A node that lost its directory and restarts with its old flags claims its old member id. As long as it has not
-    // participated in Raft, its cluster may add it as a new member that replaces the old one.
+    // Whether the peer wants this node to join under a new member id. A node that lost its data directory and restarts
+    // with its old flags still claims its old id. Until it has participated in Raft, the cluster may add it under a new
+    // id to replace the old member.
     private static bool IsWantedAsAnother(PeerHello own, PeerHello other) =>
         own.State == NodeState.FirstStart && other.Expected != own.Member;
 

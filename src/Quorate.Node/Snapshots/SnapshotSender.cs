@@ -82,9 +82,9 @@ internal sealed class SnapshotSender(
         }
         catch (StorageException fault)
         {
-            // If the snapshot file is damaged, rename it to *.damaged. A segment file needs nothing here, because it
-            // has already reported its own damage. The leader keeps offering this snapshot until a new checkpoint
-            // replaces it.
+            // If the damage is in the snapshot file, rename that file to *.damaged. If it is in a segment file, the
+            // failed read has already marked that segment as damaged. The leader keeps offering this snapshot until a
+            // new checkpoint replaces it.
             if (fault.Path.EndsWith(SnapshotFormat.Extension, StringComparison.Ordinal))
             {
                 store.Snapshots.SetAside(transfer.Id.Last, fault);
@@ -104,8 +104,8 @@ internal sealed class SnapshotSender(
     /// <summary>Closes the snapshots being sent.</summary>
     public void Dispose() => _transfers.ForEach(static transfer => transfer.Source?.Dispose());
 
-    // A token bucket. The window is often full while the receiver fsyncs, so a transfer reaches the configured rate
-    // only if unused allowance carries over to later ticks. An idle sender accumulates none.
+    // Refills the token bucket that limits the send rate. Sending often pauses while the receiver fsyncs, so unused
+    // tokens must carry over to later ticks to reach the configured rate. Nothing carries over if there is no transfer.
     private void RefillAllowance()
     {
         var perTick = options.BytesPerTick(options.SnapshotSendBytesPerSecond);

@@ -6,7 +6,10 @@ namespace Quorate.Node;
 /// <content>Large values that stay in a hard-linked WAL file.</content>
 internal sealed partial class SegmentFile
 {
-    /// <summary>The linked WAL file; null if the segment's own file holds all values.</summary>
+    /// <summary>
+    /// The hard link to a WAL file that stores some of this segment's values; null if the segment's own file stores
+    /// them all.
+    /// </summary>
     public SegmentLink? Link { get; set; }
 
     /// <inheritdoc/>
@@ -44,8 +47,9 @@ internal sealed partial class SegmentFile
     }
 
     /// <summary>
-    /// Reports damage if one of the segment's files has been deleted, or its map file has changed. The open handles
-    /// and the map in memory still work, so the next checkpoint rewrites the segment from them.
+    /// Marks the segment as damaged if one of its files is missing. It also checks the content of the map file, which
+    /// locates the values stored in a hard-linked WAL file. The next checkpoint can rewrite the segment, because the
+    /// open file handles and the in-memory map still work.
     /// </summary>
     public void CheckFiles()
     {

@@ -24,8 +24,8 @@ internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, lon
     public long Bytes { get; } = events.Sum(change => change.SizeFor(watcher));
 
     /// <summary>
-    /// Whether the watcher is reading past events on its own to catch up. Other lagging watchers with the same receiver
-    /// (<c>IWatchOwner</c>) wait until this batch's values are loaded.
+    /// Whether this batch holds past events for a watcher that is catching up. While its values are being loaded, other
+    /// lagging watchers that deliver to the same <c>IWatchOwner</c> must wait.
     /// </summary>
     public bool IsCatchUp { get; } = watcher.Index is null;
 

@@ -80,8 +80,8 @@ internal readonly record struct Credentials(IPAddress? Address)
     }
 
     /// <summary>
-    /// Returns the credentials to use for a request from a web page, where only a token authenticates the caller.
-    /// Browsers attach passwords and certificates automatically, even to requests that another site triggers.
+    /// Returns the credentials for a request from a web page, which may authenticate only with a token. Passwords and
+    /// certificates are ignored, because browsers attach them even to requests that another site triggers.
     /// </summary>
     /// <param name="isDashboard">Whether the page is known to be this node's dashboard.</param>
     public Credentials FromWebPage(bool isDashboard = false) =>

@@ -271,7 +271,8 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             _node.Host, _settings, _security, _logger, TimeProvider.System, _starting.Token);
         _backups = _services.Backups?.RunAsync(_starting.Token) ?? _backups;
 
-        // Join only after the listeners have started: the target may call this node before it responds.
+        // Start the listeners before asking to join a cluster, because the member that handles the join request may
+        // call this node before it responds.
         if (_options.Join.Targets.Count > 0)
         {
             _asker = new JoinClient(
@@ -357,7 +358,8 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         var first = await Task.WhenAny(_mustStop.Task, _node.Failed, _node.TransportFailed);
         lock (_gate)
         {
-            // The host may keep a failed node's ports open, so fail its streams and waiting calls explicitly.
+            // After a fatal error, the host application may keep the node's ports open. Fail the open streams and
+            // waiting calls here, because their connections may never close.
             if (_stop is null)
             {
                 _services.BeginStop();

@@ -50,7 +50,9 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// </summary>
     public bool IsExpensive { get; init; }
 
-    /// <summary>Whether the response may be large. Set once the read has waited in the queue for such reads.</summary>
+    /// <summary>
+    /// Whether the response may be large. Set after the read has waited in the queue for large or expensive reads.
+    /// </summary>
     public bool IsLarge { get; init; }
 
     /// <summary>

@@ -9,7 +9,7 @@ internal sealed record DamageFinding(string Path, long Offset, string What)
     /// <summary>The key whose value is damaged; null for any other damage.</summary>
     public byte[]? Key { get; init; }
 
-    /// <summary>The revision of that value.</summary>
+    /// <summary>The revision of the damaged value; null for any other damage.</summary>
     public long? Revision { get; init; }
 
     public static DamageFinding Of(StorageException fault) => fault is DamageException damage

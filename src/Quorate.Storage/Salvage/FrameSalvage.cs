@@ -3,7 +3,7 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>A log entry or install marker whose checksum matches.</summary>
+/// <summary>A WAL record with a valid checksum: a log entry, or the marker of an installed snapshot.</summary>
 /// <param name="Id">Its term and index.</param>
 /// <param name="Kind">Its kind.</param>
 /// <param name="Payload">Its payload.</param>
@@ -58,8 +58,8 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
         return files.Read(file, 0, (int)Math.Clamp(length, SegmentHeader.Bytes, Array.MaxLength));
     }
 
-    // Tries to repair one damaged byte in a frame header. One byte cannot corrupt both the segment id and the offset
-    // field, so a position where neither has its expected value is skipped.
+    // Tries to repair a frame header that has one damaged byte. Such a header still has the right segment id or the
+    // right offset, so no repair is attempted if both are wrong.
     private bool TryCorrectHeader(int at) =>
         (BinaryPrimitives.ReadUInt64LittleEndian(_bytes.AsSpan(at + SegmentIdOffset)) == id
             || BinaryPrimitives.ReadInt64LittleEndian(_bytes.AsSpan(at + PositionOffset)) == at)

@@ -54,7 +54,7 @@ public sealed class SnapshotDirectory
     /// <summary>The read error of a snapshot when the directory was opened, or null if all were readable.</summary>
     public DamageException? Unreadable { get; private set; }
 
-    /// <summary>One sentence for each damaged file that has not been set aside yet.</summary>
+    /// <summary>A message for each damaged snapshot file that has not been renamed to <c>*.damaged</c> yet.</summary>
     public IReadOnlyList<string> Damaged
     {
         get
@@ -143,7 +143,10 @@ public sealed class SnapshotDirectory
         SetDamagedAside();
     }
 
-    /// <summary>Sets aside all files found damaged, once the node is known to work without them.</summary>
+    /// <summary>
+    /// Renames all damaged snapshot files to <c>*.damaged</c>. Call it only once the node is known to work without
+    /// them.
+    /// </summary>
     public void SetDamagedAside()
     {
         lock (_gate)
@@ -166,8 +169,9 @@ public sealed class SnapshotDirectory
     }
 
     /// <summary>
-    /// Keeps only the newest <paramref name="count"/> snapshots that end at or before an index. Later ones stay too,
-    /// because they were received and are not loaded yet. If a full disk prevents a deletion, the next call retries it.
+    /// Of the snapshots that end at or before <paramref name="upTo"/>, deletes all but the newest
+    /// <paramref name="count"/>. Snapshots beyond that index are kept: they came from the leader and are not loaded
+    /// yet. If a full disk prevents a deletion, the next call retries it.
     /// </summary>
     public void Retain(int count, LogIndex upTo)
     {

@@ -61,8 +61,9 @@ public sealed class Wal : IDisposable
     public bool NoRoom => _maker.NoRoom || _isFrameStalled || _postponed is not null;
 
     /// <summary>
-    /// Whether the caller should write a seal (a frame without records) when the log is idle. A seal is needed if
-    /// damage to the last frame would be mistaken for a torn write, or if the current segment must be erased.
+    /// Whether the caller should write a seal (a frame without records) when the log is idle. After a seal, recovery
+    /// cannot mistake damage to the preceding frame for a torn write. A seal also lets an idle log move to a new
+    /// segment when the current one must be erased.
     /// </summary>
     public bool SealNeeded { get => field || LeavesSegmentEarly; private set; }
 
@@ -71,9 +72,9 @@ public sealed class Wal : IDisposable
     /// </summary>
     internal bool IsErasing => _segments.IsErasing || _maker.HasUnfinishedFile;
 
-    // While old data is being erased (see BeginErasing), the WAL moves on from an old segment as soon as that segment
-    // has a frame, so that it can be trimmed. Segments preallocated before the erasing began count as old too, because
-    // a recycled file still holds old data.
+    // Whether to switch to the next segment before the current one is full, so that it can be trimmed and erased (see
+    // BeginErasing). Each segment gets at least one frame first. Segments that were preallocated before erasing began
+    // are left early too, because a recycled file still holds old data.
     private bool LeavesSegmentEarly =>
         _segment.Id < _segments.FirstClean && _position > _segment.FirstFrame && _maker.HasPrepared;
 
@@ -229,9 +230,9 @@ public sealed class Wal : IDisposable
     internal void BeginErasing() => _segments.FirstClean = _maker.NextId;
 
     /// <summary>
-    /// Reserves a segment so that a checkpoint can hard-link it, or returns false if that is not allowed. A reserved
-    /// segment is never recycled. In both cases, this requests that the next new segments be created in a form that
-    /// allows hard links. Background thread only.
+    /// Reserves a WAL segment so that a checkpoint can hard-link its file. A reserved segment is never recycled.
+    /// Returns false if the segment must not be hard-linked. Even then, the call asks the WAL to make its next segments
+    /// suitable for hard-linking. Background thread only.
     /// </summary>
     internal bool TryReserveForLink(WalSegment segment)
     {
@@ -365,8 +366,8 @@ public sealed class Wal : IDisposable
     }
 
     /// <summary>
-    /// Plans each group's part of the next frame. The first frame of a segment includes every group, so that all
-    /// earlier segments can be removed once their entries are trimmed.
+    /// Plans each Raft group's part of the next frame. The first frame of a segment repeats the state of every group.
+    /// Earlier segments are then needed only for their entries, and can be removed once those are trimmed.
     /// </summary>
     private void PlanParts(IReadOnlyList<WalBatch> batches, bool everyGroup)
     {

@@ -8,7 +8,7 @@ public sealed class WalRecovered
     /// <summary>Term and vote.</summary>
     public HardState HardState { get; init; }
 
-    /// <summary>The newest installed snapshot whose marker is still in the log, or null.</summary>
+    /// <summary>The newest snapshot whose installation is still recorded in the WAL, or null.</summary>
     public SnapshotMetadata? Install { get; init; }
 
     /// <summary>The entry before the first one in <see cref="Entries"/>.</summary>
@@ -17,7 +17,7 @@ public sealed class WalRecovered
     /// <summary>The headers of all entries in the log, consecutive.</summary>
     public IReadOnlyList<EntryHeader> Entries { get; init; } = [];
 
-    /// <summary>The configurations carried by those entries.</summary>
+    /// <summary>The cluster configurations contained in the log's entries.</summary>
     public IReadOnlyList<ConfigEntry> Configs { get; init; } = [];
 
     /// <summary>The last entry that is durable; <see cref="Before"/> in an empty log.</summary>

@@ -97,7 +97,8 @@ internal sealed class S3Upload(S3Connection s3, S3Url url, CancellationToken can
         InputStream = new MemoryStream(_part, 0, _filled, writable: false),
         MD5Digest = Convert.ToBase64String(MD5.HashData(_part.AsSpan(0, _filled))),
 
-        // Not every server supports signed chunks, and signing them would run on the node's I/O threads.
+        // Disable S3's signed chunk encoding. Some servers lack it, and the signing would run on the node's I/O
+        // threads.
         UseChunkEncoding = false,
     };
 }

@@ -12,8 +12,8 @@ namespace Quorate.Cli.Ctl.Keys;
 /// <param name="asks">Whether to prompt for each part.</param>
 internal sealed class TxnReader(LineReader input, CliContext context, bool asks)
 {
-    // How long to wait for extra lines. Waiting for the end of input could hang, because a program may keep the pipe
-    // open until it gets the result.
+    // How long to wait for unexpected lines after the transaction. Waiting for the end of input could hang, because the
+    // calling program may keep the pipe open until it gets the result.
     private static readonly TimeSpan SurplusWait = TimeSpan.FromSeconds(1);
 
     /// <exception cref="CommandException">The input is empty, or is not a transaction.</exception>
@@ -36,8 +36,8 @@ internal sealed class TxnReader(LineReader input, CliContext context, bool asks)
             : throw CommandException.Usage("standard input is empty; expected a transaction");
     }
 
-    // Rejects lines after the third part. They are the only sign that a stray blank line has moved requests into the
-    // wrong part.
+    // Rejects input after the transaction's last part, the failure requests. A stray blank line ends a part early and
+    // shifts requests into the next part. Leftover input is the only sign of that mistake.
     private async Task RejectSurplusAsync(CancellationToken cancellationToken)
     {
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -56,7 +56,7 @@ internal sealed class TxnReader(LineReader input, CliContext context, bool asks)
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            // Nothing more has arrived.
+            // No extra line arrived before the timeout, so the transaction is accepted.
         }
     }
 

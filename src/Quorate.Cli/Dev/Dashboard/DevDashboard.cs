@@ -45,7 +45,7 @@ internal sealed class DevDashboard : IHttpApplication<HttpContext>, IDisposable
 
     public TraceFeed Feed { get; } = new();
 
-    /// <summary>Starts on the plan's port, or on a free one if that is taken.</summary>
+    /// <summary>Starts the dashboard on its configured port, or on a free one if that is taken.</summary>
     public static DevDashboard Start(DevPlan plan, DevEvents events)
     {
         var dashboard = new DevDashboard(plan, events);
@@ -53,7 +53,10 @@ internal sealed class DevDashboard : IHttpApplication<HttpContext>, IDisposable
         return dashboard;
     }
 
-    /// <summary>Reports the current state of the processes to the pages and to the proxy.</summary>
+    /// <summary>
+    /// Sends the state of each node's process to the open dashboard pages, and to the proxy that forwards their
+    /// requests to the nodes.
+    /// </summary>
     public void Publish(IReadOnlyList<DevNode> nodes)
     {
         TraceLine[] lines = [.. nodes.Select(node => new TraceLine(node.Plan.Name) { Process = node.Process })];

@@ -46,7 +46,7 @@ internal sealed class SettingDraft
     /// <summary>The settings from the command line.</summary>
     public SettingLayer Given => name => _given.TryGetValue(name, out var raw) ? raw : null;
 
-    /// <summary>The defaults of this flag style.</summary>
+    /// <summary>The default settings of the command line's flag style, such as etcd's.</summary>
     public SettingLayer Defaults => name => _defaults.TryGetValue(name, out var raw) ? raw : null;
 
     /// <summary>Records a setting, and reports an error if another flag has already set it.</summary>

@@ -8,9 +8,10 @@ namespace Quorate.Node;
 internal sealed record SalvagedState(StateMachine Machine, SalvageLosses Losses) : IDisposable
 {
     /// <summary>
-    /// Lists the versions to back up, with the length of each value. A damaged version becomes a delete, so that no
-    /// older value takes its place. A key is uncertain if a lost change may have written it. Such keys are deleted in
-    /// one extra revision at the end, so their last known values stay readable at earlier revisions.
+    /// Lists the key versions to back up, with the length of each value. A damaged version is listed as a delete, so
+    /// that the key's older value does not appear current. A key is "uncertain" if a write that could not be recovered
+    /// may have changed it. Uncertain keys are deleted in an extra, final revision. Their last known values stay
+    /// readable at earlier revisions.
     /// </summary>
     /// <param name="keepsUncertain">Whether to leave out that extra revision.</param>
     /// <param name="isOutline">Whether to leave out the values.</param>

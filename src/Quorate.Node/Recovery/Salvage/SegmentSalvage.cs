@@ -138,8 +138,9 @@ internal sealed class SegmentSalvage
         return true;
     }
 
-    // Reads the entries before and after the damage in the index. Values have no separators, so their offsets are found
-    // by adding up lengths: from the first value for entries before the damage, and back from the last for the others.
+    // Reads the index entries on both sides of a damaged region. Values are stored back to back, so their offsets are
+    // computed from their lengths. Entries before the damage count forward from the first value. Entries after it count
+    // backward from the last value.
     private void ReadFragments(byte[] bytes)
     {
         var (prefix, suffix) = (Walk(_index, 0, out var end), FindSuffix(_index));

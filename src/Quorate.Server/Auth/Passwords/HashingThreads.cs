@@ -84,7 +84,7 @@ internal static partial class HashingThreads
         Job job;
         lock (Gate)
         {
-            // No job may be left: a job can be cancelled after the pool has already started the RunNext call for it.
+            // The queue may be empty, because a job can be cancelled after the pool has started its RunNext call.
             if (Waiting.Count == 0)
             {
                 return;

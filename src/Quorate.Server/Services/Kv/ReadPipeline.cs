@@ -69,7 +69,8 @@ internal sealed class ReadPipeline(
         var error = options.IsConfirmed ? null : RecordConfirmation(readIndex, read.Needed.FirstKeys, options);
         error ??= await attempts.WaitUntilServingAsync(options);
 
-        // No view stays open while the read waits. Reopening is safe, because a later view is at least as fresh.
+        // The store view is closed before each wait, and a new one is opened afterwards. That is safe, because the new
+        // view is at least as fresh.
         for (bool hasCaughtUp = false, hasTurn = false; error is null;)
         {
             var age = TRead.ReportsAge ? ReadPoint.AgeOf(member, options.Level) : null;

@@ -60,7 +60,8 @@ internal sealed class EndCalls(
             : refused;
     }
 
-    // Two clusters on one machine may use the same node names, so the peer address must match too.
+    // Checks that the request's list of nodes includes this node. Both the name and the peer address must match,
+    // because two clusters on one machine may use the same node names.
     private async ValueTask<Failure?> CheckPlanAsync(SetupPlan plan, MemberStatus status, CallOptions options)
     {
         var own = status.Find(status.Raft.Self)?.PeerUrls ?? settings.AdvertisePeerUrls;
@@ -74,7 +75,8 @@ internal sealed class EndCalls(
                 + "node's cluster");
     }
 
-    // Returns the other nodes of the plan or, without one, the other members at their published URLs.
+    // Returns the nodes to stop, excluding this one: those that the request lists or, if it has no list, the cluster's
+    // members at their published client URLs.
     private IEnumerable<SetupNode> FindTargets(SetupPlan? plan, MemberStatus status) => plan is not null
         ? plan.All.Where(node => node.Name != status.Name)
         : status.Members

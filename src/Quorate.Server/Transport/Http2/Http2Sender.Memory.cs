@@ -6,12 +6,13 @@ internal sealed partial class Http2Sender
     /// <summary>The memory limit for all unfinished requests of a connection.</summary>
     public const long HeldBytesMax = 256 << 20;
 
-    // The memory charged per call. It covers the call's state, its headers, and a body of up to
-    // MemoryReservation.FreeBytes.
+    // Every call is charged a fixed amount to the memory budget: DirectCallBytes if it has a fast-path handler, or
+    // ExchangeBytes if it needs an HttpContext. The amount covers the call's state, its headers, and a body of up to 1
+    // KiB (MemoryReservation.FreeBytes).
     private const int DirectCallBytes = 3 << 10;
     private const int ExchangeBytes = 10 << 10;
 
-    // A body exists twice: as received or parsed, and as the command that is proposed.
+    // A request body is in memory twice: once as the request, and once inside the command that is proposed to Raft.
     private const int BodyCopies = 2;
 
     // This much of the socket's buffer is included in the fixed charge for every connection.
@@ -76,8 +77,8 @@ internal sealed partial class Http2Sender
         }
     }
 
-    // Whether a request exceeds its connection's memory limit. Small requests such as lease renewals are exempt,
-    // because such a body takes less memory than the state of the stream that carries it.
+    // Whether to reject a request because its connection is over the memory limit. Small requests such as lease
+    // renewals are exempt, because their bodies take less memory than their HTTP/2 streams already do.
     private bool IsTooMuch(long ofStream) => _held > HeldBytesMax && ofStream >= SendBacklog.LargeBytes;
 
     private bool TryChargeCall(Http2Stream stream)
