@@ -43,7 +43,8 @@ internal sealed class GrpcRequests(LoadOptions options, byte[] value)
         OperationKind.Get => (AnswerKind.Done, ModRevisionIn(response)),
         OperationKind.Renew when Find(response, Number3).IsEmpty => (AnswerKind.Missing, 0),
 
-        // The mod revision is header.revision if the compare succeeded, and otherwise in responses[0].response_range.
+        // If the compare succeeded, the key was put, so its mod revision is the response header's revision. Otherwise
+        // the key was read, and its mod revision is in responses[0].response_range.
         OperationKind.Txn when NumberIn(response, Number2) != 0 =>
             (AnswerKind.Done, NumberIn(MessageIn(response, Bytes1), Number3)),
         OperationKind.Txn => (AnswerKind.Conflict, ModRevisionIn(MessageIn(MessageIn(response, Bytes3), Bytes1))),

@@ -43,8 +43,8 @@ internal unsafe struct CompareCost
     private static bool DependsOnStore(TxnOperation operation) =>
         operation is TxnOperation.Txn nested && DependsOnStore(nested.Command);
 
-    // An equality compare reads a stored value only if it has the operand's length, so for a single key the size of the
-    // request already bounds the cost.
+    // An equality compare reads the stored value only if that value is as long as the one in the request. For a single
+    // key, it therefore never reads more bytes than the request contains.
     private static bool DependsOnStore(TxnCompare compare) => compare.Target == CompareTarget.Value
         && (!KeyRange.IsSingle(compare.RangeEnd.Span)
             || compare.Relation is CompareRelation.Greater or CompareRelation.Less);

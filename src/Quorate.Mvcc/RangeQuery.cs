@@ -16,7 +16,7 @@ public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemor
     /// <summary>The most keys to return; 0 or less is no limit.</summary>
     public long Limit { get; init; }
 
-    /// <summary>The direction.</summary>
+    /// <summary>The sort direction.</summary>
     public SortOrder Order { get; init; }
 
     /// <summary>What to order by.</summary>
@@ -59,8 +59,8 @@ public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemor
         (MinModRevision | MaxModRevision | MinCreateRevision | MaxCreateRevision) != 0;
 
     /// <summary>
-    /// Whether the limit is applied in key order before sorting, as etcd does if there is a sort target other than the
-    /// key but no sort order.
+    /// Whether the result is cut to the limit in key order, and only then sorted. etcd does this if a request sorts by
+    /// a field other than the key but gives no sort direction.
     /// </summary>
     public bool CutsBeforeSorting => Order == SortOrder.None && OrderBy != SortTarget.Key && Limit > 0 && !Filters;
 }

@@ -51,8 +51,8 @@ public sealed class RecordAudit
     internal long Next => _next;
 
     /// <summary>
-    /// Audits about the given number of bytes, in whole revisions. The view may be newer than the one that the audit
-    /// began with.
+    /// Hashes about <c>bytesMax</c> more bytes of records, stopping only between revisions. The view may be newer than
+    /// the one that the audit began with.
     /// </summary>
     /// <returns>False when the run is over: complete, or overtaken by a compaction or a snapshot.</returns>
     public unsafe bool Step(ReadView view, int bytesMax)
@@ -85,9 +85,8 @@ public sealed class RecordAudit
             }
             else if (view.Root.Floors.Keeps(record))
             {
-                // This record survives compaction only because of a retention policy, and can expire while the compact
-                // revision stays the same. Hashes for the same compact revision must match, so do not hash the record.
-                // Read it only to verify its checksums.
+                // Only a retention policy keeps this record, so it can expire without a new compaction. Hashing it
+                // could make two audits at the same compact revision disagree. Read it only to verify its checksums.
                 _ = values.Read(record);
             }
         }

@@ -10,13 +10,13 @@ public abstract class ReplicatedTable
     /// <summary>The table's name in snapshots, in ASCII.</summary>
     internal abstract string Name { get; }
 
-    /// <summary>The version of its rows.</summary>
+    /// <summary>The format version of the table's rows in a snapshot.</summary>
     internal virtual ushort Version => 1;
 
     /// <summary>The feature level that introduces the table.</summary>
     internal virtual uint Level => 1;
 
-    /// <summary>How many rows it has in a snapshot.</summary>
+    /// <summary>The number of rows that the table writes to a snapshot.</summary>
     internal abstract int Rows { get; }
 
     /// <summary>The length of a row in bytes, not 0.</summary>

@@ -42,7 +42,9 @@ public sealed class StateMachineOptions
     /// </summary>
     internal long SharedCacheBytes { get; private set; }
 
-    /// <summary>Called with new memory that is about to be filled, to map its pages in one step.</summary>
+    /// <summary>
+    /// Maps all pages of newly allocated memory at once, so that filling it does not fault on each page.
+    /// </summary>
     internal Action<nint, nint>? Prefault { get; private set; }
 
     /// <summary>For tests: additional tables, to simulate a build with a later feature level.</summary>
@@ -52,8 +54,8 @@ public sealed class StateMachineOptions
     internal bool PoisonFreedMemory { get; init; }
 
     /// <summary>
-    /// For tests: checkpoints refer to even small values in their WAL files instead of copying them, however much disk
-    /// space it wastes to keep those files.
+    /// For tests: checkpoints refer to values of any size in the WAL files instead of copying them. This applies even
+    /// if keeping those WAL files wastes a lot of disk space.
     /// </summary>
     internal bool LinksAllValues { get; init; }
 

@@ -47,7 +47,9 @@ public sealed class DataDirectory : IDisposable
     /// <summary>The path of the snapshot folder.</summary>
     public string SnapshotPath => PathOf(_content.Life.Snapshots);
 
-    /// <summary>The recovery that made this cluster, or null. Reads a file.</summary>
+    /// <summary>
+    /// Reads from disk the record of the disaster recovery that created this cluster; null if there was none.
+    /// </summary>
     public RecoveryNote? Recovery => ReadRecoveries().LastOrDefault(note => note.Cluster == Identity.Cluster);
 
     /// <summary>The peer addresses that an operator has recorded; see <see cref="AddressFile"/>.</summary>
@@ -180,7 +182,8 @@ public sealed class DataDirectory : IDisposable
         ArgumentNullException.ThrowIfNull(left);
         ArgumentNullException.ThrowIfNull(damage);
 
-        // Use the next term, so that the current leader stops counting this member's earlier acknowledgements.
+        // The leader may still count the lost entries as replicated on this member. Move to the next term, so that
+        // those earlier acknowledgements no longer count toward a quorum.
         var first = new WalBatch(GroupId.First);
         first.Begin(new WriteId(1), new HardState(left.HardState.Term.Next, NodeId.None));
         var lastHeld = left.LastHeld > LastHeld ? left.LastHeld : LastHeld;
@@ -237,7 +240,7 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Returns the storage events since the last call.</summary>
     public IReadOnlyList<StorageFact> TakeFacts() => _facts.Take();
 
-    /// <summary>Persists a peer's directory id, replacing any earlier one.</summary>
+    /// <summary>Persists the id of a peer's data directory, replacing any earlier id for that peer.</summary>
     public void NotePeer(PeerNote note)
     {
         lock (_gate)
@@ -275,8 +278,8 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Rewrites a directory of format 1 in the current format, under the same identity; does nothing to any other. One
-    /// durable step, like <see cref="Begin"/>: after a crash or a failure the directory is the old one or the new one.
+    /// Converts a format 1 directory to the current format, keeping its identity. Does nothing for other formats. The
+    /// change is atomic, like <see cref="Begin"/>: a crash or failure leaves either the old or the new directory.
     /// </summary>
     /// <exception cref="StorageException">It is damaged, or the new files cannot be written.</exception>
     internal void Migrate(WalOptions options)
@@ -490,7 +493,8 @@ public sealed class DataDirectory : IDisposable
         }
         catch (DiskFullException full)
         {
-            // One intact copy of the identity is enough to continue. The next startup retries the rewrite.
+            // The disk is too full to rewrite the identity file. One of its two copies is intact, which is enough to
+            // continue. The next startup retries the rewrite.
             _facts.Add(new StorageFact.WriteWaits(full.Path));
         }
 
@@ -500,8 +504,8 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    // Reads the peers file. It holds the ids of the peers' data directories, as this member learned them before they
-    // were recorded in the Raft log. If the file is lost, each id is learned again at the next contact with that peer.
+    // Reads the file that stores the id of each peer's data directory. This member learns those ids directly from the
+    // peers, before the Raft log records them. If the file is lost, it learns them again at the next contact.
     private void ReadPeers()
     {
         var name = _content.Life.Peers;

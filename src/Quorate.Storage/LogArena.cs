@@ -139,7 +139,7 @@ public sealed class LogArena
         Release(_options.CacheBytes);
     }
 
-    /// <summary>Reports that every apply batch up to this one is applied.</summary>
+    /// <summary>Records that all batches of entries up to the given batch number have been applied.</summary>
     public void AppliedBatch(ulong upTo)
     {
         _applied = Math.Max(upTo, _applied);
@@ -256,10 +256,10 @@ internal sealed class ArenaChunk(byte[] bytes)
 
     public int Used { get; set; }
 
-    /// <summary>The highest index of a live record in it; zero for none.</summary>
+    /// <summary>The highest log index in this chunk, ignoring truncated entries; zero if there is none.</summary>
     public LogIndex LastIndex { get; set; }
 
-    /// <summary>The newest write that uses this chunk.</summary>
+    /// <summary>The newest WAL write that uses this chunk.</summary>
     public WriteId LastWrite { get; set; }
 
     /// <summary>The newest apply batch that uses this chunk.</summary>

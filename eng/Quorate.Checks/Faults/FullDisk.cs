@@ -66,7 +66,8 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         }
     }
 
-    // The file that fills the disk stays, so only the node itself can free space.
+    // Fills the disk of a single-node cluster with a file. That file is not deleted, so the node can recover only by
+    // freeing its own data.
     private async Task<bool> RunLoneAsync()
     {
         var node = await _lone.StartAllAsync();

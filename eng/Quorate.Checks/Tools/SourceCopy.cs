@@ -57,8 +57,8 @@ internal sealed partial class SourceCopy
 
     private static string OutputOf(string project) => Path.Combine(project, "bin", "Release", "net10.0");
 
-    // Compiles only the mutated assembly, and puts it into a copy of the simulator. Other assemblies therefore do not
-    // see a mutated constant.
+    // Compiles only the mutated assembly, and puts it into a copy of the simulator. If the mutant changes a const,
+    // other assemblies keep the old value, which was compiled into them.
     private (int Exit, string Output) BuildSimulator(Mutant mutant)
     {
         var name = mutant.File.Split('/')[1];

@@ -19,7 +19,9 @@ internal sealed record ConnectionOptions
 
     public ClientCredentials? Credentials { get; init; }
 
-    /// <summary>Whether the user's credentials were left out, because these endpoints would expose them.</summary>
+    /// <summary>
+    /// Whether the user's credentials were removed from these options, to avoid sending them without TLS.
+    /// </summary>
     public bool WithholdsCredentials { get; private init; }
 
     /// <summary>The timeout of one request, across all endpoints.</summary>
@@ -91,7 +93,7 @@ internal sealed record ConnectionOptions
             ? this with { Endpoints = endpoints, Credentials = null, WithholdsCredentials = true }
             : this with { Endpoints = endpoints };
 
-    /// <summary>The same options without any waiting beyond one request.</summary>
+    /// <summary>Returns a copy that does not wait for a node to become reachable or for an election to end.</summary>
     public ConnectionOptions WithoutWaiting() => this with { Wait = TimeSpan.Zero, ElectionWait = TimeSpan.Zero };
 
     /// <summary>How long to retry after an error; zero if the request may have taken effect.</summary>

@@ -8,7 +8,10 @@ namespace Quorate.Cli.Common;
 /// </summary>
 internal static class TextEncoding
 {
-    /// <summary>The noncharacter that replaces bytes that cannot be decoded. Unlike U+FFFD, it is not text.</summary>
+    /// <summary>
+    /// Replaces bytes that cannot be decoded. The usual replacement, U+FFFD, could also occur in valid text, whereas
+    /// U+FFFF is a Unicode noncharacter.
+    /// </summary>
     public const char Invalid = '\uFFFF';
 
     public const char ByteOrderMark = '\uFEFF';

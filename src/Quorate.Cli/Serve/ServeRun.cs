@@ -60,7 +60,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
 
             if (server.Stopped.Exception is { } failed)
             {
-                // A node whose disk or state is in doubt must do nothing more, so exit without a graceful shutdown.
+                // The node has failed, so its disk or state cannot be trusted. Exit without a graceful shutdown.
                 return Refuse(failed.InnerException ?? failed);
             }
 
@@ -98,7 +98,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             await KeepAsync(port, server, logger);
         }
 
-        // This does not wait for a quorum: the first member of a cluster must start before the others exist.
+        // Report readiness without waiting for a quorum, because the first member must start before the others exist.
         SystemdNotifier.ReportReady(logger);
         return server;
     }

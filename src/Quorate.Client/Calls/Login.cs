@@ -8,7 +8,10 @@ internal sealed class Login(string? token)
     /// <summary>The value of the <c>token</c> metadata; null if the cluster had authentication disabled.</summary>
     public string? Token => token;
 
-    /// <summary>Whether the token is the password itself, in HTTP's basic scheme, which only Quorate accepts.</summary>
+    /// <summary>
+    /// Whether this login sends the password with each call, using HTTP Basic authentication. Quorate accepts that, but
+    /// etcd does not.
+    /// </summary>
     public bool IsBasic { get; private init; }
 
     /// <summary>The value of the <c>Authorization</c> header.</summary>

@@ -138,7 +138,8 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         options, (leased, startedAt) => SendAsync(KvRequests.Of(key, value, leased), startedAt, cancellationToken),
         cancellationToken);
 
-    // The grant, the write and any cleanup share one call timeout.
+    // Grants a lease for a put's TTL, runs the write, and revokes the lease if it was not used. All three steps share
+    // one call timeout.
     private async Task<T> WithLeaseAsync<T>(
         PutOptions options, Func<PutOptions, long, Task<T>> write, CancellationToken cancellationToken)
     {

@@ -49,9 +49,9 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, 
         }
         catch (RpcException cause) when (CallFault.Of(cause) is { IsNotDone: true } fault)
         {
-            // A rejection normally says nothing about earlier attempts. The exception is an exceeded limit on a key
-            // prefix: the server stores that error as the result of the request id and returns it for every duplicate,
-            // so no earlier attempt can have succeeded.
+            // This attempt was rejected, but an earlier one may still have been applied. Only a prefix limit error
+            // rules that out. The server gives every attempt with the same request id the first stored result, so that
+            // error means that none succeeded.
             _doubtSince = fault.IsPrefixLimit ? null : before;
             throw;
         }

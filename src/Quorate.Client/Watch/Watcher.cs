@@ -97,7 +97,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
         _next = Math.Max(_next, header.Revision + 1);
         if (options.TellProgress)
         {
-            // If the buffer is full, the reader has other responses and does not need this one.
+            // Drop the progress notification if the buffer is full, since the reader has other responses to read.
             _answers.Writer.TryWrite(new WatchAnswer(header, []));
         }
     }

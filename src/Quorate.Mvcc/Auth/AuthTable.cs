@@ -12,7 +12,7 @@ internal sealed partial class AuthTable : ReplicatedTable
     /// <summary>The feature level that introduces this table; see the remarks on <see cref="AuthCommand"/>.</summary>
     public const uint FeatureLevel = 5;
 
-    /// <summary>The feature level of <see cref="AuthCommand.RenewTokens"/>.</summary>
+    /// <summary>The cluster feature level that introduces <see cref="AuthCommand.RenewTokens"/>.</summary>
     public const uint RenewalLevel = 6;
 
     /// <summary>The name of the administrator, and of the role that allows everything.</summary>

@@ -49,7 +49,8 @@ internal sealed class UserPermissions
     /// </summary>
     public bool CoversLease(KeyAccess access, LeaseKeys.Version leased, long lease)
     {
-        // Each step skips all keys in one permitted range, so a lease with many keys is cheap to check.
+        // Once a key is found in a permitted range, skip the lease's other keys in that range. This keeps the check
+        // cheap for a lease with many keys.
         byte[]? from = IsRoot ? null : [];
         while (from is not null && leased.FindFirst(lease, from) is { } key)
         {
@@ -82,7 +83,8 @@ internal sealed class UserPermissions
 
     private bool TryFind(KeyAccess access, ReadOnlySpan<byte> key, out byte[]? end)
     {
-        // A permission cannot name the empty key. Check it as the key "\0", where the permission for all keys starts.
+        // Treat the empty key as "\0", so that a permission for all keys covers it. That permission starts at "\0",
+        // because a permission cannot name the empty key.
         key = key.IsEmpty ? "\0"u8 : key;
         foreach (var role in _roles)
         {

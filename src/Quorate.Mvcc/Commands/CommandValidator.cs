@@ -77,7 +77,8 @@ public static partial class CommandValidator
             : null;
     }
 
-    // As in etcd, a nested transaction's limit is its parent's limit minus the length of the parent's longest list.
+    // As in etcd, a transaction's size is its number of compares, success operations or failure operations, whichever
+    // is largest. Its nested transactions may each use what is left of operationsMax.
     private static CommandFault? JudgeTxn(TxnCommand txn, int operationsMax, int depth)
     {
         var most = Math.Max(txn.Compares.Count, Math.Max(txn.Success.Count, txn.Failure.Count));
@@ -98,7 +99,8 @@ public static partial class CommandValidator
             ?? JudgeOperations(txn.Failure, operationsMax - most, depth);
     }
 
-    // Nesting can multiply the number of operations allowed per level, so the total is limited separately.
+    // Checks a transaction together with all its nested ones. Each may be within the operation limit while their total
+    // is far above it, so the total has its own limit.
     private static CommandFault? CheckWhole(TxnCommand txn, CommandBounds bounds) =>
         TxnSize.Of(txn).Exceeds(TxnSize.Limit(bounds.TxnOperationsMax)) ? TooManyOperations
         : DuplicateKeyCheck.HasDuplicate(txn) ? DuplicateKey

@@ -15,7 +15,9 @@ internal sealed unsafe class UsageCounter
     /// <summary>Whether any prefix has a limit.</summary>
     public bool HasLimits { get; private set; }
 
-    /// <summary>An immutable copy, in the order of <see cref="PolicyTable.Prefixes"/>.</summary>
+    /// <summary>
+    /// Returns an immutable copy of each prefix's usage, in the order of <see cref="PolicyTable.Prefixes"/>.
+    /// </summary>
     public ImmutableArray<PrefixUsage> Freeze() => _frozen.IsDefault ? _frozen = [.. _usage] : _frozen;
 
     /// <summary>

@@ -30,7 +30,10 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
     /// <summary>The capacity in bytes.</summary>
     public int Capacity { get; } = capacity;
 
-    /// <summary>The number of the oldest write batch whose readers may use a record in this chunk.</summary>
+    /// <summary>
+    /// The number of the first write batch in which any of this chunk's records was visible. Read views of earlier
+    /// batches cannot reach the chunk, so they do not prevent freeing it.
+    /// </summary>
     public long BornIn { get; } = bornIn;
 
     /// <summary>The number of bytes in use.</summary>
@@ -43,8 +46,8 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
     public ulong Position => (ulong)Number << OffsetBits;
 
     /// <summary>
-    /// Record offsets at which a search can start, in ascending order; unused entries are 0. Any thread may read them,
-    /// but must ignore offsets of records that are newer than the view that it is reading.
+    /// A sparse index: the offsets of some of the chunk's records, in ascending order, with 0 in unused entries. Any
+    /// thread may start a search at one of them, but must ignore records that are newer than its read view.
     /// </summary>
     public ReadOnlySpan<int> Marks => _marks;
 

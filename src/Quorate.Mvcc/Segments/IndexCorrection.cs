@@ -27,8 +27,8 @@ internal static class IndexCorrection
         return false;
     }
 
-    // Confirms a correction. Larger damage can by chance have the checksum of one flipped bit, but it rarely leaves the
-    // structure intact.
+    // Checks that the index has a valid structure after a bit was corrected. A matching checksum is not enough: if many
+    // bits are damaged, flipping one can make the checksum match by chance.
     private static bool IsWellFormed(SegmentInfo info, ReadOnlySpan<byte> index)
     {
         var (rows, valuesEnd, previous) = (0, (long)SegmentInfo.Magic.Length, (0L, 0u));

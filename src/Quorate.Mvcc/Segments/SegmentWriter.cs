@@ -22,7 +22,7 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
     /// <summary>How many bytes are written and synced at a time. A large fsync would delay the WAL's fsyncs.</summary>
     public int PieceBytes { get; set; } = 1 << 20;
 
-    /// <summary>Adds a version.</summary>
+    /// <summary>Adds a key version to the segment file being written.</summary>
     /// <param name="row">Its entry in the index.</param>
     /// <param name="value">Its value.</param>
     /// <param name="number">Its <see cref="Record.Row"/>.</param>
@@ -30,9 +30,10 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
     /// <returns>True if the segment refers to the copy in the WAL file, and false if it stores the value.</returns>
     public bool Add(in SegmentRow row, ReadOnlySpan<byte> value, long number, ValueLink? link = null)
     {
-        // A segment can refer to large values in only one WAL file, so start a new segment for a different file. Also
-        // start one if the current segment is over half full. Otherwise that file's small values, which are copied,
-        // could fill the segment early, and the next segment would refer to the same WAL file.
+        // Instead of copying large values, a segment can refer to them in a WAL file, but only in one such file. So a
+        // value from a second WAL file starts a new segment.
+        // Also start a new segment if this one has no WAL file yet but is over half full. Otherwise it could fill up
+        // with copied small values partway through the WAL file, and two segments would refer to that file.
         if (link is not null && link.Path != _linked.Path
             && (_linked.Path is not null || _valuesEnd + _index.Length > options.SegmentBytes / 2))
         {
@@ -115,7 +116,7 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
         _rows.Dispose();
     }
 
-    // Writes and syncs in pieces. A short remainder is merged into the last piece, which saves a sync.
+    // Writes and syncs the buffer PieceBytes at a time. The last write includes any remainder, to save an fsync.
     private void Write(ISegmentFile file, NativeBuffer<byte> buffer)
     {
         for (var rest = buffer.Span; !rest.IsEmpty;)

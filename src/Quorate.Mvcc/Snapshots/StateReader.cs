@@ -33,7 +33,7 @@ internal sealed class StateReader : FrameReader.IRows
     /// <summary>The snapshot's metadata fields. They are all set once the whole snapshot has been read.</summary>
     public MetaRow Meta => _meta;
 
-    /// <summary>The tables other than the keys that have been read so far.</summary>
+    /// <summary>The small replicated tables, such as leases and users, as read so far.</summary>
     public ReplicatedTables Tables { get; private set; }
 
     /// <summary>Processes the next bytes.</summary>

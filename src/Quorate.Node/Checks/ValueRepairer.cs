@@ -16,8 +16,8 @@ internal sealed class ValueRepairer(
 {
     private const int ScanStepBytes = 256 * 1024;
 
-    // The memory limit for repairs. Above it, further damaged files wait until a checkpoint has rewritten the earlier
-    // ones.
+    // Recovered values stay in memory until a checkpoint rewrites their damaged file. Once they use this much memory,
+    // the repair of further files is postponed.
     private const long MemoryBytesMax = 32 * 1024 * 1024;
     private const int BytesPerValue = 256;
 
@@ -41,7 +41,7 @@ internal sealed class ValueRepairer(
     /// <summary>Requests a checkpoint.</summary>
     public required Action WantCheckpoint { get; init; }
 
-    /// <summary>Called when an entry that needs a damaged value should be tried again.</summary>
+    /// <summary>Called to retry applying a log entry that was blocked by a damaged value.</summary>
     public Action? Progressed { get; set; }
 
     /// <summary>How many values were still missing after the last attempt to repair them. Thread-safe.</summary>
@@ -196,7 +196,8 @@ internal sealed class ValueRepairer(
             }
             catch (StorageException)
             {
-                // End the step here, because a read from a failing disk may have taken a long time.
+                // The failed read may have taken a long time, so let the background loop do other work before the scan
+                // continues.
                 return true;
             }
 

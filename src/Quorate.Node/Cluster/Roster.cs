@@ -43,8 +43,9 @@ public sealed class Roster
     public IReadOnlyList<NodeId> Removed { get; }
 
     /// <summary>
-    /// Reads the member list attached to a configuration. It keeps voters, learners and announced members (registered
-    /// but not started). Any other listed member left when the last joint configuration ended, and is skipped.
+    /// Reads the member list attached to a configuration. Returns the voters, the learners, and the members that are
+    /// registered but not started. The attached list may still name members that left at the end of the last joint
+    /// configuration; those are skipped.
     /// </summary>
     public static Roster Of(ClusterConfig config)
     {
@@ -79,8 +80,8 @@ public sealed class Roster
         new(Members.Where(other => other.Id != member.Id).Append(member), Removed);
 
     /// <summary>
-    /// Returns a copy with a member marked as removed, which retires its id. Its address stays until no configuration
-    /// lists it, because a departing voter counts toward the quorum until then and must be reachable.
+    /// Returns a copy in which a member is marked as removed, so that its id is never reused. Its address is kept while
+    /// it is still in the configuration, because a departing voter counts toward the quorum and must be reachable.
     /// </summary>
     public Roster Without(NodeId id) =>
         new(Members.Where(other => other.Id != id || !other.IsAnnounced), Removed.Append(id));

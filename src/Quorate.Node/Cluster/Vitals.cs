@@ -18,8 +18,8 @@ internal sealed record Vitals
     public bool IsCorrupt { get; init; }
 
     /// <summary>
-    /// Whether the receiver may repair itself: the sender is healthy, knows that the receiver is corrupt, and has seen
-    /// the alarm for it.
+    /// Whether the receiver may start repairing its corrupt state. The sender allows this only if it is healthy itself,
+    /// and has seen both the receiver's report of the corruption and the resulting alarm.
     /// </summary>
     public bool AllowsRepair { get; init; }
 
@@ -44,7 +44,8 @@ internal sealed record Vitals
     public long QuotaBytes { get; init; } = long.MaxValue;
 
     /// <summary>
-    /// The sender's rolling hashes by log index. Empty while it is corrupt or has not regained entries that it lost.
+    /// The sender's rolling hashes by log index. Empty while the sender's state is corrupt, or while the sender is
+    /// still catching up on log entries that it lost.
     /// </summary>
     public HashMarks Entries { get; init; } = HashMarks.None;
 

@@ -85,8 +85,8 @@ internal sealed class StreamMonitor
 
     private StreamEnd? FindLeaderFault(MemberStatus status)
     {
-        // A sole voter with a full disk cannot elect itself. Its streams stay open, because no other member can commit
-        // changes that they would miss.
+        // A sole voter with a full disk cannot elect itself. Keep its streams open despite having no leader: no other
+        // member can commit changes, so its clients miss nothing.
         var raft = status.Raft;
         var isAlone = status.NoSpace && raft.Config is { IsJoint: false, Voters: [var only] } && only == raft.Self;
         return HearsLeader(raft) || isAlone ? null : StreamEnd.NoLeader;
@@ -148,6 +148,6 @@ internal sealed class StreamSignal(CancellationToken token)
     /// <summary>Cancelled when the calls must end.</summary>
     public CancellationToken Token => token;
 
-    /// <summary>The reason; valid once the token is cancelled.</summary>
+    /// <summary>Why the calls must end. Valid once the token is cancelled.</summary>
     public StreamEnd Reason { get; set; } = StreamEnd.Replaced;
 }

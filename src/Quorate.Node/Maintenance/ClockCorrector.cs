@@ -9,8 +9,8 @@ namespace Quorate.Node;
 /// <param name="settleTicks">How long the peers' clock reports can be stale, and the time between proposals.</param>
 internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
 {
-    // _steady is the time range that the clock has run through since its last jump. _passed is the range that it had
-    // run through just before its last backward jump.
+    // Two ranges of clock readings without a jump. _steady runs from the clock's last jump until now. _passed is the
+    // value that _steady had when the clock last jumped backward.
     private (long FromMs, long ToMs) _steady;
     private (long FromMs, long ToMs) _passed;
     private int _dueTicks;
@@ -26,9 +26,9 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
         _passed = stepMs < -ClockTable.ToleranceMs ? _steady : _passed;
         _steady = (Math.Abs(stepMs) > ClockTable.ToleranceMs ? nowMs : _steady.FromMs, nowMs);
 
-        // If the clock is back in a period that it has already run through without jumping, propose no correction. A
-        // gap between revision timestamps in that period means that the store was idle, not that the clock jumped
-        // ahead.
+        // A correction undoes a forward jump of the clock, which shows as a gap between revision timestamps. Propose
+        // none if the clock was set back into a period in which it ran normally. A gap there only means that the store
+        // was idle.
         var isRepeating = nowMs >= _passed.FromMs && nowMs <= _passed.ToMs;
         if (!mayPropose || isRepeating || !state.Tables.Clock.HasReturned(state.LastStampMs, nowMs))
         {
@@ -44,6 +44,6 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
     /// <inheritdoc/>
     public void Completed(in ProposeOutcome outcome)
     {
-        // The outcome is ignored, because Next sees in the applied state whether a correction is still needed.
+        // The proposal's outcome is not needed. Next() checks the applied state, and proposes again if necessary.
     }
 }

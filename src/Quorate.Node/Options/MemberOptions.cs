@@ -187,13 +187,15 @@ public sealed class MemberOptions
     public long DiskReserveBytes { get; init; } = UsualDiskReserveBytes;
 
     /// <summary>
-    /// How long to wait for the old leader to reject a forwarded proposal that is missing from the new leader's log.
-    /// After this time the proposal's outcome is reported as unknown. Null means one heartbeat interval.
+    /// After a leader change, a proposal forwarded to the old leader may be missing from the new leader's log. This is
+    /// how long to wait for the old leader to reject it before its outcome is reported as unknown. Null means one
+    /// heartbeat interval.
     /// </summary>
     public TimeSpan? ForwardGrace { get; init; }
 
     /// <summary>
-    /// The pause between scrubs (background integrity checks) of all records. Scrubs of the files pause for longer.
+    /// The pause between background integrity checks of the store's records. The checks of the files on disk use a
+    /// longer pause.
     /// </summary>
     public TimeSpan ScrubRest { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -201,7 +203,8 @@ public sealed class MemberOptions
     internal int ScrubStepBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// How many times one process may repair a corrupt state. Each repair costs the cluster an election.
+    /// How many times a member may repair its own corrupt state during the life of its process. The number is limited
+    /// because each repair causes an election.
     /// </summary>
     public int RepairsMax { get; init; } = 3;
 
@@ -217,12 +220,14 @@ public sealed class MemberOptions
     internal bool HasDefaultHistory { get => field || !_hasHistory; init; }
 
     /// <summary>
-    /// The number of snapshots to keep. In memory one is enough, because older ones only guard against disk damage.
+    /// The number of snapshots to keep. An in-memory member keeps one, because older snapshots only guard against disk
+    /// damage.
     /// </summary>
     internal int SnapshotsRetained => InMemory ? 1 : SnapshotsKept;
 
     /// <summary>
-    /// The WAL settings. In memory, trimmed segments are freed instead of reused, and writes cannot tear.
+    /// The WAL settings. An in-memory member keeps no old WAL segments for reuse, and needs no protection against torn
+    /// writes.
     /// </summary>
     internal WalOptions Log => InMemory
         ? new WalOptions

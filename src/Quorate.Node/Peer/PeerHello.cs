@@ -41,8 +41,9 @@ public sealed record PeerHello(
     public bool IsInquiry { get; init; }
 
     /// <summary>
-    /// Whether the sender's committed configuration includes the member that it expects to reach. If so, a receiver
-    /// whose directory id is <see cref="ExpectedDirectory"/> should join the sender's cluster.
+    /// Whether the sender invites the receiver to join its cluster. It does so only after the membership change that
+    /// adds the receiver is committed. The invitation is valid only for the node whose data directory has the id
+    /// <see cref="ExpectedDirectory"/>.
     /// </summary>
     public bool IsInvitation { get; init; }
 

@@ -6,8 +6,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Erases purged key versions from this member's disk. It requests checkpoints until these files from before the purge
-/// are gone: WAL files, snapshot files, and segment files that contain discarded versions. If a restart interrupts the
+/// Erases purged key versions from this member's disk. They can remain in WAL, snapshot and segment files written
+/// before the purge, so it requests checkpoints until no such file can contain them. If a restart interrupts the
 /// erasure, it starts over. Owned by the background loop.
 /// </summary>
 internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal wal, int electionTicks, ILogger logger)
@@ -59,8 +59,8 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
             ? null
             : (new LogIndex(checkpoint.Applied.Index), [.. root.Segments.Select(static segment => segment.Id)]);
 
-        // One checkpoint rewrites only a few segments, so request the next at once if this one made progress and more
-        // remain. Otherwise back off: erasing is waiting for the WAL, a reader or a repair.
+        // One checkpoint rewrites only a few segment files. If this one rewrote some and more remain, request the next
+        // at once. Otherwise back off, because the remaining files must wait for the WAL, a reader or a repair.
         if (_clean is null && checkpoint.ReplacedBytes > 0)
         {
             _backOff.Succeeded();

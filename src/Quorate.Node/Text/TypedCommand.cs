@@ -43,7 +43,7 @@ public static class TypedCommand
         return StepsToBeTaken(Add(name, options.AdvertisePeerUrls), options);
     }
 
-    /// <summary>The steps for a member that has lost data to rejoin as its own replacement.</summary>
+    /// <summary>Instructions for rejoining after data loss: the node replaces the member that it used to be.</summary>
     public static string StepsToBeReplaced(string name, MemberOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -21,7 +21,10 @@ public sealed class ConflictBook
     private long _commits;
     private long _conflicts;
 
-    /// <summary>Adds the labels of the losing and the winning transaction to a conflict.</summary>
+    /// <summary>
+    /// Adds two labels to a conflict: that of the failed transaction and, if known, that of the transaction whose write
+    /// caused the conflict.
+    /// </summary>
     public LabelledConflict Label(Conflict conflict, string label)
     {
         ArgumentNullException.ThrowIfNull(conflict);

@@ -20,8 +20,8 @@ public sealed class WatchHub
     // reached only if the delivery loop has stopped running.
     private const int RetainedViewsMax = 1024;
 
-    // How many progress requests may be deferred until one pending batch of events has been delivered. Further requests
-    // are dropped without a response.
+    // A progress request may have to wait for a pending batch of events to be delivered. This is how many requests may
+    // wait for one batch. Further requests are dropped without a response.
     private const int DeferredQuestionsMax = 16;
 
     private readonly Lock _gate = new();
@@ -56,7 +56,7 @@ public sealed class WatchHub
         _dispatcher = new WatchDispatcher(stepBytes, Remove, Loader);
     }
 
-    /// <summary>Cancelled when the member ends and delivers nothing more.</summary>
+    /// <summary>Cancelled when the member stops delivering watch events for good.</summary>
     public CancellationToken Ended => _ended.Token;
 
     /// <summary>Completes when a snapshot next replaces the state.</summary>
@@ -66,14 +66,14 @@ public sealed class WatchHub
     public Action? Signal { get; set; }
 
     /// <summary>
-    /// For how many ticks a watcher that is behind can still read history that has just been compacted. If it is not 0,
-    /// apply must call <see cref="Compacted"/>.
+    /// How many ticks compacted history stays readable for lagging watchers. If this is not 0, the apply loop must call
+    /// <see cref="Compacted"/> after each compaction.
     /// </summary>
     internal int GraceTicks { get; init; }
 
     /// <summary>
-    /// Reads values from disk. If the host provides no reader threads, <see cref="Pump"/> runs this
-    /// loader between its own steps.
+    /// Reads the values of watch events from disk. If the host provides no reader threads, <see cref="Pump"/> does
+    /// these reads between its delivery steps.
     /// </summary>
     internal BatchLoader Loader { get; }
 
@@ -86,7 +86,9 @@ public sealed class WatchHub
         }
     }
 
-    /// <summary>The store has a new revision. Called by apply; costs nothing while there are no watchers.</summary>
+    /// <summary>
+    /// Called by the apply loop when the store has a new revision. Does nothing if there are no watchers.
+    /// </summary>
     public void Moved()
     {
         if (_count > 0)
@@ -102,7 +104,7 @@ public sealed class WatchHub
         Moved();
     }
 
-    /// <summary>Adds a watcher. Its owner is notified of that before it is offered any event.</summary>
+    /// <summary>Adds a watcher. Its owner receives a confirmation before any of its events.</summary>
     /// <exception cref="ObjectDisposedException">The member has ended.</exception>
     public void Add(Watcher watcher) => ObjectDisposedException.ThrowIf(!TryAdd(watcher), this);
 
@@ -190,7 +192,7 @@ public sealed class WatchHub
         return done;
     }
 
-    /// <summary>Ends the hub. The state may be disposed afterwards.</summary>
+    /// <summary>Stops delivery to all watchers. The state machine may be disposed afterwards.</summary>
     public void Close()
     {
         lock (_gate)
@@ -203,7 +205,7 @@ public sealed class WatchHub
         _ = _ended.CancelAsync();
     }
 
-    /// <summary>Like <see cref="Add"/>, but returns false if the member has ended.</summary>
+    /// <summary>Like <see cref="Add"/>, but returns false instead of throwing after <c>Close</c>.</summary>
     internal bool TryAdd(Watcher watcher)
     {
         ArgumentNullException.ThrowIfNull(watcher);
@@ -230,7 +232,10 @@ public sealed class WatchHub
         return true;
     }
 
-    /// <summary>A compaction has been applied. Apply calls this before it reclaims any of the space.</summary>
+    /// <summary>
+    /// Keeps newly compacted history readable for lagging watchers. The apply loop calls this after a compaction,
+    /// before it reclaims any of the space.
+    /// </summary>
     internal void Compacted()
     {
         lock (_gate)
@@ -302,7 +307,8 @@ public sealed class WatchHub
             view = _openView();
             if (view.Root.IsUnloaded)
             {
-                // The keys are unloaded while a snapshot is installed. The hub is signaled again afterwards.
+                // The store cannot be read while a snapshot is being installed. Delivery resumes after the
+                // installation.
                 view.Dispose();
                 return false;
             }
@@ -353,9 +359,9 @@ public sealed class WatchHub
         }
     }
 
-    // Sends a progress notification. A client applies a stream-wide notification to all its watchers, including any
-    // just added, which may not have reached that revision. Holding the lock prevents a watcher from being added
-    // between checking the owner's watchers and notifying it.
+    // Sends a progress notification for the revision reached. A client assumes that a stream-wide notification holds
+    // for all watchers of the stream, but a newly added watcher may still be behind. The lock keeps watchers from being
+    // added between the check for that case and the notification.
     private void Answer(Question question, Revision reached)
     {
         lock (_gate)
@@ -378,7 +384,8 @@ public sealed class WatchHub
 
     private void TrimHistory()
     {
-        // Trim only every few ticks, because it visits every lagging watcher, which is too slow for every step.
+        // Finding out which compacted history is still needed visits every lagging watcher. That is too slow for every
+        // delivery step, so do it only every few ticks.
         var now = Interlocked.Read(ref _ticks);
         if (_dispatcher.History.Count > 0 && (_dispatcher.BehindCount == 0 || now / TrimTicks != _trimmedAt))
         {

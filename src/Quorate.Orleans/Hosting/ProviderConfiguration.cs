@@ -42,8 +42,8 @@ internal static class ProviderConfiguration
         });
     }
 
-    // Registers a client if the section leads to a connection string, and returns its key. Aspire sets ServiceKey and
-    // a connection string of the same name.
+    // Registers a client for the connection string that the section contains or names. Returns the client's service
+    // key, or null if there is no such string. Aspire puts the connection string's name in ServiceKey.
     private static string? AddClient(IServiceCollection services, IConfigurationSection section, IConfiguration root)
     {
         var name = section.Find("ConnectionName");

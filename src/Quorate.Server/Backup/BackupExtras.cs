@@ -50,7 +50,10 @@ internal static class BackupExtras
         ];
     }
 
-    /// <summary>Whether etcd has changed the history since Quorate wrote these buckets.</summary>
+    /// <summary>
+    /// Whether Quorate's additional buckets are outdated. That happens if etcd has run on a Quorate backup and has
+    /// written or compacted keys, because etcd does not update those buckets.
+    /// </summary>
     public static bool AreStale(BoltEntry origin, Revision revision, Revision compact) =>
         origin.Key.Span.SequenceEqual(VersionKey) && origin.Value.Length == 2 * sizeof(long)
             ? revision.Value > BinaryPrimitives.ReadInt64BigEndian(origin.Value.Span)
@@ -74,8 +77,8 @@ internal static class BackupExtras
                 throw new InvalidDataException($"its bucket '{Leases}' is damaged");
             }
 
-            // A grant revision after the restored revision is set to 0 (unknown), because the restored cluster reuses
-            // those revision numbers.
+            // If the lease was granted after the revision being restored, record its grant revision as unknown (0). The
+            // restored cluster will reuse the later revision numbers for other writes.
             grants[id] = revision <= newest.Value ? revision : 0;
         }
 
@@ -121,8 +124,8 @@ internal static class BackupExtras
         }
     }
 
-    // A backup does not store clock corrections, so apply them now to the time of each floor (the oldest retained
-    // revision of a key range).
+    // FloorTable holds the oldest retained revision of each key range, with a timestamp. Correct those timestamps for
+    // clock jumps now, because the backup does not include the table of corrections.
     private static FloorTable CapFloors(ReplicatedTables tables, Revision compact) => tables.Floors.WithRanges(
         tables.Floors.Ranges.Select(range => range with { UnixMs = tables.Clock.Cap(range.Floor, range.UnixMs) }),
         tables.Floors.LastCompaction(compact), compact);

@@ -8,8 +8,8 @@ namespace Quorate.Server;
 internal sealed class SendBacklog
 {
     /// <summary>
-    /// Reads wait once the complete but unsent responses total this size. Open streams are counted separately, because
-    /// a client may leave a stream unread but always reads a complete response.
+    /// New reads wait once finished responses hold this many unsent bytes. Responses that are still streaming have a
+    /// separate limit, because a client may leave a stream unread but always reads a finished response.
     /// </summary>
     public const long CrowdedBytes = 32 << 20;
 
@@ -25,14 +25,14 @@ internal sealed class SendBacklog
     public const long BytesMax = 256 << 20;
 
     /// <summary>
-    /// The minimum size of a large response. Smaller responses are already bounded: each uses less memory than its
-    /// stream does, and the number of streams is limited.
+    /// The size from which a response counts as large. Smaller responses need no limit of their own: each uses less
+    /// memory than the HTTP/2 stream that carries it, and the number of streams is limited.
     /// </summary>
     public const int LargeBytes = 8 << 10;
 
     /// <summary>
-    /// The most bytes that one response counts toward the limit at which responses are dropped, so that a few very
-    /// large ranges can still be sent. It also caps the bytes counted for a disk read in progress.
+    /// One response counts at most this many bytes toward <c>BytesMax</c>. Otherwise just a few very large range
+    /// responses would cause others to be dropped. The same cap applies to a response still being read from disk.
     /// </summary>
     public const long CountedBytesMax = 4 << 20;
 
@@ -71,8 +71,8 @@ internal sealed class SendBacklog
         Bytes >= ManyBytes || Volatile.Read(ref _diskReads) >= DiskReadsMax || IsOverShare || _isClosed;
 
     /// <summary>
-    /// Whether open streams have used a quarter of their byte limit. Each stream should then keep its queue short, so
-    /// that many streams can stall before the limit is reached.
+    /// Whether the unsent bytes of streaming responses have reached a quarter of <c>FullBytes</c>. Each watch stream
+    /// then queues fewer events, so that a few unread streams cannot use up the rest and block the others.
     /// </summary>
     public bool IsScarce => Volatile.Read(ref _streamed) >= FullBytes / 4;
 

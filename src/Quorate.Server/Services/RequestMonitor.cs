@@ -178,7 +178,8 @@ internal sealed class RequestMonitor(
             && Interlocked.CompareExchange(ref _quietUntil, now + time.TimestampFrequency, until) == until;
     }
 
-    // Splits a request's latency into steps. Apply is left out if the entry was applied before the request began.
+    // Splits a request's latency into phases. There are no apply phases if the log entry that the request needed was
+    // applied before the request began.
     private Step[] StepsOf(string first, LogIndex index, long began, long now)
     {
         if (member.Metrics.Timeline.FindApply(index) is not { } apply || apply.Ended < began)

@@ -11,8 +11,8 @@ internal sealed class TimeoutCauses(IHostedMember member, MemberOptions settings
         ? refusal with { Cause = Find(member.Raft, settings.Ticks(waited)) }
         : refusal;
 
-    // Reports LeaderFailed if the request began before the current term, by less than two election timeouts. Replacing
-    // a failed leader can take that long, so the previous leader had probably already failed by then.
+    // A timeout is blamed on a failed leader if a new term began within two election timeouts after the request did.
+    // Replacing a leader can take that long, so the old leader was probably already down when the request began.
     private TimeoutCause Find(RaftStatus raft, int waited)
     {
         var sinceElection = raft.TicksInTerm;

@@ -74,7 +74,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     /// <summary>The listener's URLs, with port 0 replaced by the assigned port.</summary>
     public IReadOnlyList<string> Urls => _ports.Urls;
 
-    /// <summary>Starts serving requests, including those that have waited since an early start.</summary>
+    /// <summary>Starts serving all requests, including those that <c>StartEarlyAsync</c> has kept waiting.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _respondEarly = null;
@@ -235,7 +235,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
 
         async Task ServeAsync(ClientProtocol protocol, byte[] first, Admission admission)
         {
-            // Leave the I/O thread.
+            // Serve the connection on the thread pool instead of the I/O thread.
             await Task.Yield();
             await (protocol == ClientProtocol.Http2 ? ServeHttp2Async(client, first.Length, admission, stopping)
                 : client.Tls is null ? ServeHttp1Async(client, admission, http1)

@@ -82,7 +82,10 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
         return new TailFinding(-1, 0, torn >= 0 ? torn : FirstRemains(from));
     }
 
-    /// <summary>Rebuilds one of a frame's two copies from the intact copy, whose header is <c>serving</c>.</summary>
+    /// <summary>
+    /// The WAL stores each frame twice. Rebuilds the requested copy from the intact one, whose header is
+    /// <c>serving</c>.
+    /// </summary>
     public byte[] CopyOf(in FrameHeader serving, FrameCopy copy)
     {
         var frame = bytes.AsSpan(serving.Offset, serving.Size).ToArray();
@@ -112,7 +115,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
             && !rest.ContainsAnyExcept((byte)0);
     }
 
-    /// <summary>Whether the bytes consist entirely of intact records of one group.</summary>
+    /// <summary>Whether the bytes consist entirely of intact log entry records of the given Raft group.</summary>
     private static bool TryPassRecords(GroupId group, ReadOnlySpan<byte> records, ref uint checksum, ref int count)
     {
         while (!records.IsEmpty)

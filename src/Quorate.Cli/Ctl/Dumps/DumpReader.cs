@@ -88,7 +88,8 @@ internal sealed class DumpReader
             throw Fault($"{cause}, so {deletingFlag} would delete the other keys; export all keys, or omit that flag");
         }
 
-        // Do not delete keys based on a guessed format: "Error: timeout", left by a failed export, is valid YAML.
+        // Do not delete keys if the file's format was only guessed. A failed export may leave just "Error: timeout",
+        // which is valid YAML with one key, so all other keys would be deleted.
         if (deletingFlag is not null && Format is DumpFormat.Yaml or DumpFormat.Env
             && (_options.Format ?? DumpFormats.OfName(_name)) is null)
         {

@@ -2,7 +2,10 @@ using Quorate.Cli.Serve.Supervised;
 
 namespace Quorate.Cli.Dev.Dashboard;
 
-/// <summary>Merges the traces of all nodes, and keeps what a page needs when it opens. Thread-safe.</summary>
+/// <summary>
+/// Merges the traces of all nodes for the dashboard. It also keeps each node's latest state and a timeline, so that a
+/// newly opened page can show them. Thread-safe.
+/// </summary>
 internal sealed class TraceFeed
 {
     private const int RecentMax = 4096;

@@ -134,7 +134,8 @@ internal sealed class SalvageCommands(CliContext context)
                     + "with --keep-uncertain.";
         }
 
-        // If changes were lost, suggest a revision bump, so that clients cannot resume a watch across them.
+        // If changes may have been lost, suggest restoring at a much higher revision and marking the history as
+        // compacted. A resumed watch then fails instead of silently missing those changes.
         string[] bump = report.Lost.Count + report.Gaps.Count + report.Uncertain.Count > 0
             ? ["--bump-revision", "1000000000", "--mark-compacted"]
             : [];

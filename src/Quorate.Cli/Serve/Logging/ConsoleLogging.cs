@@ -27,7 +27,7 @@ internal static class ConsoleLogging
                 : LineFormatter.FormatterName;
         });
 
-        // AddConsoleFormatter would also bind the options to a configuration section, by reflection.
+        // Register the formatters directly, because AddConsoleFormatter uses reflection to bind their options.
         builder.Services.AddSingleton<ConsoleFormatter, LineFormatter>();
         builder.Services.AddSingleton<ConsoleFormatter, JsonLineFormatter>();
         builder.Services.Configure<LineFormatterOptions>(options => options.WithStacks = withStacks);

@@ -113,7 +113,8 @@ internal sealed class ConfigFile
         }
     }
 
-    // An unknown key is allowed if it holds YAML anchors, unless it looks like a misspelled setting.
+    // Reports an unknown key as an error. Keys that start with "x-" are allowed. So are keys that define YAML anchors,
+    // unless the name looks like a misspelled setting.
     private void RejectUnknown(string name, long line, YamlNode node)
     {
         var meant = Suggestion.For(name, _known);

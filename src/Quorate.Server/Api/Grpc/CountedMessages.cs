@@ -69,9 +69,9 @@ internal static class CountedMessages
                     throw GrpcErrors.Of(memory.Reject());
                 }
 
-                // An EncodedRange hands its buffers to the transport, so its memory is released once it is sent. Memory
-                // for any other message stays reserved, because the handler may hold the message until it sends the
-                // next one.
+                // An EncodedRange gives its buffers to the transport, so its memory reservation can end when it is
+                // sent. Other messages keep their reservation, because the handler may still reference a message until
+                // it sends the next one.
                 if (message is EncodedRange)
                 {
                     memory.ReleaseWhenSent();

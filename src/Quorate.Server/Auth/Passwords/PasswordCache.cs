@@ -25,7 +25,7 @@ internal sealed class PasswordCache(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Entry> _users = new(StringComparer.Ordinal);
 
-    /// <summary>Whether a password can be accepted without waiting for a hashing thread.</summary>
+    /// <summary>Whether a password can be accepted from the cache, without queuing for a bcrypt check.</summary>
     public bool Accepts(IPAddress? address, string user, string password, ReadOnlySpan<byte> hash)
     {
         var (source, digest, now) = (HashingThreads.SourceOf(address), DigestOf(hash, password), time.GetTimestamp());
@@ -80,7 +80,7 @@ internal sealed class PasswordCache(TimeProvider time)
         }
     }
 
-    // A new password has a new hash, so an outdated entry is never used.
+    // Finds a user's cache entry, unless the stored hash differs because the password has changed since.
     private Entry? Find(string user, ReadOnlySpan<byte> hash) =>
         _users.TryGetValue(user, out var entry) && hash.SequenceEqual(entry.Hash) ? entry : null;
 

@@ -12,7 +12,9 @@ internal readonly record struct RawSetting(string Written, string Source)
     /// <summary>The items of an array in .NET configuration. Other lists are comma-separated text.</summary>
     public IReadOnlyList<string>? Items { get; init; }
 
-    /// <summary>Whether the value is a default of the flag style in use, and was not given by the user.</summary>
+    /// <summary>
+    /// Whether the user did not give this value, and it is a default of the command-line style in use.
+    /// </summary>
     public bool IsDefault { get; init; }
 
     /// <summary>Whether the value comes from a YAML file, where a duration without a unit is in nanoseconds.</summary>

@@ -266,7 +266,7 @@ internal static class SettingTable
 
     private static Setting[] ProcessRows() =>
     [
-        // This row has no setter, because the config file is opened before the table is read.
+        // The setter does nothing, because the config file has already been opened when settings are applied.
         HostRow(ConfigFileFlag, key: null, FilePath,
             "YAML config file, as in etcd. Flags and environment variables override it.",
             (_, _) => { }) with { Scope = SettingScope.CommandLine },
@@ -281,8 +281,8 @@ internal static class SettingTable
             (o, v) => o.Client = o.Client with { LeaderTimeout = v }, o => o.Client.LeaderTimeout),
     ];
 
-    // Creates the TLS settings for clients or for peers. The last four settings use the same flag for both roles, so
-    // each of those flags sets an option in both ClientTls and PeerTls.
+    // Creates the TLS settings for either client or peer connections. The last four flags have no --peer- variant, so
+    // each of them sets its option in both ClientTls and PeerTls.
     private static Setting[] TlsRows(
         bool isPeer, Func<EmbeddedNodeOptions, TlsOptions> getTls, Action<EmbeddedNodeOptions, TlsOptions> setTls)
     {
@@ -334,8 +334,8 @@ internal static class SettingTable
 
         string InSection(string? name) => $"{role}-transport-security.{name}";
 
-        // Adds the role's prefix to a flag, as in --cert-file and --peer-cert-file. In the YAML file both are named
-        // cert-file, each in its own section.
+        // Names a TLS setting that has separate client and peer flags, such as --cert-file and --peer-cert-file. In the
+        // YAML file both are named cert-file, each in its own section.
         Setting Paired(Setting row) => row with { Flag = prefix + row.Flag, Aliases = [InSection(row.Flag)] };
 
         Setting TlsRow<T>(

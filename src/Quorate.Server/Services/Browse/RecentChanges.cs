@@ -25,7 +25,7 @@ internal static class RecentChanges
         var from = after + 1 >= view.CompactRevision.Value ? after + 1 : view.CompactRevision.Value + 1;
         var scope = new SpanSet(readable.Intersect(range));
 
-        // Try the last few revisions first. Under a busy prefix they are enough to fill the page.
+        // Scan only the last few revisions first. If the prefix is written often, they hold a full page of changes.
         if (now - from > RecentRevisions
             && Collect(view, scope, OfLog(view, now - RecentRevisions)) is { Changes.Count: ChangesMax } busy)
         {

@@ -59,9 +59,10 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
     /// <inheritdoc/>
     public void Dispose() => view.Dispose();
 
-    // Returns the revision from which all history is readable. This must be known in advance, because a backup cannot
-    // omit a version once the file's layout is sent. Normally only files with known damage are scanned. With a single
-    // voter or no leader, all files are, because no peer is likely to repair damage found during the backup.
+    // Returns the revision from which all history is readable. The backup needs this first, because it cannot skip a
+    // damaged key version once it has sent the layout of its file.
+    // Normally only segment files with known damage are scanned, since a peer can repair damage found later. With a
+    // single voter or no leader such a repair is unlikely, so all files are scanned.
     private Revision FindIntactHistory(CancellationToken cancellationToken)
     {
         var (raft, start) = (member.Raft, view.Root.Floors.Lowest);

@@ -61,7 +61,7 @@ internal sealed class WatchSession(
         return new Watcher(query, this) { FoundBytesMax = revisionBytesMax };
     }
 
-    /// <summary>Starts a watcher; false if the member has ended.</summary>
+    /// <summary>Starts a watcher. Returns false if the local member has stopped or been replaced.</summary>
     public bool TryAdd(Watcher watcher)
     {
         var isAdded = hub.TryAdd(watcher);
@@ -104,7 +104,7 @@ internal sealed class WatchSession(
             return _consumer!.TryTake(watcher, changes, upTo);
         }
 
-        // Remove the watcher later, because the hub must not be called during a delivery.
+        // Remove the watcher later, because WatchHub must not be called from its own delivery callback.
         _consumer!.Denied(watcher, denial);
         RemoveLater(watcher);
         return true;

@@ -126,7 +126,8 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
         }
     }
 
-    // Reuses the previous result if possible, because a busy client repeats the same header block.
+    // Decodes a request's header block. A busy client repeats the same block, so the last decoded headers are reused if
+    // neither the block nor the HPACK state has changed.
     private void Read(ReadOnlySpan<byte> block)
     {
         if (_decoder.HasChanged || !block.SequenceEqual(CollectionsMarshal.AsSpan(_lastBlock)))

@@ -88,7 +88,7 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>Cancels the stream's handler. Cancellation callbacks run within this call.</summary>
     public void Abort(ILogger logger)
     {
-        // End the body before cancelling, so that a stream with nothing in progress ends without an exception.
+        // End the request body before cancelling, so that an idle streaming call finishes without an exception.
         Inline?.End();
         try
         {

@@ -18,10 +18,10 @@ internal sealed class OutputBuffer(int bytesMax)
     /// <summary>The number of bytes that are queued or being sent.</summary>
     public int Length => _gathered + _toSend - _sent;
 
-    /// <summary>The allocated size of both halves.</summary>
+    /// <summary>The total capacity of the buffer being filled and the buffer being sent.</summary>
     public long Capacity => (long)_gathering.Length + _sending.Length;
 
-    /// <summary>Frees both halves if they are empty.</summary>
+    /// <summary>Frees the buffer's memory if no bytes are waiting to be sent.</summary>
     public void Trim()
     {
         if (Length == 0)
