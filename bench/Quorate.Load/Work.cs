@@ -73,7 +73,7 @@ internal sealed class Work(LoadOptions options, long count, int[] revisions, Ope
             OperationKind.Get => chance.Below(options.Keys - options.KeysEach + 1),
             OperationKind.Renew => chance.Below(options.Leases),
 
-            // The request uses key + 1 as the lease id, so -1 sends id 0, which lets the server choose an id.
+            // Key -1 requests lease id 0, because the id sent is key + 1. Id 0 lets the server choose the id.
             OperationKind.Grant => -1,
             _ => chance.Below(options.Keys),
         });

@@ -196,7 +196,7 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
     private static bool IsConnectionString(string text) => text.AsSpan().ContainsAny(",;=")
         && EndpointAddress.TryParse(text, defaultsToTls: false, out _)?.SocketPath is null;
 
-    // Returns a copy, because a configuration binder can modify the original.
+    // Validates the options. Returns a copy, because a configuration binder could later modify the original.
     private static QuorateClientOptions Checked(QuorateClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);

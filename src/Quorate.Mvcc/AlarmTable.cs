@@ -115,7 +115,8 @@ public sealed class AlarmTable : ReplicatedTable
             return this;
         }
 
-        // A command for a self-clearing alarm never replaces or disarms an alarm that an operator must disarm.
+        // If this alarm is already active and needs an operator to disarm it, ignore commands that raise or clear it as
+        // a self-clearing alarm.
         if (row.ClearsItself && _rows.Contains(row with { ClearsItself = false }))
         {
             return this;

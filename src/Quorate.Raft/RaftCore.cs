@@ -13,8 +13,8 @@ public sealed partial class RaftCore
     private readonly WritesInFlight _writes;
     private readonly ForwardMemory _forwards = new();
 
-    // Detects duplicates of forwarded membership changes. Such a change waits in a queue, where later commands may
-    // overtake it, so it cannot share the commands' duplicate detection.
+    // Detects duplicates among forwarded membership changes. This is separate from _forwards, because a change waits in
+    // a queue and may reach the core after commands that were forwarded later.
     private readonly ForwardMemory _forwardedChanges = new();
     private readonly List<Message> _held = [];
     private readonly EntryId _lastHeld;
@@ -41,7 +41,8 @@ public sealed partial class RaftCore
     private bool _isToldRemoved;
     private ulong _readNumber;
 
-    // These fields track what was appended and committed since the last Ready, so that each is reported as one event.
+    // These fields let each Ready report all newly appended entries as one event, and all newly committed entries as
+    // another.
     private LogIndex _appendedFrom;
     private LogIndex _commitTold;
 
@@ -111,7 +112,8 @@ public sealed partial class RaftCore
     };
 
     /// <summary>
-    /// The configuration in effect at an index, with its own index. The index must not precede the newest snapshot.
+    /// Returns the configuration entry that is in effect at a log index. The index must not precede the newest
+    /// snapshot.
     /// </summary>
     public ConfigEntry ConfigAt(LogIndex index) => _log.ConfigAt(index);
 

@@ -90,7 +90,9 @@ public static class EntryRecord
         BinaryPrimitives.WriteUInt32LittleEndian(target[^sizeof(uint)..], Crc32C.Of(target[..^sizeof(uint)]));
     }
 
-    /// <summary>Reads a record of any kind, including those that exist only in the local log.</summary>
+    /// <summary>
+    /// Reads a record of any kind: a Raft entry, or a local record such as the marker of an installed snapshot.
+    /// </summary>
     internal static bool TryReadKind(
         ReadOnlySpan<byte> source, out GroupId group, out EntryHeader header, out ReadOnlySpan<byte> payload)
     {

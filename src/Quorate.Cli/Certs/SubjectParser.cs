@@ -31,7 +31,7 @@ internal static partial class SubjectParser
     /// <exception cref="CommandException">The text is neither an IP address nor a DNS name.</exception>
     public static string ParseHost(string node, string text)
     {
-        // The parser also accepts "10.1", "010.0.0.1" and "[::1]:2379", which are mistakes here.
+        // IPAddress.TryParse also accepts "10.1", "010.0.0.1" and "[::1]:2379". Reject those as likely mistakes.
         var bare = text is ['[', .. var inner, ']'] ? inner : text;
         if (IPAddress.TryParse(bare, out var address) && (address.AddressFamily == AddressFamily.InterNetwork
             ? address.ToString() == bare

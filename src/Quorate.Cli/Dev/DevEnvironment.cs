@@ -50,7 +50,7 @@ internal sealed class DevEnvironment
     /// <summary>The variables that are removed from the nodes' environment.</summary>
     public IReadOnlyList<string> Ignored { get; }
 
-    /// <summary>The variables that configure all nodes.</summary>
+    /// <summary>The names of the configuration variables that every node inherits.</summary>
     public IReadOnlyList<string> Applied { get; }
 
     /// <summary>The startup messages that list the ignored and the applied variables.</summary>

@@ -5,9 +5,9 @@ namespace Quorate.Client;
 /// <summary>Reads and writes one caller's key in a lock's queue. <see cref="Hold"/> manages its lifetime.</summary>
 internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target, LeaseId lease)
 {
-    // The conditional put of a TryAcquire conflicts with any write to the queue, even a harmless one from another
-    // reader. After this many conflicts, it joins the queue like a waiter, so that it cannot fail forever on a free
-    // lock.
+    // TryAcquire's conditional put fails after any put to the lock's queue, even by a reader that could share the lock.
+    // After this many failures, TryAcquire adds its key as a waiting caller would. Otherwise it could keep failing
+    // although the lock is available.
     private const int ConflictsMax = 3;
 
     // A response that takes longer than this does not prove that the lock is held. The request may have been retried
@@ -33,7 +33,10 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     /// <summary>A condition that is true for as long as the key exists.</summary>
     public Compare Exists => new Compare.CreateRevision(Key, CompareResult.Equal, Fence);
 
-    /// <summary>Puts the key, or adopts it if it exists. Returns false if a TryAcquire finds the lock taken.</summary>
+    /// <summary>
+    /// Adds the caller's key to the lock's queue, or reuses the key if it exists. Returns false if a TryAcquire finds
+    /// the lock taken.
+    /// </summary>
     /// <param name="freeAt">
     /// For a TryAcquire, a revision at which the lock was available. Null for a caller that waits.
     /// </param>
@@ -116,7 +119,8 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     }
 
     /// <summary>
-    /// Watches the key until it is deleted. Lease renewals alone would detect the deletion late or not at all.
+    /// Watches the caller's lock key until it is deleted. Waiting for a lease renewal to fail instead would detect the
+    /// deletion late or not at all.
     /// </summary>
     public async Task WaitForDeletionAsync(CancellationToken cancellationToken)
     {
@@ -215,8 +219,8 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     private Task<GetAnswer> ListAsync(CancellationToken cancellationToken) =>
         kv.GetAsync(target.Keys, target.Listing(Fence), cancellationToken);
 
-    // Applying one of these transactions makes its condition false, so a duplicate has no effect. It can therefore be
-    // resent even to a server that does not deduplicate requests.
+    // Sends a transaction whose writes make its own condition false. A duplicate therefore has no effect, so it is safe
+    // to retry even if the server does not deduplicate requests.
     private Task<TxnAnswer> SendAsync(Txn txn, CancellationToken cancellationToken) => kv is KvClient own
         ? own.TxnAsync(txn, isHarmlessTwice: true, cancellationToken)
         : kv.TxnAsync(txn, cancellationToken);

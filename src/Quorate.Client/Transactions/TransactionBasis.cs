@@ -52,7 +52,7 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
         }
     }
 
-    /// <summary>Waits for the calls in progress.</summary>
+    /// <summary>Waits for any <c>SettleAsync</c> calls in progress to finish.</summary>
     public async Task DrainAsync(CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -96,9 +96,9 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
         _pin = (asked, time);
     }
 
-    // Reserves more keys, which makes other writers of those keys wait. A reservation protects keys only from its own
-    // revision onward, so the transaction moves its snapshot to that revision. The move is safe only if the keys
-    // reserved earlier are unchanged. They are checked, because their reservation or their leases may have expired.
+    // Reserves more keys, which makes other writers of those keys wait. The keys may have changed before they were
+    // reserved, so the transaction moves its snapshot to the reservation's revision. It first checks that the keys it
+    // reserved earlier are unchanged, because their reservation or their leases may have expired.
     private async Task<BasisAnswer> ReserveAsync(
         BasisAnswer basis, Interval keys, TransactionLimits limits, CancellationToken cancellationToken)
     {

@@ -23,7 +23,8 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
     private readonly FailureReporter _failures;
     private readonly HostObserver? _hosts;
 
-    // Guards the data, the file and the fields below. Change listeners run outside it, because they may reload.
+    // Guards the settings, the last-known-good file and the fields below. Change listeners run outside this lock,
+    // because they may reload the configuration.
     private readonly Lock _gate = new();
     private CancellationTokenSource _following = new();
     private bool _isLoaded;
@@ -184,7 +185,8 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
             view?.Dispose();
         }
 
-        // Wait before reporting a failure: at shutdown, a host disposes its client shortly before its configuration.
+        // Wait before reporting that the client was disposed. That is normal at shutdown, when the host disposes the
+        // client shortly before this provider.
         await Task.Delay(RetryDelay, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!stopped.IsCancellationRequested)
         {

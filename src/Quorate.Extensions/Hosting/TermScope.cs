@@ -1,9 +1,11 @@
 namespace Quorate.Extensions;
 
-/// <summary>Makes a term's context available in the service scope that was created for it.</summary>
+/// <summary>
+/// Holds the <c>LeaderContext</c> for dependency injection. Each period of leadership has its own service scope.
+/// </summary>
 internal sealed class TermScope
 {
-    /// <summary>The term of this scope.</summary>
+    /// <summary>The period of leadership that this service scope was created for.</summary>
     public LeaderContext Context
     {
         get => field ?? throw new InvalidOperationException(

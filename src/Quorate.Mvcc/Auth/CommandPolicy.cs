@@ -68,9 +68,9 @@ internal static class CommandPolicy
         };
     }
 
-    // Whether only clients send this kind of command, in which case it is rejected if it names no user. That happens
-    // when the proposing member did not yet know that authentication was enabled. Other kinds, such as compactions and
-    // lease revokes, always name a user when a client sends them, so one without a user is internal and allowed.
+    // Decides whether a command without a user is rejected. Only clients send these kinds, so a missing user means that
+    // the proposing member did not yet know that authentication was enabled. Other kinds, such as compactions and lease
+    // revokes, always name a user when a client sends them. Without a user they are internal, and allowed.
     private static bool IsOnlySentByClients(byte kind) => kind is CommandFormat.Put or CommandFormat.DeleteRange
         or CommandFormat.Txn or CommandFormat.Commit or CommandFormat.Claim or CommandFormat.LeaseGrant
         or CommandFormat.Downgrade or CommandFormat.Auth or CommandFormat.Policy or CommandFormat.Purge;
@@ -89,8 +89,8 @@ internal static class CommandPolicy
             SharedClaims(batch.Tables.Claims, batch.FeatureLevel));
     }
 
-    // Returns the transactions' claims (compaction pins and key reservations) that another user could refer to by
-    // transaction id. From feature level UserIds.Level on, each user has separate ids, so there are none.
+    // Returns the compaction pins and key reservations that one user could reach with another user's transaction id.
+    // From feature level UserIds.Level on, transaction ids are scoped to their user, so the result is empty.
     private static ClaimTable SharedClaims(ClaimTable claims, uint featureLevel) =>
         featureLevel < UserIds.Level ? claims : ClaimTable.Empty;
 

@@ -27,7 +27,7 @@ internal sealed record CheckpointRoot(IReadOnlyList<SegmentInfo> Segments, MetaR
     private static ReadOnlySpan<byte> Magic => "QRMCHKP1"u8;
 
     /// <summary>Reads only the list of segments.</summary>
-    /// <returns>Null if the content is not a checkpoint. Format 3 and earlier stored whole states.</returns>
+    /// <returns>Null if the content is not a checkpoint, such as a full snapshot from format 3 or earlier.</returns>
     /// <exception cref="StateFormatException">The list is invalid.</exception>
     public static List<SegmentInfo>? ReadSegments(Source source)
     {

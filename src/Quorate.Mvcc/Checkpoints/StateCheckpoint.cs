@@ -1,15 +1,15 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Writes a checkpoint from a pinned view, off the state machine's writer thread. It marks the versions compacted since
-/// the previous checkpoint as dead, rewrites some sparse segments, and writes the tail (the values that are only in
-/// memory) to new segments. The caller then stores its <see cref="Root"/>, and the state machine switches to the new
-/// segments. After an exception it can only be disposed.
+/// Writes a checkpoint from a read view, off the state machine's writer thread. It first marks the compacted key
+/// versions in each segment file as dead. It then rewrites some files without their dead versions, and writes the
+/// values that are only in memory to new files. The caller stores the resulting <see cref="Root"/>, and the state
+/// machine switches to the new files. After an exception, this object can only be disposed.
 /// </summary>
 internal sealed unsafe class StateCheckpoint : IDisposable
 {
-    // For each new byte that a checkpoint flushes, it may rewrite this many bytes of old segments. That reclaims
-    // garbage as fast as writes create it; see RewritePlan.
+    // For each byte of new data that a checkpoint writes, it may copy this many bytes out of old segment files. That
+    // reclaims the space of obsolete key versions as fast as writes make them obsolete; see RewritePlan.
     private const int RewrittenPerFlushed = 2;
 
     private readonly ReadView _view;
@@ -22,8 +22,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     private long _rewriteBytes;
     private bool[]? _isReplaced;
 
-    // The index of the next segment to process. It runs through the segments twice: to mark dead rows, then to copy
-    // live ones. The index after the last segment stands for the unflushed values.
+    // The index of the next segment file to process. The first pass marks compacted key versions as dead, and the
+    // second copies live ones. The index after the last file stands for the values that are only in memory.
     private int _at;
     private RecordScan _records;
     private long _lastRow;
@@ -31,8 +31,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     private Segment? _withDamagedIndex;
 
     /// <param name="owner">The state machine.</param>
-    /// <param name="tailEnd">The end of its tail; see <see cref="SegmentTable.TailEnd"/>.</param>
-    /// <param name="rewrites">Whether it may copy the live values out of sparse segments.</param>
+    /// <param name="tailEnd">The position after its newest value; see <see cref="SegmentTable.TailEnd"/>.</param>
+    /// <param name="rewrites">Whether old segment files may be rewritten to reclaim space.</param>
     public StateCheckpoint(StateMachine owner, (long Row, long Bytes) tailEnd, bool rewrites)
     {
         _view = owner.OpenView();
@@ -76,15 +76,19 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     public LoggedValue[] LargeValues { get; }
 
     /// <summary>
-    /// The WAL positions of large values that a new segment may refer to instead of copying them. Set it before the
-    /// first call to <c>Step</c>.
+    /// The positions of large values in WAL files. A new segment file may refer to these positions instead of storing a
+    /// copy of the values. Set this before the first call to <c>Step</c>.
     /// </summary>
     public Queue<ValueLink> Links { get; set; } = new();
 
-    /// <summary>The end of the unflushed values when the checkpoint began.</summary>
+    /// <summary>
+    /// The position just after the newest value that this checkpoint saves; see <c>SegmentTable.TailEnd</c>.
+    /// </summary>
     public (long Row, long Bytes) TailEnd { get; }
 
-    /// <summary>Whether the checkpoint may copy the live values out of sparse segments.</summary>
+    /// <summary>
+    /// Whether the checkpoint may reclaim space by copying the live values of old segment files to new ones.
+    /// </summary>
     public bool Rewrites { get; }
 
     /// <summary>The segments of the previous checkpoint.</summary>
@@ -93,7 +97,7 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// <summary>The total size of the old segments that this checkpoint has replaced.</summary>
     public long ReplacedBytes { get; private set; }
 
-    /// <summary>How many bytes it has written to new segments so far.</summary>
+    /// <summary>How many bytes this checkpoint has written to new segment files so far.</summary>
     public long WrittenBytes { get; private set; }
 
     /// <summary>
@@ -102,12 +106,15 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     /// </summary>
     public CheckpointRoot? Root { get; private set; }
 
-    /// <summary>Limits the bytes copied out of sparse segments, approximately. Call it before the first step.</summary>
+    /// <summary>
+    /// Sets an approximate limit on the bytes copied out of old segment files to reclaim space. Call it before the
+    /// first call to <c>Step</c>.
+    /// </summary>
     public void LimitRewriting(long bytesMax) => _rewriteBytes = Math.Min(_rewriteBytes, bytesMax);
 
     /// <summary>
-    /// Does one step: marks the dead rows of one segment, or writes about the given number of bytes. The last step sets
-    /// <see cref="Root"/>.
+    /// Does one step of the checkpoint: marks the compacted key versions of one segment file as dead, or writes about
+    /// the given number of bytes. The last step sets <see cref="Root"/>.
     /// </summary>
     public void Step(int bytesMax)
     {
@@ -158,8 +165,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             return;
         }
 
-        // Start with every row marked dead and unmark the live ones. Marking the dead rows directly would miss those
-        // that the compactor has already dropped from memory, because the scan does not visit them.
+        // The bitmap has one bit for each key version in the segment file. Start with all marked dead, and unmark the
+        // live ones. The scan cannot find all the dead ones, because some have already been dropped from memory.
         var segment = _marked[_at];
         var dead = new byte[(segment.Info.Rows + 7) / 8];
         dead.AsSpan().Fill(byte.MaxValue);
@@ -181,8 +188,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         _marked[_at++] = segment with { Info = info };
     }
 
-    // Starts copying the next segment that is being replaced or, after the last one, the unflushed values. Adjacent
-    // replaced segments are merged in the output.
+    // Starts copying the next segment file that is being replaced. When none is left, starts on the values that are
+    // only in memory. Adjacent replaced files are merged in the output.
     private void BeginNextCopy(bool[] isReplaced)
     {
         for (; _at < _marked.Length && !isReplaced[_at]; _at++)
@@ -246,9 +253,9 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         return null;
     }
 
-    // Returns the raw bytes of a damaged value if the segment being copied has a damaged index, and otherwise null.
-    // Such a segment must be rewritten before the next startup, so a damaged value must not stop the copy. The bytes
-    // keep their original checksum, so reads still detect the damage.
+    // A segment file with a damaged index must be rewritten before the next startup, even if a value is damaged too.
+    // For such a file, this returns a damaged value's raw bytes so that the copy can continue; otherwise null. The
+    // bytes keep their original checksum, so reads still detect the damage.
     private byte[]? ReadLost(Record* record) => _withDamagedIndex is { } segment
         ? segment.File.ReadLost(segment.Offsets[segment.OrdinalOf(record->Row)], record->ValueLength)
         : null;

@@ -106,7 +106,8 @@ internal sealed unsafe partial class KeyIndex
         return copy;
     }
 
-    // Recomputes the common prefix and each entry's next 8 key bytes (its head) after a split or merge.
+    // After a split or merge, recomputes the prefix that the node's keys share. Also updates each entry's head: the 8
+    // key bytes that follow the prefix.
     private void RefreshPrefix(IndexNode* node, bool headsAreGood)
     {
         var first = node->FirstKey;

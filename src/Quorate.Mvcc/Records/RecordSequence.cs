@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The byte range of a chunk that belongs to the revision log. The log's last part is still growing, so its end is not
-/// set.
+/// A byte range of records within one chunk of memory. The store's history is a list of these parts. The last part is
+/// still growing, so its <c>End</c> is not set.
 /// </summary>
 internal readonly record struct ChunkPart(RecordChunk Chunk, int Start, int End)
 {
@@ -80,8 +80,8 @@ internal unsafe struct RecordScan(RecordSequence records)
         _end = (byte*)_chunk.Address + (_next == records.Count ? records.TailEnd : end);
     }
 
-    // Moves to the next chunk part, and skips ahead to its last mark (a sampled record offset) that is older than the
-    // revision. The marks are searched from the end, because watchers usually want recent revisions.
+    // Moves to the next chunk part, and uses the chunk's sparse index of record offsets (Marks) to skip records older
+    // than the revision. It searches from the end, because watchers usually want recent revisions.
     private void PassOlderThan(long revision)
     {
         if (_next == records.Count)

@@ -14,7 +14,7 @@ internal sealed record FloorRange(byte[] Start, long Floor, long UnixMs);
 /// <param name="Compact">The compact revision.</param>
 internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
 {
-    /// <summary>The value for a store that was never compacted.</summary>
+    /// <summary>The compaction state of a store that was never compacted.</summary>
     public static HistoryFloors None => new([], Revision.NeverCompacted.Value);
 
     /// <summary>Whether all keys are compacted to the store's compact revision.</summary>
@@ -48,7 +48,9 @@ internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
         return highest;
     }
 
-    /// <summary>Merges the given keys with the start keys of all ranges, sorted and without duplicates.</summary>
+    /// <summary>
+    /// Splits the ranges at the given keys, and returns the sorted, distinct start keys of the resulting ranges.
+    /// </summary>
     public List<byte[]> SplitAt(IEnumerable<byte[]> keys)
     {
         List<byte[]> starts = [[]];

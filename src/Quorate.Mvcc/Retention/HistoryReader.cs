@@ -41,7 +41,9 @@ internal readonly struct HistoryReader(ReadView view)
     /// <inheritdoc cref="KeptKeys.In"/>
     public IEnumerable<KeptVersion> Keys(KeySpan range) => _keys.In(range);
 
-    /// <summary>The changes before a position, newest first, back to the revision <paramref name="from"/>.</summary>
+    /// <summary>
+    /// The changes before the given revision and sub-revision, newest first, back to revision <paramref name="from"/>.
+    /// </summary>
     public IEnumerable<KeptVersion> Changes(long from, long beforeRevision, uint beforeSubRevision = 0)
     {
         var scan = new ReverseScan(view.Root.Records, beforeRevision, beforeSubRevision);

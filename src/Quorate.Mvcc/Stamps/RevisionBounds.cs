@@ -38,8 +38,9 @@ internal readonly record struct RevisionBounds(long AtOrBefore, long After, long
             }
         }
 
-        // The search cannot find the empty store's revision, or one that --bump-revision jumped to, because neither has
-        // a record. So before the first write and from the last write on, use the revision just before After.
+        // Two revisions have no record for the search to find: that of the empty store, and one set by --bump-revision.
+        // They matter if the time is before the first write, or at or after the last. In both cases, the store's
+        // revision at that time was After - 1.
         return found.After == Revision.Empty.Next.Value || (root.LastStampMs > 0 && unixMs >= root.LastStampMs)
             ? found with { AtOrBefore = found.After - 1 }
             : found;

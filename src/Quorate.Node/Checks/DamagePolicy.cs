@@ -9,8 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class DamagePolicy(GroupContext context, CoreView core, ValueRepairer repairer)
 {
-    // Each member waits this many rounds longer than the one before it in id order, so that two damaged members do not
-    // stop participating in Raft at the same time.
+    // A damaged member waits before it stops participating in Raft. Each voter, in id order, waits this many health
+    // check rounds longer than the previous one, so that two do not stop at the same time.
     private const int RoundsPerRank = 4;
     private const int TransferElections = 60;
 

@@ -9,12 +9,12 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IProposalWaiter
 {
-    // The latest compact revision, and the applied index at which it was seen. Health reports from before that index
-    // may not reflect the compaction.
+    // The latest compact revision, and the applied index at which this member first saw it. A member's low-memory
+    // report is ignored until that member has applied this index, because the report may predate the compaction.
     private (Revision Compact, ulong Index) _seen;
 
-    // The next compaction waits until this tick, or until the history has grown back to this many revisions. The delay
-    // is needed because an open read view can keep the previous compaction from freeing memory.
+    // The next compaction waits until Tick, or until the history has grown back to Revisions, its length before the
+    // last compaction. Memory may stay low just after a compaction, because an open read view can delay freeing it.
     private (long Tick, long Revisions) _next;
     private volatile bool _isUnderWay;
 

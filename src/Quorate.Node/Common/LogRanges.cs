@@ -11,7 +11,7 @@ internal sealed class LogRanges(LogStore store)
     // allocation needs fresh memory.
     private const int ReadBytesMax = 48 * 1024;
 
-    /// <summary>Whether the log retains a segment with damaged entries. Only a newer snapshot can release it.</summary>
+    /// <summary>Whether a WAL segment with damaged entries cannot be removed until a newer snapshot is taken.</summary>
     public bool HoldsUpDamaged => store.HoldsUpDamaged;
 
     /// <summary>

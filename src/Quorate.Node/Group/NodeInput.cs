@@ -121,7 +121,8 @@ internal readonly record struct ReadRequest(long DeadlineTick, IReadWaiter Waite
 internal readonly record struct ArrivedFrame(NodeId From, byte[] Rented, int Length)
 {
     /// <summary>
-    /// Whether these are forwarded proposals to reject. The queue was full, so their payloads were dropped.
+    /// Whether this message holds forwarded proposals that the node loop must reject. They arrived while the inbox was
+    /// full, so their payloads were dropped.
     /// </summary>
     public bool IsRefused { get; init; }
 

@@ -68,7 +68,7 @@ internal sealed partial class NodeLoop
         return done;
     }
 
-    /// <summary>Completes the remaining waiters. Do not run the loop afterwards.</summary>
+    /// <summary>Completes all queued and pending requests at shutdown. Do not run the loop afterwards.</summary>
     public void Stop()
     {
         do

@@ -77,8 +77,8 @@ internal sealed class Membership
     private bool IsEmpty => _core.Config.Index <= LogIndex.Zero.Next && !_queue.IsInviting && !_standing.HoldsData;
 
     /// <summary>
-    /// Changes the reason "no leader" to "removed" if the roster lists this member as removed. The Raft core cannot
-    /// decide that: a configuration without this node may simply predate its joining.
+    /// Changes the rejection reason "no leader" to "removed" if this member is known to have been removed. The Raft
+    /// core cannot tell: a configuration without this member may simply be from before it joined.
     /// </summary>
     public RefusalReason Explain(RefusalReason reason) =>
         reason == RefusalReason.NoLeader && ComputeState() == NodeState.Removed ? RefusalReason.Removed : reason;
@@ -86,7 +86,7 @@ internal sealed class Membership
     /// <summary>Notifies the bootstrap that this node has persisted the id of a peer's data directory.</summary>
     public void Met(NodeId peer) => _bootstrap.Met(peer);
 
-    /// <summary>Handles a change from a local caller.</summary>
+    /// <summary>Handles a local caller's request for a membership change.</summary>
     public void Asked(NodeInput.ChangeAsked asked)
     {
         if (_identityChange.IsUnderWay)
@@ -118,10 +118,7 @@ internal sealed class Membership
     /// <summary>Called when an entry that this member proposed appears in its log.</summary>
     public void Placed(in EntryHeader entry) => _queue.Placed(entry);
 
-    /// <summary>
-    /// Passes the result of probing a node's address to the change queue or, if the queue does not claim it, to the
-    /// reconciler.
-    /// </summary>
+    /// <summary>Delivers the result of probing a node's address to the component that requested the probe.</summary>
     public void InquiryEnded(NodeInput.InquiryEnded ended)
     {
         if (!_queue.InquiryEnded(ended.Token, ended.Result))
@@ -130,7 +127,7 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>Joins the inviting cluster if this node is empty.</summary>
+    /// <summary>Accepts an invitation to join another cluster, if this node has no data.</summary>
     public void Invited(Invitation invitation) => Leave(hasLeft =>
     {
         if (hasLeft)
@@ -180,7 +177,9 @@ internal sealed class Membership
         _link.MeetAgain();
     }
 
-    /// <summary>Withdraws this member because its state is corrupt. To its peers it then appears to be down.</summary>
+    /// <summary>
+    /// Stops participating in Raft because this member's state is corrupt. To its peers it then appears to be down.
+    /// </summary>
     public void FoundCorrupt()
     {
         _isCorrupt = true;
@@ -196,8 +195,7 @@ internal sealed class Membership
         _wentBack || _isCorrupt ? null : _reconciler.NextProposal() ?? _queue.NextProposal();
 
     /// <summary>
-    /// Reports whether the Raft core accepted a proposed configuration to the component that planned it: the change
-    /// queue or the reconciler.
+    /// Notifies the component that planned a configuration change of whether the Raft core accepted it.
     /// </summary>
     public void Proposed(in ConfigProposal proposal, in ConfigOutcome outcome)
     {
@@ -300,7 +298,8 @@ internal sealed class Membership
 
         if (state == NodeState.FirstStart)
         {
-            // Keep the bootstrap from completing under the old identity if the missing members connect now.
+            // This node is leaving, so cancel its bootstrap. Otherwise it could still form the old cluster if the
+            // remaining initial members connected now.
             _bootstrap.GiveUp();
             _queue.RefuseAll(ChangeRefusal.Busy, LeavingWords);
             _identityChange.LeaveAtOnce(told);
@@ -355,8 +354,8 @@ internal sealed class Membership
         }
     }
 
-    // Records that enough of the log is applied to know whether the node has data. That is the case at once if the log
-    // has only the initial configuration.
+    // Sets _hasApplied once enough of the log is applied to tell whether the node has data. There is nothing to wait
+    // for if the log holds only the initial configuration.
     private void NoteApplied() => _hasApplied |= _core.IsIdle || _core.Last.Index <= LogIndex.Zero.Next;
 
     private NodeState ComputeState()

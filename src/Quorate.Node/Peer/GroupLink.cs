@@ -52,7 +52,9 @@ public sealed class GroupLink
     /// <inheritdoc cref="PeerHub.IsFar"/>
     public bool IsFar(NodeId peer) => _hub.IsFar(peer);
 
-    /// <summary>Whether one of these members is known to run a release that cannot receive large frames.</summary>
+    /// <summary>
+    /// Whether any member of the configuration is known to run a release that cannot receive large frames.
+    /// </summary>
     internal bool NeedsSmallFrames(ClusterConfig config) =>
         Array.Exists([.. config.Voters, .. config.OutgoingVoters, .. config.Learners], _hub.NeedsSmallFrames);
 

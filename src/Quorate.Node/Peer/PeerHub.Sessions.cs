@@ -283,8 +283,8 @@ public sealed partial class PeerHub
         }
     }
 
-    // Whether a handshake rejection is new and should be logged. If it concerns the member itself rather than one
-    // address, it is logged only once, however many connections are rejected.
+    // Whether a handshake rejection is new and should be logged. A member that has lost acknowledged writes or runs as
+    // two processes is rejected on every connection, so those rejections are logged only once for the member.
     private bool IsNews(PeerSession session, PeerLink? dialed, in HandshakeRejection refusal, bool byPeer)
     {
         if (refusal.IsOfMember && byPeer)

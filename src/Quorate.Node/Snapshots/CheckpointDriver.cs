@@ -22,11 +22,12 @@ internal sealed class CheckpointDriver(
     ValueLinker linker,
     Action? trimMemory)
 {
-    // Apply waits for the running checkpoint once this many segments' worth of values are in memory. When memory is
-    // low, the limit is one segment, because the checkpoint keeps compacted records from being freed.
+    // The apply loop waits for a running checkpoint once the unsaved values would fill this many segment files. When
+    // memory is low, the limit is one file, because compacted records cannot be freed until the checkpoint ends.
     private const int ThrottleSegments = 4;
 
-    // An idle member takes a checkpoint once 1/IdleShare of a segment is unsaved, so a restart has little to replay.
+    // An idle member takes a checkpoint if its unsaved values would fill 1/IdleShare of a segment file. A restart then
+    // has little of the log to replay.
     private const int IdleShare = 16;
 
     private readonly SnapshotSchedule _schedule = new(options, new LogIndex(state.Machine.Applied.Index));
@@ -75,8 +76,8 @@ internal sealed class CheckpointDriver(
     }
 
     /// <summary>
-    /// Adopts a finished checkpoint, and runs any requested checkpoint or idle check. Returns false if there was no
-    /// work.
+    /// Hands any finished checkpoint to the state machine, and serves the requests made by <c>Want</c> and
+    /// <c>Check</c>. Returns false if there was no work.
     /// </summary>
     public bool Step()
     {

@@ -68,8 +68,8 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
     }
 
     /// <summary>
-    /// Updates the commit index that the WAL stores. If the log is idle, this may append a seal: an empty frame that
-    /// keeps damage to the last write from being mistaken for a torn write.
+    /// Updates the commit index that the WAL stores. If the log is idle, this may append an empty frame. That frame
+    /// proves that the previous write completed, so later damage to that write is not mistaken for a torn write.
     /// </summary>
     public void Tick(LogIndex commit)
     {
@@ -93,7 +93,7 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
     /// <summary>Collects the group's writes for the next frame. The caller holds the lock.</summary>
     internal WalBatch FillBatch()
     {
-        // If the last frame did not fit on disk, the batch still has its writes, and newer ones are added to it.
+        // The batch may still hold writes that failed because the disk was full. Add the newer writes to them.
         while (_batch.Bytes < BatchBytesMax && _waiting.TryDequeue(out var pending))
         {
             Merge(pending);

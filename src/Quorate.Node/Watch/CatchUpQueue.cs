@@ -8,7 +8,7 @@ internal sealed class CatchUpQueue
 {
     private readonly Queue<OwnerState> _owners = new();
 
-    /// <summary>Adds a watcher after the others of its owner.</summary>
+    /// <summary>Adds a watcher to the end of its watch stream's queue.</summary>
     public void Enqueue(Watcher watcher)
     {
         watcher.QueueNode = watcher.OwnerState.Queue.AddLast(watcher);
@@ -22,7 +22,9 @@ internal sealed class CatchUpQueue
         watcher.QueueNode = null;
     }
 
-    /// <summary>Called when an owner accepts events again, so that its watchers can continue to catch up.</summary>
+    /// <summary>
+    /// Called when a watch stream accepts events again, so that its watchers can continue to catch up.
+    /// </summary>
     public void Unblock(OwnerState owner)
     {
         owner.IsBlocked = false;
@@ -30,7 +32,7 @@ internal sealed class CatchUpQueue
     }
 
     /// <summary>
-    /// Lets an owner's watchers continue to catch up, after the values they waited for have been read from disk.
+    /// Lets a watch stream's watchers continue to catch up, after the values they waited for have been read from disk.
     /// </summary>
     public void EndLoading(OwnerState owner)
     {
@@ -38,7 +40,9 @@ internal sealed class CatchUpQueue
         Schedule(owner);
     }
 
-    /// <summary>Takes the next watcher whose owner is not blocked; null if there is none.</summary>
+    /// <summary>
+    /// Takes the next watcher whose stream is neither blocked nor waiting for the disk; null if there is none.
+    /// </summary>
     public Watcher? Dequeue()
     {
         while (_owners.TryDequeue(out var owner))
@@ -75,20 +79,20 @@ internal sealed class OwnerState
     public int Watchers { get; set; }
 
     /// <summary>
-    /// The iteration of the delivery loop that will register this owner's newest watcher. A progress request for the
-    /// whole stream is deferred until then. Guarded by the <c>WatchHub</c> lock.
+    /// The iteration of the watch delivery loop that will register this stream's newest watcher. A progress request for
+    /// the whole stream is deferred until then. Guarded by the <c>WatchHub</c> lock.
     /// </summary>
     public long NewestJoinsIn { get; set; }
 
-    /// <summary>How many of the owner's watchers are behind.</summary>
+    /// <summary>How many of this stream's watchers need to catch up.</summary>
     public int Behind { get; set; }
 
     /// <summary>Whether delivery is paused because the owner (a watch stream) could not accept more events.</summary>
     public bool IsBlocked { get; set; }
 
     /// <summary>
-    /// Whether one of the owner's watchers is catching up from disk. Its other lagging watchers wait, which bounds
-    /// memory.
+    /// Whether values are being read from disk for one of this stream's watchers. Its other lagging watchers wait
+    /// meanwhile, which limits memory use.
     /// </summary>
     public bool IsLoading { get; set; }
 

@@ -11,8 +11,8 @@ public sealed class WatchEvent
     private byte[]? _encoded;
     private byte[]? _encodedWithBefore;
 
-    // The versions for Kv and Before that must still be read from disk. Each field becomes null after its property has
-    // been set.
+    // The key versions whose values must still be read from disk: _cold for Kv, and _coldBefore for Before. Each
+    // becomes null after its property has been set.
     private volatile StrongBox<PinnedVersion>? _cold;
     private volatile StrongBox<PinnedVersion>? _coldBefore;
 

@@ -12,8 +12,8 @@ internal static class BackupStream
     private const int PieceBytes = 32 << 10;
 
     /// <summary>
-    /// Returns the pieces, each with the number of bytes remaining. The file's layout is computed first, from the
-    /// lengths in memory.
+    /// Returns the backup file in pieces, each with the number of bytes remaining. The file's layout is computed first,
+    /// from the key and value lengths, which are in memory.
     /// </summary>
     /// <exception cref="DamageException">A value cannot be read. The file has no checksum then.</exception>
     public static IEnumerable<(byte[] Bytes, long Remaining)> Of(ReadView view, CancellationToken cancellationToken) =>
@@ -32,7 +32,8 @@ internal static class BackupStream
         }
     }
 
-    // buckets(false) returns the data to write. buckets(true) need only give the entries' lengths, for the file layout.
+    // `buckets` is called twice. Given false, it returns the bbolt buckets to write. Given true, it returns an outline
+    // that is used to lay out the file, in which only the lengths of the entries matter.
     private static IEnumerable<(byte[] Bytes, long Remaining)> Of(Func<bool, BoltBucket[]> buckets)
     {
         var file = new BoltWriter(buckets(false), buckets(true));

@@ -61,8 +61,8 @@ internal sealed class Proposer(
 
         head = auth.Stamp(head, options.Caller, command);
 
-        // These commands need no author, because they create no revision. Also, lease renewals can share a log entry
-        // only if their headers are empty.
+        // Authors are recorded for revisions, and these commands create none. An author would also keep lease renewals
+        // from being batched into one log entry, which requires empty command headers.
         var author = command is LeaseRenewCommand or LeaseGrantCommand or AuthCommand or AlarmCommand
             ? null
             : await authors.OfAsync(options.Caller, options.CallerGone);

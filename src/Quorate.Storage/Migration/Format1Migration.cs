@@ -97,7 +97,8 @@ internal sealed class Format1Migration : IDisposable
             entries = _log.Contains(first.Last) ? entries.Where(entry => entry.Id.Index > first.Last.Index) : [];
         }
 
-        // Limit the frame size, because a segment must have space for two copies of a frame.
+        // Limit the frame size. A WAL segment must have space for two copies of a frame, because recovery duplicates
+        // the last frame.
         var frameBytes = Math.Min(FrameBytesMax, options.SegmentBytes / 4);
         foreach (var entry in entries)
         {

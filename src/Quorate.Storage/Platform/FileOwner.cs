@@ -26,8 +26,8 @@ internal readonly partial record struct FileOwner(uint User, uint Group)
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
         if (Environment.IsPrivilegedProcess && Of(Path.GetDirectoryName(full)!) is { User: not 0 } owner)
         {
-            // Some file systems have no owners, and a user namespace may not map this one. That must not prevent a
-            // recovery. If the node then cannot open a file, its startup error explains the fix.
+            // Ignore a failure, so that it cannot prevent a recovery: some file systems have no owners, and a user
+            // namespace may not map this owner. If the node later cannot open the file, its error explains the fix.
             _ = Lchown(full, owner.User, owner.Group);
         }
     }

@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Preallocates segments and removes trimmed ones, in bounded steps on one thread at a time. The writer takes prepared
-/// segments in order, so the log always continues in the segment with the next existing id.
+/// Preallocates WAL segments, and removes those that were trimmed from the log. It works in bounded steps, on one
+/// thread at a time. The WAL writer takes preallocated segments in id order, so it never skips an existing one.
 /// </summary>
 internal sealed class SegmentMaker : IDisposable
 {
@@ -201,7 +201,8 @@ internal sealed class SegmentMaker : IDisposable
                 return 0;
             }
 
-            // Only the very next segment must be large enough for the frame that is waiting.
+            // The writer may be waiting to write a frame that is too large for a normal WAL segment. Enlarge the new
+            // segment for that frame only if it is the one that the writer will take next.
             return _prepared.Count > 0
                 ? _options.SegmentBytes
                 : Math.Max(_options.SegmentBytes, LengthFor(_waitingBytes, _options.Block));
@@ -223,8 +224,8 @@ internal sealed class SegmentMaker : IDisposable
     {
         DeleteTemp();
 
-        // A segment that checkpoints may hard-link is not zeroed first, which makes small writes slower to sync. So
-        // after a checkpoint asks for a link, create only two such segments beyond those already preallocated.
+        // After a checkpoint asks to hard-link a WAL segment, create linkable segments, but only two beyond those
+        // already preallocated. Linkable segments are not filled with zeros first, so small writes sync more slowly.
         if (_nextId <= LinkWantedAt + (uint)_options.SegmentsAhead + 2 && GrowthBytesMax is null && TryAllocate(bytes))
         {
             var id = _nextId;
@@ -276,7 +277,8 @@ internal sealed class SegmentMaker : IDisposable
         _facts.Add(new StorageFact.SegmentCreated(id, _makingBytes));
     }
 
-    // The rename must be durable before the header gets the new id.
+    // Reuses the file of a trimmed WAL segment. Its rename to the temporary name must be durable before the header gets
+    // the new id, or a crash could leave the new id under the old name.
     private void Recycle(WalSegment trimmed)
     {
         _leaving = trimmed;
@@ -306,7 +308,8 @@ internal sealed class SegmentMaker : IDisposable
         }
         catch (StorageException)
         {
-            // Stop creating segments for hard links. The caller can then recycle an old one, even on a full disk.
+            // Allocation failed, so stop creating WAL segments that checkpoints can hard-link. The caller falls back to
+            // recycling a trimmed segment, which works even on a full disk.
             LinkWantedAt = null;
             DeleteTemp();
             return false;
@@ -354,8 +357,8 @@ internal sealed class SegmentMaker : IDisposable
         FinishLeaving(segment);
     }
 
-    // Each deletion is durable before the next step, even if a full disk interrupts it, so the remaining segments never
-    // have a gap.
+    // Durably deletes a WAL segment's file. If a full disk interrupts the deletion, it is completed before any other
+    // step, so the remaining segments never have a gap.
     private void FinishLeaving(WalSegment segment)
     {
         var path = PathOf(segment.Id);
@@ -389,7 +392,7 @@ internal sealed class SegmentMaker : IDisposable
         }
         catch (DiskFullException fault)
         {
-            // The disk is too full even to delete a file. The next attempt deletes it.
+            // The disk is too full even to delete the temporary file. The next attempt to create a segment deletes it.
             _facts.Add(new StorageFact.TempFileLeft(fault.Path));
         }
     }

@@ -31,9 +31,7 @@ public sealed class WalBatch(GroupId group)
     /// <summary>The snapshot whose installation this batch records; null if there is none.</summary>
     public SnapshotMetadata? Install { get; private set; }
 
-    /// <summary>
-    /// Whether installing the snapshot keeps the entries after its last index that earlier WAL frames have written.
-    /// </summary>
+    /// <summary>Whether entries that are already in the WAL and follow the <c>Install</c> snapshot are kept.</summary>
     public bool KeepSuffix { get; private set; }
 
     /// <summary>The number of records in the batch.</summary>
@@ -80,8 +78,8 @@ public sealed class WalBatch(GroupId group)
     }
 
     /// <summary>
-    /// Adds the marker of an installed snapshot, which invalidates the log up to it. Later entries are kept only if
-    /// <paramref name="keepSuffix"/> is set.
+    /// Records that a snapshot was installed, which discards the log entries that it covers. Later entries are kept
+    /// only if <paramref name="keepSuffix"/> is set.
     /// </summary>
     public void AddInstall(SnapshotMetadata metadata, bool keepSuffix)
     {
@@ -89,8 +87,8 @@ public sealed class WalBatch(GroupId group)
         Invariant.Holds(!IsEmpty, "a marker belongs to a hand-over");
         var last = metadata.Last.Index;
 
-        // The batch's first record replaces all previously written entries from its index on. So written entries after
-        // the snapshot can survive only if there is a gap between the snapshot and that record.
+        // Decide whether any entry already in the WAL survives. The snapshot replaces the entries up to `last`, and
+        // this batch replaces those from its first record on. Only entries between the two can remain.
         var olderStays = (Install is null || KeepSuffix) && (Count == 0 || _headers[0].Id.Index > last.Next);
         Install = metadata;
         KeepSuffix = keepSuffix && olderStays;

@@ -24,8 +24,9 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
     public bool IsLinkable => form.IsLinkable;
 
     /// <summary>
-    /// Whether a checkpoint may have a hard link to the file, which must then never be recycled. This is assumed for
-    /// every linkable segment that was in use at startup. Guarded by the lock of <c>LogSegments</c>.
+    /// Whether a checkpoint may have a hard link to this file. If so, the file must never be recycled. At startup,
+    /// every segment that is in use and allows hard links is assumed to have one. Guarded by the lock of
+    /// <c>LogSegments</c>.
     /// </summary>
     public bool MayBeLinked { get; set; } = form.IsLinkable;
 

@@ -51,7 +51,7 @@ internal static class PeerUrls
     /// <summary>Formats a URL for display, without its scheme if that is HTTP.</summary>
     public static string ToAddress(string url) => NodeUrl.ToAddress(url);
 
-    /// <summary>Formats URLs as a comma-separated list that options accept.</summary>
+    /// <summary>Formats URLs as a comma-separated list that can be passed to a command-line option.</summary>
     public static string ToAddresses(IReadOnlyList<string> urls) => string.Join(',', urls.Select(ToAddress));
 
     private static string ToUrl(string text) => NodeUrl.FromAddress(text);

@@ -24,7 +24,7 @@ internal static class RecordEncodings
     // often decode to printable text by chance.
     private const int ConvincingLength = 12;
 
-    /// <summary>Whether a record is very unlikely to be plain text.</summary>
+    /// <summary>Whether a record is very likely to be base64 rather than plain text.</summary>
     public static bool LooksEncoded(JsonRecord record) => LooksEncoded(record.Key)
         || (DecodesToText(record.Key) && record.Value is { } value && (value.IsPaddedBase64 || DecodesToText(value)));
 
@@ -35,7 +35,8 @@ internal static class RecordEncodings
         JsonRecord? first = null;
         foreach (var record in records.Take(SampleRecords))
         {
-            // `kvsave --text` marks only its binary pairs as base64, so one such mark suggests that the rest is text.
+            // `kvsave --text` labels binary records as base64 and leaves text records unlabeled. So one labeled record
+            // suggests that the unlabeled ones are text.
             hasMarked |= record is { StatedEncoding: RecordEncoding.Base64, IsInResponse: false };
             if (record.StatedEncoding is not null)
             {

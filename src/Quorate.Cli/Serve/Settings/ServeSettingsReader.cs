@@ -58,8 +58,8 @@ internal sealed class ServeSettingsReader(
         }
     }
 
-    // Determines the advertised peer URLs. This must run before a default node name is derived from the peer address:
-    // it looks up the node's name in --initial-cluster, where a derived name would not be found.
+    // Determines the advertised peer URLs, which involves looking up the node's name in --initial-cluster. Call this
+    // before deriving a default name from the peer address, because the lookup would not find a derived name.
     private void ResolvePeerUrls()
     {
         const string flag = "initial-advertise-peer-urls";
@@ -99,8 +99,8 @@ internal sealed class ServeSettingsReader(
             $"{raw.SourceOf("name")} is longer than {NameBytesMax} bytes");
         raw.Require(!name.Any(char.IsControl), $"{raw.SourceOf("name")} has a control character, such as a line break");
 
-        // The name stored in the data directory overrides a default name. It also overrides a name that was given with
-        // surrounding whitespace, because an existing directory may have stored the name with that whitespace.
+        // An assumed name is overridden by the name stored in the data directory. A default name is assumed. So is a
+        // name given with surrounding whitespace, because an existing directory may have stored it untrimmed.
         _node.NameIsAssumed = raw.Find("name") is not { } given
             || (given.Written != given.Text && !given.Written.Any(char.IsControl));
     }
@@ -193,9 +193,9 @@ internal sealed class ServeSettingsReader(
         return cluster;
     }
 
-    // Whether a node that is missing from the member list is a new member, as when a StatefulSet is scaled up and its
-    // pods share one list. It must advertise an unlisted URL, which distinguishes it from a listed member whose name is
-    // mistyped.
+    // Whether this node, whose name is not in --initial-cluster, is meant to be a new member. That happens when a
+    // StatefulSet is scaled up and all pods share the flag. Its peer URLs must not be listed either; otherwise it could
+    // be a listed member with a mistyped name.
     private bool IsAdditionalNode(IReadOnlyList<StartMember> cluster, IReadOnlyList<string> advertised) =>
         raw.Find("name") is not null && raw.Find("initial-advertise-peer-urls") is not null
         && raw.Find("initial-cluster-state") is null && _values.Bootstrap is null

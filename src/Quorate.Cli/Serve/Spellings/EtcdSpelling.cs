@@ -3,7 +3,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Spellings;
 
-/// <summary>etcd's flags. Their names are those of the common settings, so there is nothing to translate.</summary>
+/// <summary>etcd's flag style. Quorate's settings have the same names, so these flags need no translation.</summary>
 internal sealed class EtcdSpelling : Spelling
 {
     /// <summary>The flags that describe the initial cluster.</summary>

@@ -24,8 +24,8 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
     public async ValueTask<ICallFault> ExplainAsync(
         ICallFault fault, bool mayProbePlaintext, CancellationToken cancellationToken)
     {
-        // Do not probe after a plaintext HTTP write. A Quorate port that expects TLS would have responded to it, so TLS
-        // cannot be why there was no response.
+        // If there was no response, open a test connection to check for a TLS problem. Skip this for a write sent over
+        // plaintext HTTP: a Quorate port that expects TLS would have responded, so TLS cannot be the cause.
         var failure = Find<TlsFailure>(fault.TransportError);
         if (failure is null && Find<NoResponseException>(fault.TransportError) is not null
             && (address.IsTls || (mayProbePlaintext && fault is not HttpFault { IsWrite: true })))
@@ -33,8 +33,9 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
             failure = await ProbeAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        // If the probe only suggests a TLS failure, an HTTP/1.1 write may still have been applied, so keep its original
-        // fault. HTTP/2 has no such doubt, because a server sends its SETTINGS frame before it handles any request.
+        // Without a TLS alert, the TLS failure is only a guess. An HTTP/1.1 write may then have been applied, so keep
+        // its original error. Over HTTP/2, silence proves that nothing was applied, because a server sends its SETTINGS
+        // frame before it handles any request.
         return failure is null || (failure.IsInferred && fault is HttpFault { IsWrite: true })
             ? fault
             : new TlsFault(failure, IsHttp: fault is HttpFault);
@@ -102,7 +103,8 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
     private static async Task<(byte[] Response, Exception? Error)> GreetAsync(
         Stream stream, CancellationToken cancellationToken)
     {
-        // The read starts first, because a write to a closed connection can destroy an unread alert.
+        // Start reading before writing. If the server has sent a TLS alert and closed the connection, a write can cause
+        // the unread alert to be discarded.
         var buffer = new byte[512];
         var reading = stream.ReadAsync(buffer, cancellationToken).AsTask();
         await stream.WriteAsync(Preface, cancellationToken).AsTask()

@@ -7,8 +7,8 @@ namespace Quorate.Node;
 /// <summary>Fills an empty state machine from segment files that may be damaged. The values stay on disk.</summary>
 internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, SalvageLosses losses)
 {
-    // The TTL for a lost lease. Such a lease is recreated, as in a restore at an earlier revision, because its keys
-    // would otherwise never expire.
+    // If salvaged keys refer to a lease that was lost, the lease is recreated with this TTL so that the keys still
+    // expire. A restore at an earlier revision does the same.
     private const long RecreatedLeaseSeconds = 3600;
 
     private readonly List<Segment> _loaded = [];
@@ -80,8 +80,8 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
         Complete(meta, tables.With(tables.Find(leases.Name), leases));
     }
 
-    // Loads the pending segments whose index is damaged. `before` is the next verified version; only the versions that
-    // precede it are accepted.
+    // Loads the segment files that were set aside because their index is damaged. `before` is the first verified key
+    // version after these files, so only versions older than it are accepted from them.
     private void AddUnverified(VersionId before, long floor)
     {
         if (_unverified.Count == 0)
@@ -97,9 +97,9 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
             $"the index of {names} is damaged: of its {total} versions between revisions {after.Revision} and "
             + $"{before.Revision}, {total - (_rows - rows)} are lost with their keys, and the rest cannot be verified");
 
-        // A lost version may have overwritten any key, so mark all earlier versions as uncertain. The exception is
-        // damage that ends at or below `floor`, the lowest compact revision. Up to that revision the checkpoint already
-        // records which versions were overwritten, so only the damaged range is uncertain.
+        // A lost write may have overwritten any key, so normally every earlier key version may be stale. But for writes
+        // up to `floor`, the lowest compact revision, the checkpoint already records what they overwrote. If the damage
+        // ends by that revision, mark only the damaged range as uncertain.
         var newest = before.Sub == 0 ? before.Revision - 1 : before.Revision;
         losses.Doubt(newest <= floor ? after : default, before);
         _unverified.Clear();

@@ -12,11 +12,11 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>Code shared by all gRPC services: call options, stream lifetimes and response headers.</summary>
 internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
 {
-    // Added to the client's deadline to get the server's timeout. The call still ends on time, because the gRPC library
-    // enforces the deadline itself.
+    // The service layer's timeout is set this much later than the client's deadline. The call still ends at the
+    // deadline, because the gRPC library enforces that itself.
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(100);
 
-    // The member id and cluster id change together when the node gets a new identity.
+    // Caches the member id and cluster id for response headers. Both change when the node gets a new identity.
     private volatile Identity _identity = new(NodeId.None, 0);
 
     /// <summary>Collects the statistics of requests and streams.</summary>

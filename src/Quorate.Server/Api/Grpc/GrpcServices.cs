@@ -25,7 +25,10 @@ internal sealed class GrpcServices(
 
     public WatchService Watch { get; } = new(services, calls, time, limits);
 
-    /// <summary>Passes every method to a binder. All state is in the service layer, not in these services.</summary>
+    /// <summary>
+    /// Registers the methods of all gRPC services with a binder. The service objects keep no state; it is all in the
+    /// service layer.
+    /// </summary>
     public T BindAll<T>(T binder)
         where T : ServiceBinderBase
     {

@@ -25,14 +25,14 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
     /// <summary>Creates the random part of a token.</summary>
     public static string NewSecret() => RandomNumberGenerator.GetString(Letters, SecretLength);
 
-    /// <summary>The digest under which the table stores a secret.</summary>
+    /// <summary>Hashes a token's random part. The replicated token table is keyed by this hash.</summary>
     public static TokenHash HashOf(string secret) => TokenHash.Read(SHA256.HashData(Encoding.UTF8.GetBytes(secret)));
 
-    /// <summary>The token that a client gets.</summary>
+    /// <summary>Builds a token from its random part and the log index of the entry that issued it.</summary>
     public static string Format(string secret, ulong index) =>
         string.Create(CultureInfo.InvariantCulture, $"{secret}.{index}");
 
-    /// <summary>The log index that a token claims, or null if it is malformed.</summary>
+    /// <summary>Parses the log index at the end of a token. Returns null if the token is malformed.</summary>
     public static ulong? IndexOf(string token) =>
         token.Length > SecretLength + 1 && token[SecretLength] == '.' && token[SecretLength + 1] != '0'
         && char.IsAsciiDigit(token[^1])
@@ -58,7 +58,9 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
         return table.Tokens.Find(use.Hash)?.User;
     }
 
-    /// <summary>Whether the token is in the table, but its last recorded use is older than the TTL.</summary>
+    /// <summary>
+    /// Whether the replicated token table has this token, with a last-use time that is older than the TTL.
+    /// </summary>
     public bool HasExpired(string token, AuthTable table) =>
         Find(token, table) is { } issued && AgeOf(issued) > ttl.TotalSeconds;
 
@@ -73,8 +75,8 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
             : null;
 
     /// <summary>
-    /// Returns the token uses to replicate. A newer use is due once the token's last use in the replicated table is at
-    /// least a third of the TTL old. Also stops tracking expired and revoked tokens.
+    /// Returns the tokens whose replicated last-use time should be updated: that time is at least a third of the TTL
+    /// old, and the token has since been used at this member. Also stops tracking expired and revoked tokens.
     /// </summary>
     /// <param name="table">Returns the current table.</param>
     public List<TokenUse> CollectRenewals(Func<AuthTable> table)
@@ -107,7 +109,7 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
 
     private bool IsActive(Use use, long now) => use.IsHeld || time.GetElapsedTime(use.LastAt, now) <= ttl;
 
-    // The time in the table is rounded down to a second, so the age is in whole seconds too.
+    // The token's age in whole seconds, because the replicated token table rounds times down to a second.
     private long AgeOf(SimpleToken token) => time.GetUtcNow().ToUnixTimeSeconds() - token.IssuedAt;
 
     private sealed class Use(TokenHash hash)

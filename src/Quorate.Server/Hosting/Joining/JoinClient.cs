@@ -32,7 +32,7 @@ internal sealed class JoinClient(
         var call = new JoinCall(outgoing, options);
         try
         {
-            // After a restart the node is already a member, and usually does not need to contact a target.
+            // A restarted node is already a member, and sends join requests only if it finds no leader.
             await (IsSettled() ? FindLeaderAsync(call, stopping) : JoinAsync(call, stopping));
         }
         catch (OperationCanceledException)
@@ -140,7 +140,7 @@ internal sealed class JoinClient(
         }
         else if (answer.Kind == JoinAnswerKind.Refused)
         {
-            // Log only rejections. A target that also has no leader is not worth a message.
+            // Log only rejected join requests. It is not worth logging that the contacted node has no leader either.
             logger.CannotBeFound(target, answer.Words);
         }
     }

@@ -24,8 +24,8 @@ internal sealed class StoreQuota(
 
     private readonly Lock _gate = new();
 
-    // The bytes of existing values that in-flight puts with ignore_value will copy. They are reserved against the quota
-    // here, because they are not in the requests and so escape the limits on queued bytes.
+    // The quota bytes reserved for in-flight puts with ignore_value. Such a put copies the key's existing value, which
+    // is not in the request. The limits on queued request bytes therefore do not bound how much these puts add.
     private long _reserved;
 
     /// <summary>
@@ -62,9 +62,9 @@ internal sealed class StoreQuota(
                         return denial;
                     }
 
-                    // If the write probably also exceeds a key prefix's limit, let the state machine reject it for
-                    // that, which raises no cluster-wide alarm. If the write succeeds after all, the store overshoots
-                    // the quota, as it can with concurrent writes, and the next put raises the alarm.
+                    // The write exceeds the quota. If it probably also exceeds a key prefix's limit, admit it: the
+                    // state machine then rejects it without a cluster-wide alarm. If it succeeds after all, the store
+                    // overshoots the quota, as it can with concurrent writes, and the next put raises the alarm.
                     if (size < max && cost == requestCost && MayExceedPrefixLimit(command))
                     {
                         return 0;
@@ -107,8 +107,8 @@ internal sealed class StoreQuota(
         }
     }
 
-    // Whether a NOSPACE alarm that clears automatically is raised. Alarms that an operator disarms are ignored: a put
-    // sent right after the disarm must succeed, even if this member has not applied the disarm yet.
+    // Whether a self-clearing NOSPACE alarm is active. Alarms that need an operator are ignored, because this member
+    // may not yet have applied the operator's disarm, and a put sent right after that disarm must succeed.
     private static bool IsShortage(AlarmTable alarms) =>
         alarms.Alarms.Any(alarm => alarm.Kind == AlarmKind.NoSpace && alarms.ClearsItself(alarm));
 
@@ -130,8 +130,8 @@ internal sealed class StoreQuota(
         return (view.Stats.KeptBytes, StoreCost.Of(command, view), view.Alarms);
     }
 
-    // A write's reservation is released only after it is applied. Its bytes therefore always count in the store's size,
-    // in the reservations, or in both.
+    // Reserves quota for a write, if it fits. The check misses no earlier reserved write: its bytes stay in _reserved
+    // until it has been applied, and by then they are in the store's size.
     private bool TryReserve(long bytes, long max)
     {
         lock (_gate)

@@ -4,15 +4,17 @@ using System.IO.Pipelines;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// Streams a request body to its handler. Flow control keeps the client only slightly ahead of the handler. A message
-/// that exceeds that window gets a wider one when a slot for large messages is free.
+/// Streams a request body to its handler. A small HTTP/2 flow-control window keeps the client only slightly ahead of
+/// the handler. The window is widened for larger messages, but only for a limited number of streams at a time.
 /// </summary>
 internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : PipeReader
 {
     /// <summary>The default HTTP/2 flow-control window of a stream.</summary>
     public const int NarrowBytes = 128 << 10;
 
-    /// <summary>The window for a large message. It fits a request of the default maximum size.</summary>
+    /// <summary>
+    /// The HTTP/2 flow-control window for a large message. A request of the default maximum size fits in it.
+    /// </summary>
     public const int WideBytes = 2 << 20;
 
     // Flow control provides the backpressure, so the socket's reader never waits for this pipe.
@@ -121,7 +123,7 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
         }
 
         // Release only the previous message's memory. The handler still uses the message that it has just read, so that
-        // one stays charged until the next read.
+        // one counts toward the connection's memory limit until the next read.
         client.Sender.TryHold(stream, _released - _consumed);
         (_released, _consumed) = (_consumed, _consumed + used);
         LeavePlace();

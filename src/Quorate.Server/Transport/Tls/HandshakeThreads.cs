@@ -75,7 +75,9 @@ internal sealed class HandshakeThreads(string name, int count)
     /// <summary>The awaitable of <see cref="EnterAsync"/>.</summary>
     public readonly struct Switch(HandshakeThreads threads, IPAddress address, bool isUnderway) : INotifyCompletion
     {
-        /// <summary>Whether there is no need to switch.</summary>
+        /// <summary>
+        /// Whether the await can continue inline, because the handshake has begun and is already on a handshake thread.
+        /// </summary>
         public bool IsCompleted => isUnderway && WorkerPool.Current == threads._pool;
 
         public Switch GetAwaiter() => this;
