@@ -4,7 +4,8 @@ using Quorate.Eng;
 namespace Quorate.Compare;
 
 /// <summary>
-/// Measures gets, puts and key history as the store grows, on one node of the first contender after the baseline.
+/// Measures gets, puts and key history reads as the store grows. It runs a single node of the second system in
+/// <c>Settings.Contenders</c>; the first system is the baseline.
 /// </summary>
 internal sealed class Growth(Settings settings, Report report)
 {

@@ -62,8 +62,8 @@ internal sealed class Door(IRaftCluster cluster, Store store, string name)
         await context.Response.Body.WriteAsync(value);
     }
 
-    // The scripts find the leader by its role. The fields after the commit index exist only because their parser
-    // requires them.
+    // The benchmark scripts read "role" to find the leader. The fields after "commit" are placeholders that the
+    // scripts' parser requires.
     private Task StatusAsync(HttpContext context) => context.Response.WriteAsync(
         $$"""
         {"me":{"id":"{{name}}"},"role":"{{(cluster.Leader is { IsRemote: false } ? "leader" : "follower")}}",

@@ -177,8 +177,8 @@ public sealed partial class RaftCore
                     _self, request.From, _hard.Term, ReadRound: 0, request.Sent, LogIndex.Zero, LogIndex.Zero));
                 break;
             case Message.SnapshotRequest request:
-                // Do not use a SnapshotResponse: the sender may be the leader of our term by now, and would conclude
-                // that we need no snapshot.
+                // Send our term in a HeartbeatResponse. The sender may have become the leader of our term since it sent
+                // the request, and would then take a SnapshotResponse to mean that we need no snapshot.
                 SendNow(new Message.HeartbeatResponse(
                     _self, request.From, _hard.Term, ReadRound: 0, LogIndex.Zero, LogIndex.Zero, LogIndex.Zero));
                 break;

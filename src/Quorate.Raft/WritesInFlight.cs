@@ -95,8 +95,8 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
     }
 
     /// <summary>
-    /// Records that the log was truncated from <paramref name="first"/> on, so that no earlier write covers those
-    /// indexes.
+    /// Records that the log was truncated from <paramref name="first"/> on. Writes that were issued before the
+    /// truncation no longer count as making those indexes durable.
     /// </summary>
     public void TruncateFrom(LogIndex first)
     {

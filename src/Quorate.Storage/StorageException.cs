@@ -41,7 +41,7 @@ public sealed class DamageException : StorageException
     /// </summary>
     public bool MayPass => InnerException is not null;
 
-    /// <summary>What is wrong there, as the end of a sentence.</summary>
+    /// <summary>Describes the damage, as a phrase that completes the exception's message.</summary>
     public string What { get; }
 
     private const string Advice =

@@ -89,8 +89,8 @@ internal static class DurableFile
         File.Delete(previous);
     }
 
-    // Replaces the file, and keeps the old file under the name "previous" until the rename is durable. Returns false if
-    // the file cannot be replaced this way, for example because another user owns it.
+    // Renames `part` to `path`. The old file is kept at the path `previous` until the rename is durable. Returns false
+    // if the file cannot be replaced this way, for example because another user owns it.
     private static bool TryReplace(string part, string path, string previous)
     {
         try

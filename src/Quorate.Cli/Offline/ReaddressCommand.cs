@@ -62,7 +62,7 @@ internal static class ReaddressCommand
             throw new CommandException(invalid);
         }
 
-        // Skip the check if the member list is empty, as on a node that has only just joined.
+        // Reject unknown member names, unless the stored member list is empty, as on a node that has only just joined.
         var names = roster.Members.Select(static member => member.Name).ToArray();
         if (names.Length > 0 && members.FirstOrDefault(member => !names.Contains(member.Name)) is { } stranger)
         {

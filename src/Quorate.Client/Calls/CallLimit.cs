@@ -7,7 +7,10 @@ internal static class CallLimit
     // describes the cause better.
     private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Runs an operation. At the timeout, a write fails with an unknown outcome.</summary>
+    /// <summary>
+    /// Runs an operation with a timeout. If it times out, a write fails with <c>OutcomeUnknown</c> and a read with
+    /// <c>Timeout</c>.
+    /// </summary>
     public static async Task<T> RunAsync<T>(
         TimeSpan timeout, bool isWrite, Func<CancellationToken, Task<T>> operation, CancellationToken cancellationToken)
     {

@@ -57,8 +57,8 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
     /// <param name="refreshes">How many times the call has already been retried with a new login.</param>
     public bool TryRefresh(Login? used, QuorateErrorReason reason, int refreshes)
     {
-        // Also log in again if a call without a token was denied permission. Authentication may have been enabled since
-        // the last login, in which case the call ran as the user named in the client certificate.
+        // "Permission denied" also requires a new login if the last login returned no token. Authentication may have
+        // been enabled since then. Without a token, the call ran as the user named in the client certificate.
         var isStale = reason == QuorateErrorReason.Unauthenticated
             || (reason == QuorateErrorReason.PermissionDenied && used is { Token: null } && refreshes == 0);
         if (!isStale || used is null or { IsBasic: true } || IsToken(credentials) || refreshes >= RefreshesMax)

@@ -71,7 +71,7 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
             : _error;
         _count++;
 
-        // Fail at once if TLS failed at every endpoint, because waiting does not fix a certificate or a scheme.
+        // Fail at once if TLS failed at every endpoint. Retrying cannot fix a bad certificate or an http/https mix-up.
         if (_tlsFaultsInRow == endpoints.Count)
         {
             throw Fail(_error.Reason == QuorateErrorReason.TlsHandshakeFailed ? _error : fault.ToException(failed));
@@ -79,8 +79,8 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
 
         if (_count % endpoints.Count == 0)
         {
-            // Give up at the leader timeout, unless a write may have been applied. An unknown outcome is the worst
-            // result for the caller, so such a write is retried for the whole call timeout.
+            // Normally, stop retrying after LeaderTimeout. If an attempt may have been applied, retry for the whole
+            // call timeout instead: giving up would leave the caller with an unknown outcome, the worst result.
             if (_pause >= Left
                 || (!IsInDoubt && (Elapsed + _pause >= options.LeaderTimeout || endpoints.Monitor.RejectsCalls)))
             {

@@ -23,8 +23,8 @@ internal sealed class ConfigurationHealthCheck(IHealthCheck cluster, IConfigurat
         var result = await cluster.CheckHealthAsync(context, cancellationToken).ConfigureAwait(false);
         var failures = sources.Select(static source => source.Failure).Where(static text => text is not null).ToList();
 
-        // Report only "degraded". A bad value reaches all instances at once, and if it made them unhealthy, none would
-        // receive requests.
+        // Report a configuration failure as "degraded", not "unhealthy". An invalid value reaches all instances of the
+        // application at once. If they all became unhealthy, none would receive requests.
         return failures.Count == 0 ? result : new HealthCheckResult(
             result.Status == HealthStatus.Healthy ? HealthStatus.Degraded : result.Status,
             string.Join("; ", failures.Prepend(result.Description).OfType<string>()), result.Exception, result.Data);

@@ -7,7 +7,7 @@ namespace Quorate.Client;
 public sealed record BasisAnswer(AnswerHeader Header, Isolation Isolation, long Revision) : Answer(Header)
 {
     /// <summary>
-    /// The last log entry that the snapshot includes. It is set only if that entry had not been applied yet.
+    /// The last log entry that the transaction's reads can see. Set only if the member had not applied that entry yet.
     /// </summary>
     internal (ulong Term, ulong Index) Tail { get; init; }
 

@@ -29,7 +29,7 @@ internal sealed class HostObserver
     {
         if (value.Name == "Microsoft.Extensions.Hosting")
         {
-            // The builder disposes its listener, which ends this subscription.
+            // This subscription needs no disposal: it ends when the host builder disposes its DiagnosticListener.
             value.Subscribe(this, static name => name == "HostBuilt");
         }
     }

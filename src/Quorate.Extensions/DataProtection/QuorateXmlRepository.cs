@@ -16,7 +16,8 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
     private static readonly TimeSpan ClaimTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    // Names are escaped, so no element can have this key.
+    // An application instance writes this key to claim the right to create the first Data Protection key. It cannot
+    // collide with an element's key, because "#" is escaped in element names.
     private readonly string _claimKey = prefix + "#creating";
     private readonly string _id = Guid.NewGuid().ToString("N");
 
@@ -127,7 +128,7 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
         return answer.Succeeded || ((GetAnswer)answer.Answers[0]).First is null;
     }
 
-    // A damaged element is not skipped, because it could be a revocation.
+    // Throws on invalid XML. Skipping the element would be unsafe, because it might revoke a Data Protection key.
     private XElement Parse(KeyValue stored)
     {
         try

@@ -66,8 +66,8 @@ internal abstract record AuthCommand : Command
     public sealed record IssueToken(TokenHash Hash, string User, long IssuedAt, ulong PasswordRevision) : AuthCommand;
 
     /// <summary>
-    /// Advances the <see cref="SimpleToken.IssuedAt"/> of tokens that are in use. It ignores unknown tokens, does not
-    /// change the auth revision, and needs <see cref="AuthTable.RenewalLevel"/>.
+    /// Renews tokens that are in use, by advancing their <see cref="SimpleToken.IssuedAt"/>. It ignores unknown tokens
+    /// and does not change the auth revision. It requires cluster feature level <see cref="AuthTable.RenewalLevel"/>.
     /// </summary>
     public sealed record RenewTokens(IReadOnlyList<TokenUse> Uses) : AuthCommand;
 }

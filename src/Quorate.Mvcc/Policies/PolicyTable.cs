@@ -75,8 +75,8 @@ internal sealed class PolicyTable : ReplicatedTable
     /// <summary>The index of the policy with the longest prefix that matches a key, or -1.</summary>
     public int Innermost(ReadOnlySpan<byte> key)
     {
-        // Without an exact match, take the policy that sorts just before the key. Any policy that matches the key is
-        // either that one or one whose prefix encloses it.
+        // If no prefix equals the key, start at the prefix P that sorts just before the key. Any prefix that matches
+        // the key is either P itself or a prefix of P.
         var at = SearchPrefix(key);
         return at >= 0 ? at : Ascend(~at - 1, key);
     }
@@ -84,7 +84,9 @@ internal sealed class PolicyTable : ReplicatedTable
     /// <summary>The index of the nearest policy whose prefix encloses that of the given policy, or -1.</summary>
     public int Parent(int at) => _parents[at];
 
-    /// <summary>The table after a valid command, or null if it would have too many policies.</summary>
+    /// <summary>
+    /// Returns a table with the given change, which must be valid. Returns null if there would be too many policies.
+    /// </summary>
     public PolicyTable? With(PolicyCommand change)
     {
         var table = change.IsForUser ? WithUser(change) : WithPrefix(change);

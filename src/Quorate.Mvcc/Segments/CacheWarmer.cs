@@ -12,7 +12,10 @@ internal static class CacheWarmer
     private const int WindowBytes = 16 << 10;
     private const int RowsMax = 64;
 
-    /// <summary>Caches the values around a row, if they are in the page cache. Never waits for the disk.</summary>
+    /// <summary>
+    /// Copies the values stored near offset <paramref name="row"/> of a segment file to the value cache, if they are in
+    /// the OS page cache. Never waits for the disk.
+    /// </summary>
     /// <remarks>
     /// The values are not verified here, because their checksums are in their records. They are verified when they are
     /// read from the cache.

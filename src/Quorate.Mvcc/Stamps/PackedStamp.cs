@@ -19,7 +19,9 @@ internal readonly record struct PackedStamp(ulong Bits)
 
     public bool IsInterned => (Bits & InternedFlag) != 0;
 
-    /// <summary>The length of the name, or its id in <see cref="AuthorNames"/>.</summary>
+    /// <summary>
+    /// The length of the author's name or, if the name is interned, its id in <see cref="AuthorNames"/>.
+    /// </summary>
     public int Name => (ushort)Bits;
 
     /// <summary>The padded size of the author's name at the end of a record; 0 if the name is interned.</summary>

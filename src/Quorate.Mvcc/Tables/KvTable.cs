@@ -58,7 +58,9 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     /// <summary>The size of all versions that compactions have discarded since this table was created.</summary>
     public long CompactedBytes => _givenUpBytes;
 
-    /// <summary>Whether chunks or segment files are waiting for their last reader.</summary>
+    /// <summary>
+    /// Whether any discarded memory chunks or segment files are waiting to be freed once their readers finish.
+    /// </summary>
     public bool HasRetired => Log.RetiredCount > 0 || Segments is { HasRetired: true };
 
     public bool IsSweepDue => _memory.IsSweepDue || HasRetired;
@@ -188,8 +190,8 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     }
 
     /// <summary>
-    /// Updates the byte counts for the history that is discarded when the floors rise. A floor is the compact revision
-    /// of a key range. Returns whether any floor has risen.
+    /// Updates the byte counts when history is discarded. The two <c>HistoryFloors</c> give the compact revision of
+    /// each key range before and after the change. Returns whether any compact revision has advanced.
     /// </summary>
     public bool GiveUp(HistoryFloors from, HistoryFloors to, bool isCompaction)
     {
@@ -267,7 +269,8 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         _restored.Add(ValueOf(record, position));
     }
 
-    // Links each key's versions, and moves the newest one of each key to the front. Returns the number of keys.
+    // Chains the versions of each key together, given their positions sorted by key. Returns the number of keys, N. The
+    // first N positions then refer to the newest version of each key.
     private int LinkVersions(Span<ulong> positions)
     {
         var keys = 0;

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>The state that one operation of an entry sees.</summary>
+/// <summary>The point in the store's history that an operation reads while its log entry is being applied.</summary>
 /// <param name="Base">The store's revision before the entry.</param>
 /// <param name="Changes">How many changes the entry has made so far. They belong to the next revision.</param>
 /// <param name="Compact">The store's compact revision at the entry.</param>

@@ -22,7 +22,8 @@ internal sealed class Scrubber : IDisposable
     // One step verifies only a few log entries, because each may require reading a whole page.
     private const int LogStepEntries = 16;
 
-    // The file scan uses the disk, so it pauses longer between passes, and longer still if it had much to read.
+    // The pause between file scans is this many times the usual pause (RestTicks), to limit disk load. If the last scan
+    // took longer than the usual pause, the scan's duration is multiplied instead.
     private const int FileRestFactor = 3;
 
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
@@ -77,7 +78,7 @@ internal sealed class Scrubber : IDisposable
     /// <summary>The result of the last complete scrub of the records, or null.</summary>
     public RecordAudit? Audit => _audit;
 
-    /// <summary>Describes how records have changed in memory since an earlier pass, or null if they have not.</summary>
+    /// <summary>Describes the corruption that was detected in memory; null if there is none.</summary>
     public string? Change =>
         _hasFoundChange ? "records in memory have changed since they were last verified" : _segments.MemoryDamage;
 
@@ -125,8 +126,9 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    // Runs one scrub of the records, and yields its position after each step. A compaction, a restart or a failed read
-    // invalidates the running hash, so the rest of such a pass verifies only the checksums.
+    // Verifies all records once, and yields the position reached after each step. The pass also hashes the records, for
+    // comparison with the previous pass. After a compaction, a restart or a failed read, that hash is invalid, so the
+    // rest of the pass verifies only checksums.
     private IEnumerable<long> RunPass()
     {
         var next = _progress.Next;

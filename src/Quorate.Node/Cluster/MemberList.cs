@@ -39,8 +39,9 @@ public static class MemberList
     }
 
     /// <summary>
-    /// Computes the id of a restored cluster, with a hash of the restored state in the low half. Its members therefore
-    /// reject members of the original cluster and members restored from a different file.
+    /// Computes the id of a restored cluster, by replacing the low 64 bits of the id with a hash of the restored state.
+    /// The original cluster and clusters restored from other files thus have different ids, and their members are
+    /// rejected as peers.
     /// </summary>
     internal static UInt128 WithState(UInt128 cluster, StateImport state) => new(
         (ulong)(cluster >> 64),
@@ -50,7 +51,9 @@ public static class MemberList
     internal static bool IsFrom(UInt128 cluster, string token, IReadOnlyList<StartMember> list) =>
         HaveSameList(FromStartList(token, list).ClusterId, cluster);
 
-    /// <summary>Whether two clusters were bootstrapped, or restored, with the same token and list.</summary>
+    /// <summary>
+    /// Whether two clusters were bootstrapped or restored with the same token and initial member list.
+    /// </summary>
     internal static bool HaveSameList(UInt128 cluster, UInt128 other) =>
         cluster >> 64 == other >> 64 && cluster >> 64 != 0;
 

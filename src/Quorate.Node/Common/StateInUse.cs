@@ -39,7 +39,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     /// </summary>
     public StoreRoot Root => Look(static store => store.Board.Current);
 
-    /// <summary>The replicated members.</summary>
+    /// <summary>The replicated table of cluster members.</summary>
     public MemberTable Members => Look(static store => store.Members);
 
     /// <summary>
@@ -60,7 +60,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
         store.CurrentRevision != FirstRevision || store.CompactRevision != Revision.NeverCompacted
         || !store.Board.Current.Tables.Auth.IsEmpty);
 
-    /// <summary>A view of the state as it is now. Any thread; dispose it.</summary>
+    /// <summary>Opens a read view of the current state, which the caller must dispose. Thread-safe.</summary>
     public ReadView OpenView() => Look(static store => store.OpenView());
 
     /// <summary>Whether the cluster's feature level allows a command; see <see cref="StateMachine.Allows"/>.</summary>

@@ -173,8 +173,8 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     }
 
     /// <summary>
-    /// Applies a small batch on this thread, unless the apply loop is busy. Returns true if work remains. The caller
-    /// must then wake the apply thread, because <see cref="PumpApply"/> skips its work while this method holds the
+    /// Applies a small batch on this thread, unless the apply loop is busy. Returns true if work remains, in which case
+    /// the caller must wake the apply thread. That thread may have skipped the work because this method held the apply
     /// lock.
     /// </summary>
     internal bool PumpBriefApply()
@@ -211,8 +211,8 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
 
     private int Pump(Lock pump, Func<Member, int, int> turns, int max)
     {
-        // Skip the work if the lock is taken: the caller may hold another loop's lock, so it must not block. An
-        // identity change that holds the lock wakes all loops when it is done.
+        // Do not wait for this loop's lock, because the caller may hold another loop's lock. If an identity change
+        // holds the lock, the skipped work is not lost: the change wakes all loops when it is done.
         if (!pump.TryEnter())
         {
             return 0;

@@ -163,8 +163,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     public void Joins(Invitation invitation) => logger.Joins(invitation, invitation.From);
 
     /// <summary>
-    /// Logs that a new or moved member responded. A member whose response takes longer than the heartbeat interval may
-    /// never keep up.
+    /// Logs the response time of a member that is new or has a new address. A time above the heartbeat interval is
+    /// logged as slow, because such a member may never keep up with the leader.
     /// </summary>
     public void Reached(PeerHello found, uint milliseconds, TimeSpan heartbeat)
     {

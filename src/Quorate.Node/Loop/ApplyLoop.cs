@@ -144,7 +144,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         }
     }
 
-    /// <summary>Tries again to apply an entry that is waiting for a damaged value, if there is one.</summary>
+    /// <summary>Retries the entry, if any, that could not be applied because it must read a damaged value.</summary>
     public void Retry()
     {
         _isRetryDue = true;
@@ -315,7 +315,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         _compacting = _state.Machine.CanCompact();
         _uncompactedBytes = _compacting ? _uncompactedBytes : 0;
 
-        // Record the batch's timings first, because a completed waiter looks up the timings of its entry.
+        // Record the batch's timings before completing its proposals, because their waiters then look the timings up.
         var times = new ApplyTimes(range, batch.QueuedAt, began, _context.Metrics.Now);
         _context.Facts.Applied(records, times, _context.Options.SlowApply);
 

@@ -12,7 +12,8 @@ internal sealed class MemberReconciler
     // A moved member whose new address cannot be verified asks again after this many election timeouts.
     private const int MoveRetryTimeouts = 5;
 
-    // Announced members are probed at least this often, so that a long election timeout does not delay them.
+    // The most heartbeat intervals between probes of a member that is registered but has not been reached yet. Without
+    // this limit, a long election timeout would delay adding the member.
     private const int ContactBeats = 10;
     private readonly GroupContext _context;
     private readonly CoreView _core;
@@ -215,8 +216,8 @@ internal sealed class MemberReconciler
         var later = Now + (MoveRetryTimeouts * _context.Options.ElectionTicks);
         if (self.PeerUrls.Order(StringComparer.Ordinal).SequenceEqual(urls.Order(StringComparer.Ordinal)))
         {
-            // The recorded address is correct, so keep postponing the next automatic update. If an operator records a
-            // new address, the delay leaves time to stop this member, which would otherwise restore its old address.
+            // The cluster has this member's actual address, so keep postponing the next automatic update. An operator
+            // who records a new address then has time to stop this member before it changes the address back.
             _nextMove = later;
         }
         else if (MemberRules.DropsTls(self.PeerUrls, urls))

@@ -20,8 +20,9 @@ internal static class ClusterMismatch
         var both = $"\"{own.Name}\" and \"{other.Name}\"";
         if (MemberList.HaveSameList(own.ClusterId, other.ClusterId))
         {
-            // The cluster ids differ although the member lists match, so at least one side was restored from a backup.
-            // Do not simply advise another restore, which would lose any writes that side has accepted since.
+            // The cluster ids differ although the tokens and member lists match, so at least one member was restored
+            // from a backup. The message must not simply advise restoring again: that would lose any writes accepted
+            // since the first restore.
             return own.State == NodeState.FirstStart ? NotRestored(own, other)
                 : other.State == NodeState.FirstStart ? NotRestored(other, own)
                 : $"{both} were not restored from the same snapshot with the same flags. Check both with `quorate "

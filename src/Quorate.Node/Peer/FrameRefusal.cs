@@ -11,7 +11,7 @@ namespace Quorate.Node;
 /// <param name="Why">Whether the kind or the group is unknown.</param>
 public readonly record struct FrameRefusal(byte Kind, GroupId Group, FrameRefused Why)
 {
-    /// <summary>For example, <c>a frame of kind 99, UnknownKind</c>.</summary>
+    /// <summary>Describes the rejected frame, for example as <c>a frame of kind 99, UnknownKind</c>.</summary>
     public override string ToString() => Why == FrameRefused.UnknownGroup
         ? $"a frame for group {Group.Value}, {Why}"
         : $"a frame of kind {Kind}, {Why}";

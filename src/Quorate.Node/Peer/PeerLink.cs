@@ -78,7 +78,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         return isNews;
     }
 
-    /// <summary>Whether the peer is in a committed configuration, and so may be invited to join.</summary>
+    /// <summary>
+    /// Whether our handshake may invite the peer to join this cluster. True if it is in a committed configuration.
+    /// </summary>
     public bool IsInvited { get; set; }
 
     /// <summary>
@@ -111,8 +113,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     public bool IsForgettable => Info is null && Dialed is null && Accepted is null;
 
     /// <summary>
-    /// The addresses to dial: first those in the configuration, then hints and the initial member list. A hint or an
-    /// outdated bootstrap list never leads to a plaintext connection with a member that has a TLS URL.
+    /// The URLs to dial, in order: those in the configuration, the fallback URLs from <c>AddHints</c>, and those in the
+    /// initial member list. If the configuration has a TLS URL for the peer, plaintext URLs from the other two sources
+    /// are skipped.
     /// </summary>
     /// <param name="start">The initial member list from this process's settings.</param>
     public IReadOnlyList<string> AddressesToTry(IReadOnlyList<StartMember> start)
@@ -166,7 +169,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
             _second = (hello.BootNonce, now);
         }
 
-        // Data that was already in flight when the new process connected does not prove that the old one is running.
+        // Only data that arrived well after the new process connected proves that the old process is still running.
+        // Earlier data may already have been in flight.
         var isHeardSince = now - silentTicks > _second.Tick + (successionTicks / 4);
         return !isHeardSince ? Succession.Open
             : hello.TicksRun > others.Max(static session => session.Hello!.TicksRun + (ulong)session.UpTicks)
@@ -182,8 +186,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         NeedsSmallFrames = !hello.AcceptsLargeFrames;
         MetDirectory ??= hello.DirectoryId;
 
-        // If the peer has restarted, reset the redial backoff. We detect a dead peer by dialing it, so a long backoff
-        // could delay an election if the peer dies again.
+        // If the peer has restarted, reset the redial backoff. A refused dial is how we learn that a peer has exited.
+        // If this peer exits again while it is the leader, a long backoff would delay the election.
         if (hello.BootNonce != _metProcess)
         {
             _metProcess = hello.BootNonce;
@@ -222,10 +226,10 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <summary>The result of checking a connecting process for duplicates.</summary>
     internal enum Succession
     {
-        /// <summary>No other process is running. Any links to another one are dead.</summary>
+        /// <summary>No other process is running as this peer. Any connections to an earlier process are dead.</summary>
         Clear,
 
-        /// <summary>It is not yet known whether another process is running.</summary>
+        /// <summary>It is not yet known whether another process is running as this peer.</summary>
         Open,
 
         /// <summary>Two processes are running as this peer. The connecting one is older, so it is accepted.</summary>

@@ -54,7 +54,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     /// <summary>The URL that we dialed; empty for an incoming connection.</summary>
     public string Url { get; }
 
-    /// <summary>The id of the probe that opened this session; 0 for none.</summary>
+    /// <summary>If this session only probes the identity of a node, the id of that probe; otherwise 0.</summary>
     public ulong Inquiry { get; private init; }
 
     public bool IsDialed => Dialed != NodeId.None || IsInquiry;
@@ -187,7 +187,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
-    /// <summary>Closes the session at the hub's request.</summary>
+    /// <summary>Closes the session at the request of the <c>PeerHub</c>.</summary>
     public void End(string why) => End(refused: false, why);
 
     private void TickUp()
@@ -253,8 +253,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
                 OnAccept(body);
                 break;
 
-            // Refuse is valid even in the Up phase: the peer may send its own Accept first, and only then check and
-            // reject ours.
+            // A Refuse frame is valid even after the handshake has finished on our side. The peer may send its Accept
+            // frame first, and only then check and reject our Accept frame.
             case Phase.AwaitingHello when kind == PeerFrameKind.Refuse && IsDialed:
             case Phase.AwaitingVerdict or Phase.Up when kind == PeerFrameKind.Refuse:
                 OnRefuse(body);
@@ -373,8 +373,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
-    // Echoes at most one probe per tick. This way a member that has stopped ticking also stops echoing, so that its
-    // peers time out their links to it.
+    // Handles a round-trip probe or its echo. At most one probe is echoed per tick. If this member hangs and stops
+    // ticking, it therefore stops echoing too, and its peers' connections to it time out.
     private void OnProbe(RoundTripProbe probe)
     {
         if (!probe.IsEcho && !_hasEchoed)

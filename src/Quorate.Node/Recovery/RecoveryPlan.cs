@@ -64,8 +64,8 @@ public sealed class RecoveryPlan
 
         RequireFurthest(own, [own, .. others]);
 
-        // A sole voter needs no recovery, unless it is still catching up after losing its log. In that case its
-        // single-voter configuration may be an outdated one.
+        // The only voter of a cluster cannot lose quorum, so it needs no recovery. The exception is a member that lost
+        // its log and is still catching up: it may appear to be the only voter because its configuration is outdated.
         var config = own.Config.Config;
         Require(
             config.IsJoint || config.Voters is not [var only] || only != own.Identity.Member || own.LastHeld > own.Last,
@@ -150,8 +150,8 @@ public sealed class RecoveryPlan
             || _all.Any(other => other.Peers.Any(note => note.Member == member && note.Directory != directory));
     }
 
-    // Returns why a directory cannot count toward the majority, or null if it can. As in an election, no committed
-    // entry is lost if a majority of the members would vote for the log being recovered.
+    // Recovery loses no committed entry if a majority of the voters would vote for the log being recovered, as in an
+    // election. Returns why this directory cannot count as such a vote, or null if it can.
     private string? FindDistrust(DirectorySurvey survey)
     {
         var (path, name) = (survey.Path, survey.Identity.Name);
@@ -191,7 +191,8 @@ public sealed class RecoveryPlan
             && !_all.Any(other => other.Last > NodeStarter.FirstId && other.Peers.Contains(self));
     }
 
-    // Whether a member lacks the last known committed entry, and no known data loss explains that.
+    // Whether a member's directories all lack the entry KnownCommitted, and neither a lost log nor a torn write
+    // explains why.
     private bool LacksCommitted(NodeId member)
     {
         var copies = _all.Where(survey => survey.Identity.Member == member && !IsStranger(survey)).ToList();
@@ -199,8 +200,8 @@ public sealed class RecoveryPlan
             !survey.HoldsCommitted(KnownCommitted) && survey.LastHeld < KnownCommitted && !survey.HasTornTail);
     }
 
-    // A majority of the voters must have stored an entry that was committed under the current configuration. Returns
-    // true if too many directories lack the entry for that to hold, which means that some may be old copies.
+    // Whether so many voters lack the entry KnownCommitted that some directories may be old copies. If the entry was
+    // committed under the current configuration, a majority of the voters must have stored it.
     private bool TooManyLackCommitted()
     {
         var voters = Own.Config.Config.Voters.ToArray();

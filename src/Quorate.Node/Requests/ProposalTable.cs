@@ -4,8 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Tracks this process's pending proposals and determines their outcomes. The node loop adds, locates and rejects them,
-/// and the apply loop completes them. Both take one lock, once per batch.
+/// Tracks this process's pending proposals and determines their outcomes. The node loop adds proposals, and records
+/// their log positions or rejects them. The apply loop completes them. Both loops take the same lock, once per batch.
 /// </summary>
 /// <remarks>
 /// Invariants: each waiter is completed exactly once, by this table or by the caller of <see cref="TryTake"/>. The

@@ -12,9 +12,10 @@ internal sealed class SnapshotTaker(
     CheckpointStore store, StateInUse state, DiskSpace space, PurgeEraser eraser, ValueLinker linker,
     MemberOptions options, Inbox inbox, GroupLogger facts) : IDisposable
 {
-    // The initial delay, in election timeouts, before a failed segment rewrite is retried. It is longer than for a
-    // plain checkpoint, because a rewrite needs more free space. It doubles only a few times, because the repaired copy
-    // of a damaged value exists only in memory until its segment is rewritten.
+    // The initial backoff, in election timeouts, after a checkpoint fails to rewrite segment files. It is longer than
+    // the backoff for other checkpoints, because a rewrite needs more free space.
+    // The backoff doubles only a few times, so that repairs do not wait too long: a repaired value exists only in
+    // memory until its segment file is rewritten.
     private const int RewriteBackOffElections = 10;
 
     private readonly BackOff _backOff = new(options.ElectionTicks);
@@ -31,7 +32,10 @@ internal sealed class SnapshotTaker(
     /// <summary>Whether a new checkpoint may start.</summary>
     public bool MayBegin => !IsUnderWay && _backOff.IsOver;
 
-    /// <summary>Whether the next checkpoint may rewrite sparse segments.</summary>
+    /// <summary>
+    /// Whether the next checkpoint may rewrite segment files to reclaim space. False during the backoff after a failed
+    /// rewrite.
+    /// </summary>
     public bool MayRewrite => _rewriteBackOff.IsOver;
 
     /// <summary>Whether the last checkpoint failed.</summary>
@@ -87,7 +91,10 @@ internal sealed class SnapshotTaker(
         _pacer.Tick();
     }
 
-    /// <summary>Does one step. After the last it returns the checkpoint, for the apply loop to adopt.</summary>
+    /// <summary>
+    /// Writes the next part of the checkpoint. Returns null until the checkpoint is saved, and then returns it for the
+    /// apply loop to adopt.
+    /// </summary>
     public StateCheckpoint? Step()
     {
         var checkpoint = _checkpoint!;
@@ -136,8 +143,8 @@ internal sealed class SnapshotTaker(
             _rewriteBackOff.Succeeded();
         }
 
-        // Older checkpoints keep the replaced segments on disk. Delete those checkpoints if that frees much space, if
-        // space is low, or if purged values must be erased.
+        // The segment files that this checkpoint replaced stay on disk while older checkpoints refer to them. Delete
+        // the older checkpoints if that frees much space, if space is low, or if purged values must be erased.
         var freesMuch = checkpoint.ReplacedBytes >= store.StateOptions.SegmentBytes / 4
             || space.Pressure != DiskPressure.None || eraser.IsErasing;
         var before = freesMuch ? metadata.Last.Index : SecondNewest(metadata);

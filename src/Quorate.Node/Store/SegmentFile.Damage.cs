@@ -55,7 +55,8 @@ internal sealed partial class SegmentFile
             store.Report(faults, isFirst ? new StorageFact.SegmentDamaged(faults.Path, what, IsValue: true) : null);
         }
 
-        // Never wait for a repair in a Burst, because this thread may then be running the node loop.
+        // Never wait for a repair while this thread handles an I/O event inline (a Burst). The thread may then be
+        // running the node loop, which must not block.
         if (_waitsForRepair && !Burst.IsOpen && !BlockingReads.AreForbidden)
         {
             faults.Find(offset)?.WaitForRepair();
@@ -94,7 +95,8 @@ internal sealed partial class SegmentFile
     private SegmentFaults EnsureFaults() =>
         LazyInitializer.EnsureInitialized(ref _faults, () => new SegmentFaults(id, file.Path));
 
-    // Reads again block by block after an error, so that a bad block costs only the values that are in it.
+    // Repeats a failed read one disk block at a time, so that only the values in the bad block are lost. Returns the
+    // number of bytes read before that block.
     private int ReadUpToBadBlock(long offset, Span<byte> target)
     {
         var done = 0;

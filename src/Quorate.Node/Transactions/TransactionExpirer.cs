@@ -20,7 +20,7 @@ internal sealed class TransactionExpirer(MemberTime time) : IProposalWaiter
     private int _underWay;
     private long _nextMs;
 
-    /// <summary>Returns the encoded expiry commands that are due. Only the leader gets any.</summary>
+    /// <summary>Returns the encoded expiry commands to propose now; empty if this member is not the leader.</summary>
     /// <param name="store">This member's current store.</param>
     /// <param name="leads">Whether this member leads.</param>
     public byte[][] Next(StateInUse store, bool leads)

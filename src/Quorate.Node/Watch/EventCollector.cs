@@ -12,8 +12,8 @@ internal sealed class EventCollector(int bytesMax)
     // Converts bytes to units of work: examining one record costs about as much as copying this many bytes.
     private const int BytesPerUnit = 64;
 
-    // A lagging watcher stops scanning the history, and is marked as sparse, when fewer than one in this many records
-    // produce an event for it.
+    // A lagging watcher's scan of the whole history stops early if fewer than one in this many records produce an event
+    // for it. Watcher.IsSparse is then set.
     private const int RecordsPerEventMax = 32;
 
     // Limits the events in a batch whose values must be read from disk. A batch is delivered only after all its values
@@ -36,8 +36,9 @@ internal sealed class EventCollector(int bytesMax)
         var (revision, records, bytes, deliveries, cold) = (0L, 0, 0L, 0L, 0);
         while (changes.MoveNext() && changes.Revision <= last)
         {
-            // A delivery is one event for one watcher. Their limit is high, so that each watcher gets a large batch
-            // even if there are many watchers: an extra response costs far more than an extra event in a response.
+            // Stop between revisions once a limit is reached. The limit on deliveries (one event for one watcher) is
+            // high, so that batches stay large even with many watchers. A few large responses cost far less than many
+            // small ones.
             if (changes.Revision != revision
                 && (records >= WorkMax || bytes >= bytesMax || deliveries >= 64 * WorkMax || cold >= ColdEventsMax))
             {

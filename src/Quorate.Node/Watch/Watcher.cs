@@ -80,7 +80,9 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// <summary>Roughly how much memory <see cref="Found"/> takes.</summary>
     internal long FoundBytes { get; private set; }
 
-    /// <summary>The size at which collecting events stops, even in the middle of a revision.</summary>
+    /// <summary>
+    /// The limit on <c>FoundBytes</c>. Above it, no more events are collected, even in the middle of a revision.
+    /// </summary>
     internal long FoundBytesMax { get; init; } = long.MaxValue;
 
     /// <summary>
@@ -131,8 +133,9 @@ public interface IWatchOwner
     void Added(Watcher watcher, Revision at);
 
     /// <summary>
-    /// Offers the events of whole revisions, up to the given one. Returns false if the owner's buffer is full: none of
-    /// its watchers is offered anything then, until <see cref="WatchHub.Resume"/> is called.
+    /// Offers the owner a watcher's events for whole revisions, up to <paramref name="upTo"/>. Returns false if the
+    /// owner's buffer is full. Delivery to all of the owner's watchers then pauses until <see cref="WatchHub.Resume"/>
+    /// is called.
     /// </summary>
     bool TryTake(Watcher watcher, IReadOnlyList<WatchEvent> changes, Revision upTo);
 

@@ -175,7 +175,7 @@ public sealed class BoltWriter
         private List<Item> _open = [];
         private int _bytes = HeadBytes;
 
-        /// <summary>Returns the items of a node if one is complete.</summary>
+        /// <summary>Adds an item to this level. Returns the items of a node that is now complete, or null.</summary>
         public List<Item>? Add(Item item)
         {
             if (_open.Count >= ItemsMin && PagesFor(_bytes + item.Bytes) > PagesFor(_bytes))

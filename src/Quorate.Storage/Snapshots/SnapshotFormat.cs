@@ -9,10 +9,15 @@ internal static class SnapshotFormat
 {
     public const string Extension = ".snap";
 
-    /// <summary>The extension of a segment's hard link to the WAL file that holds its large values.</summary>
+    /// <summary>
+    /// The extension of a hard link to a WAL file. A segment file has such a link if its large values were left in that
+    /// WAL file instead of being copied.
+    /// </summary>
     public const string ValuesExtension = ".val";
 
-    /// <summary>The extension of the file that lists where a segment's values are in its linked WAL file.</summary>
+    /// <summary>
+    /// The extension of a segment's map file, which gives the offsets of the values that were left in a WAL file.
+    /// </summary>
     public const string MapExtension = ".map";
     public const int BlockContent = 64 * 1024;
     public const int BlockOverhead = 8;

@@ -27,7 +27,7 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         set => Volatile.Write(ref _firstClean, value);
     }
 
-    /// <summary>Whether a segment below <see cref="FirstClean"/> is still in use.</summary>
+    /// <summary>Whether the WAL still has a segment that must be erased because it may hold purged values.</summary>
     public bool IsErasing
     {
         get
@@ -56,7 +56,7 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         }
     }
 
-    /// <summary>Updates the groups' entry tables after a frame has become durable.</summary>
+    /// <summary>Records the entries of a WAL frame that has become durable in each Raft group's entry table.</summary>
     public void Apply(FramePlan plan)
     {
         lock (Gate)
@@ -102,18 +102,22 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     }
 
     /// <summary>
-    /// Removes and returns the oldest segment, or returns null if it must stay. The segment must have no readers and
-    /// the requested length (0 for any). It and the next <paramref name="spares"/> segments, which are kept for reuse,
-    /// must no longer be needed by any group. No spares are kept while a segment must be erased. None are kept while a
-    /// segment is damaged either, because the next startup reads every segment.
+    /// Removes and returns the oldest WAL segment. Returns null if a Raft group still needs it, it has readers, or the
+    /// parameters rule it out.
     /// </summary>
+    /// <param name="spares">
+    /// How many unneeded segments must remain for reuse. Treated as 0 while a segment must be erased. Also treated as 0
+    /// while a segment is damaged, because the next startup would read that segment.
+    /// </param>
+    /// <param name="length">The length that the segment must have; 0 for any.</param>
     public WalSegment? DetachOldest(int spares, int length)
     {
         lock (Gate)
         {
             spares = IsErasing || segments.Exists(static segment => segment.IsDamaged) ? 0 : spares;
 
-            // A segment that a checkpoint has hard-linked must not be overwritten, so it is useless as a spare.
+            // Keep no spares if a checkpoint may have a hard link to one of the WAL segments. Reusing that segment
+            // would overwrite the checkpoint's values.
             spares = segments.Exists(static segment => segment.MayBeLinked) ? 0 : spares;
             if (segments.Count <= spares || segments[spares].Id >= OldestNeeded())
             {

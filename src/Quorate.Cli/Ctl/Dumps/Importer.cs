@@ -53,8 +53,9 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
             var fitsWithReads = bytes + plan.Reads.Sum(keys => DumpWrite.SizeOf(keys, limits)) <= limits.CommitBytes;
             if (!fitsWithReads)
             {
-                // Each batch gets its own transaction, so end the reading transaction first. If that one has priority
-                // over other writers, it has reserved its keys and would block the batches.
+                // The import is too large for one commit, so each batch of writes gets its own transaction. First end
+                // the transaction that read the store. If it has priority over other writers, its key reservations
+                // would block the batches.
                 await transaction.DisposeAsync();
             }
 

@@ -8,12 +8,12 @@ using Quorate.Server.Api.Http;
 namespace Quorate.Cli.Dev.Dashboard;
 
 /// <summary>
-/// Forwards the dashboard's API requests to a working node. It keeps to one node until that is killed, paused or
+/// Forwards the dashboard's API requests to a working node. It uses the same node until that node is killed, paused or
 /// isolated, and then ends the open requests so that the page reconnects.
 /// </summary>
 /// <remarks>
-/// With TLS it presents a node's certificate. That grants no permissions, because a node authenticates a request with
-/// the dashboard's header by its token only.
+/// With TLS, the proxy uses a node's certificate as its client certificate. This gives the browser no permissions: the
+/// proxy marks each request as coming from the dashboard, and nodes authenticate such requests only by token.
 /// </remarks>
 internal sealed class NodeProxy : IDisposable
 {

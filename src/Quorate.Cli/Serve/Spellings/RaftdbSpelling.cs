@@ -38,8 +38,8 @@ internal sealed class RaftdbSpelling : Spelling
         draft.IsNamedByAddress = true;
         draft.GuessesHost = true;
 
-        // Accept /join, /setup and /shutdown from any host only if one of the flags above was given. A DIR argument
-        // also selects this flag style, but must not open those endpoints when it is used with etcd's flags.
+        // Allow remote calls to /join, /setup and /shutdown only if a raftdb-style flag was given. A command line with
+        // only etcd's flags and a DIR argument also gets here, and must not expose those endpoints.
         draft.AllowsRemoteSetup = given.FirstOf(Flags) is not null;
         RefuseStartList(given, draft);
     }

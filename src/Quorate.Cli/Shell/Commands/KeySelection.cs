@@ -13,7 +13,7 @@ internal sealed class KeySelection(KeyArguments keys, bool isOptional = false)
         "-range",
         "all keys with the prefix KEY, or from KEY up to but not including MAXKEY (\"\" for no upper bound)");
 
-    /// <summary>Adds the arguments to a command, before its other ones.</summary>
+    /// <summary>Adds the range options to a command, and makes KEY and MAXKEY its first arguments.</summary>
     public Command AddTo(Command command)
     {
         command.Options.Add(_range);

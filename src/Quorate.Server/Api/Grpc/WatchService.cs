@@ -16,7 +16,8 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
 
     private const StreamNeeds Needs = StreamNeeds.Changes | StreamNeeds.Leader;
 
-    // Delays the error for an unreadable value, because some clients reconnect at once and fail on it again.
+    // How long to wait before failing a watch whose next value cannot be read. Some clients reconnect at once, and
+    // would hit the same value again in a tight loop.
     private static readonly TimeSpan UnreadableDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly CryptoRandom _random = new();
@@ -68,7 +69,7 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
             await over.CancelAsync();
             await Task.WhenAll(reading, cancelling).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-            // This must come last: a request that was still being read may have added a watcher.
+            // End the stream only after the request reader has stopped, because the reader may still add a watcher.
             stream.End();
         }
     });

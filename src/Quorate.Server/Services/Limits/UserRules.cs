@@ -4,12 +4,12 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>A user's policy, with the state that enforces it on this member.</summary>
+/// <summary>A user's limits, and the two throttles that enforce the user's request rate on this member.</summary>
 /// <param name="Policy">The limits.</param>
-/// <param name="Rejecting">The throttle for requests that are rejected when they exceed the rate limit.</param>
+/// <param name="Rejecting">Counts ordinary requests, such as puts. Above the rate limit, they are rejected.</param>
 /// <param name="Delaying">
-/// The throttle for requests that are only delayed when they exceed the rate limit. It is separate, so that a flood of
-/// other requests cannot hold them up.
+/// Counts requests that free resources, such as deletes, or that clients would not retry. Above the rate limit, they
+/// are delayed but still served. They are counted separately so that a flood of ordinary requests cannot delay them.
 /// </param>
 internal sealed record UserLimit(UserPolicy Policy, Throttle Rejecting, Throttle Delaying)
 {

@@ -7,12 +7,14 @@ namespace Quorate.Server.Transport.Http2;
 /// </summary>
 internal enum Availability
 {
-    /// <summary>Connections get the preface at once.</summary>
+    /// <summary>New connections get the HTTP/2 server preface at once, so load balancers use this member.</summary>
     Serving,
 
-    /// <summary>Established connections are drained, and new ones wait for the preface.</summary>
+    /// <summary>
+    /// Established connections are drained. New ones stay open, but their HTTP/2 server preface is withheld.
+    /// </summary>
     CatchingUp,
 
-    /// <summary>Established connections are drained, and new ones are closed without a preface.</summary>
+    /// <summary>Established connections are drained. New ones are closed without an HTTP/2 server preface.</summary>
     Excluded,
 }

@@ -14,7 +14,7 @@ internal sealed class Http2Exchange(Http2Client client, Http2Stream stream, Http
     /// <inheritdoc/>
     public CancellationToken RequestAborted { get; set; } = stream.Aborted;
 
-    /// <summary>Runs the handler, unless its caller has gone meanwhile.</summary>
+    /// <summary>Runs the request handler, unless the stream is already closed.</summary>
     public void Start() => _ = RunAsync();
 
     /// <inheritdoc/>

@@ -55,7 +55,7 @@ internal sealed class RequestHead
         return head is { _method.Length: > 0, _scheme: not null, _target: ['/', ..] or "*" } ? head : null;
     }
 
-    /// <summary>The first value with a name, or null.</summary>
+    /// <summary>Returns the value of the first header with this name, or null.</summary>
     public string? Find(string name)
     {
         foreach (var field in Fields)

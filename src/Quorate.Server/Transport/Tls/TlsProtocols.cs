@@ -11,7 +11,7 @@ internal static class TlsProtocols
     private static readonly TlsCipherSuite[] Tls13Suites =
         [TLS_AES_128_GCM_SHA256, TLS_AES_256_GCM_SHA384, TLS_CHACHA20_POLY1305_SHA256];
 
-    // The suites that Go implements, so that any list from an etcd configuration is accepted.
+    // The TLS 1.2 cipher suites that Go implements. etcd is written in Go, so its suite lists are valid here too.
     private static readonly TlsCipherSuite[] Tls12Suites =
     [
         TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
