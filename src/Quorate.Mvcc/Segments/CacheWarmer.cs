@@ -13,7 +13,7 @@ internal static class CacheWarmer
     private const int RowsMax = 64;
 
     /// <summary>
-    /// Copies the values stored near offset <paramref name="row"/> of a segment file to the value cache, if they are in
+    /// Caches the values that a segment file stores next to the value numbered <paramref name="row"/>, if they are in
     /// the OS page cache. Never waits for the disk.
     /// </summary>
     /// <remarks>
