@@ -27,7 +27,8 @@ internal sealed class Dialer
 
         if (options.CertFile is not null)
         {
-            // Windows cannot use an ephemeral key in a handshake, so the pair goes through PKCS#12.
+            // A key loaded from PEM is ephemeral (in memory only), and Windows cannot use such a key for TLS. Work
+            // around that by exporting the certificate and key as PKCS#12 and loading them again.
             using var pair = X509Certificate2.CreateFromPemFile(options.CertFile, options.KeyFile);
             _certificate = SslStreamCertificateContext.Create(
                 X509CertificateLoader.LoadPkcs12(pair.Export(X509ContentType.Pkcs12), null), null, offline: true);

@@ -29,7 +29,9 @@ public sealed class S3Server(string folder, int firstPort) : IDisposable
         "AWS_EC2_METADATA_DISABLED=true", "no_proxy=127.0.0.1",
     ];
 
-    /// <summary>Returns the build with environment variables that point it at this S3 server.</summary>
+    /// <summary>
+    /// Wraps a build's command line so that it runs with the environment variables for this S3 server.
+    /// </summary>
     public Build Apply(Build build) => new(["env", .. Variables, .. build.Command]);
 
     public async Task StartAsync()

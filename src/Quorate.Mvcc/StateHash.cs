@@ -4,8 +4,9 @@ using System.Numerics;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The rolling hash over everything that apply has changed. Each step is a bijection of the hash so far, so two states
-/// that once differed stay different while the same entries follow. It detects corruption, but is not cryptographic.
+/// A rolling hash of all changes applied to the state machine. It detects corruption, but is not cryptographic. Adding
+/// the same data to two different hashes never makes them equal. So once two members' hashes differ, they keep
+/// differing while both apply the same changes.
 /// </summary>
 internal struct StateHash(ulong value)
 {

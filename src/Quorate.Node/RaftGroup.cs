@@ -168,7 +168,7 @@ internal sealed class RaftGroup : IDisposable
     /// <inheritdoc cref="Scrubber.CompletedAt"/>
     public long ScrubCompletedAt => _scrubber.CompletedAt;
 
-    /// <summary>Receives this group's messages from the peer hub.</summary>
+    /// <summary>Receives this group's messages from the connections to other members.</summary>
     public PeerReceiver Receiver { get; }
 
     /// <summary>The Raft core, for the simulator's checkers. Only the node loop may change it.</summary>

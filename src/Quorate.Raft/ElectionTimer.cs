@@ -53,7 +53,9 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     /// <summary>Makes the timer fire at the next tick.</summary>
     public void FireSoon() => _ticksLeft = 1;
 
-    /// <summary>Counts one tick. Returns true if the timeout has passed, until the timer is restarted.</summary>
+    /// <summary>
+    /// Counts one tick. Once the timeout has passed, every call returns true until the timer is restarted.
+    /// </summary>
     public bool Tick()
     {
         _ticksLeft = Math.Max(0, _ticksLeft - 1);

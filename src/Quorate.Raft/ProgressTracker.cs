@@ -1,6 +1,6 @@
 namespace Quorate.Raft;
 
-/// <summary>The per-peer value over which a quorum is computed.</summary>
+/// <summary>Selects which field of each peer's progress, such as its match index, a quorum calculation uses.</summary>
 internal enum Measure : byte
 {
     Match,
@@ -9,7 +9,8 @@ internal enum Measure : byte
 }
 
 /// <summary>
-/// The leader's view of all other members, sorted by id. It computes the values that a quorum has reached.
+/// The leader's record of every other member's progress, sorted by id. It computes how far a quorum has got, such as
+/// the highest log index that a quorum has stored.
 /// </summary>
 /// <remarks>A removed member is tracked for a while, outside any quorum, so that it learns of its removal.</remarks>
 internal sealed class ProgressTracker
@@ -108,7 +109,10 @@ internal sealed class ProgressTracker
         return null;
     }
 
-    /// <summary>The highest value that a quorum has reached; <paramref name="own"/> is this member's.</summary>
+    /// <summary>
+    /// The highest value of a measure, such as the match index, that a quorum has reached. <paramref name="own"/> is
+    /// the leader's own value.
+    /// </summary>
     public ulong Agreed(Measure measure, ulong own)
     {
         var incoming = _values.AsSpan(0, _config.Voters.Length);

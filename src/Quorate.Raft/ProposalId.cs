@@ -9,7 +9,7 @@ namespace Quorate.Raft;
 /// <param name="Sequence">Grows by one for each proposal of that process, from 1.</param>
 public readonly record struct ProposalId(NodeId Member, ulong BootNonce, ulong Sequence)
 {
-    /// <summary>The id of entries that have no waiter.</summary>
+    /// <summary>The id of log entries whose result no request is waiting for.</summary>
     public static readonly ProposalId None;
 
     /// <summary>For example, <c>n1#7</c>; the nonce is left out.</summary>

@@ -6,7 +6,8 @@ namespace Quorate.Raft;
 /// </summary>
 public sealed partial class RaftCore
 {
-    // How long a leader keeps sending to a removed member, so that it learns of its removal.
+    // For how many election timeouts a leader keeps sending to a removed member, so that the member learns of its
+    // removal.
     private const int FarewellTimeouts = 10;
 
     /// <summary>
@@ -47,8 +48,8 @@ public sealed partial class RaftCore
     {
         RecomputeCommit(leader);
 
-        // This guards against the known bug of single-server changes: until an entry of our term is committed, another
-        // leader's change could still be committed without our knowledge.
+        // Reject membership changes until an entry of our term is committed. Until then, another leader's change could
+        // still be committed without our knowledge. This is the known bug in Raft's single-server changes.
         if (_commit < leader.Noop)
         {
             return ConfigRefusal.NotReady;

@@ -1,8 +1,9 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// The leader's pending reads (thesis 6.4). Waiting reads form the next round, which is confirmed when a quorum has
-/// echoed its number. A read never joins a round in progress; see docs/raft/read-index.md.
+/// The leader's pending ReadIndex requests (thesis 6.4), which are confirmed in numbered rounds. A round is confirmed
+/// when a quorum has echoed its number. A read that arrives during a round must wait for the next one; see
+/// docs/raft/read-index.md.
 /// </summary>
 internal sealed class ReadQueue(int readsMax)
 {
@@ -19,7 +20,7 @@ internal sealed class ReadQueue(int readsMax)
 
     public bool CanStart => !IsRoundOut && _waiting.Count > 0;
 
-    /// <summary>The reads of the round in progress.</summary>
+    /// <summary>The reads for which the leader is currently confirming its leadership with a quorum.</summary>
     public IReadOnlyList<WaitingRead> Out => _out;
 
     public bool TryAdd(WaitingRead read)

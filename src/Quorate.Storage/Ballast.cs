@@ -26,7 +26,10 @@ internal sealed class Ballast(IFileSystem files, string directory)
         }
     }
 
-    /// <summary>Recreates the file with this size, or deletes it for 0. After a failure the file may be gone.</summary>
+    /// <summary>
+    /// Recreates the file with the given size, or deletes it if the size is 0. Returns false on failure, in which case
+    /// the old file may already be deleted.
+    /// </summary>
     public bool Resize(long bytes)
     {
         try

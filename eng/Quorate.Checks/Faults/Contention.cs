@@ -4,8 +4,9 @@ using Quorate.Client;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Checks that the .NET client's transactions stay exact and make progress under contention: on one counter, on a range
-/// that 16 others write, and with the largest possible commit while a follower runs a tenth of the time.
+/// Checks that the .NET client's transactions lose no updates and make progress under contention. In the first
+/// scenario, many clients increment one counter. In the second, a transaction scans a range that 16 writers keep
+/// changing. In the third, the largest possible commit must reach a follower that is paused 90% of the time.
 /// </summary>
 internal sealed class Contention(CheckContext context) : ICheck
 {

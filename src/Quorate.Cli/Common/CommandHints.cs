@@ -50,7 +50,7 @@ internal static class CommandHints
         ("quorate leader", "resign stepdown abdicate", "step-down"),
     ];
 
-    // Advice for words that have no equivalent command.
+    // Advice for commands that users may know from other tools, but that Quorate has no equivalent for.
     private static readonly (string Words, string Advice)[] Elsewhere =
     [
         ("stop kill shutdown down quit exit", "stop a node with Ctrl-C or SIGTERM, or the whole cluster with "

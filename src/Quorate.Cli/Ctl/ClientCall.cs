@@ -36,13 +36,16 @@ internal sealed class ClientCall : IAsyncDisposable
     public bool WantsTable =>
         Form is OutputFormat.Table or OutputFormat.Wide || (Form == OutputFormat.Usual && Context.OutputIsTerminal);
 
-    // Whether errors may suggest --endpoints. That would mislead if the endpoints were discovered or given elsewhere.
+    // Whether error messages may suggest --endpoints. False if that flag does not control this call's endpoints.
     private bool SuggestsEndpoints { get; init; } = true;
 
     // Whether this is the destination of make-mirror, whose errors must name the --dest- flags.
     private bool IsOtherCluster { get; init; }
 
-    /// <summary>Creates a call with the same settings to one configured endpoint or member's client URL.</summary>
+    /// <summary>
+    /// Creates a call with the same settings that contacts only one endpoint: either a configured endpoint, or a
+    /// member's client URL.
+    /// </summary>
     /// <exception cref="CommandException">The endpoint is invalid.</exception>
     public ClientCall At(string endpoint) => At(Options.ForReported(Parse(Options, endpoint)));
 
@@ -72,8 +75,8 @@ internal sealed class ClientCall : IAsyncDisposable
         AskAsync(ask, isAboutThisNode: false, cancellationToken);
 
     /// <summary>
-    /// Makes a call with retries. Set <c>isAboutThisNode</c> if the request concerns the contacted node's own role.
-    /// Retries then end with <c>--wait</c>, and get no extra time for an election to finish.
+    /// Makes a call with retries. Retries may normally outlast <c>--wait</c>, to let an election finish. Set
+    /// <c>isAboutThisNode</c> to turn that off for a request that concerns the contacted node's own role.
     /// </summary>
     public Task<T> AskAsync<T>(
         Func<IQuorateClient, Task<T>> ask, bool isAboutThisNode, CancellationToken cancellationToken) =>
@@ -127,8 +130,8 @@ internal sealed class ClientCall : IAsyncDisposable
         TablePrinter.Print(Context, columns, rows, isWide: Form == OutputFormat.Wide, withTitles);
 
     /// <summary>
-    /// Fetches the cluster and member ids for an HTTP API response. The request itself has succeeded, so a failure here
-    /// only omits the ids, with a warning unless the output is JSON.
+    /// Fetches a node's status, to print its cluster and member ids along with an HTTP API response. The user's request
+    /// has already succeeded, so a failure here only returns null, and prints a warning unless the output is JSON.
     /// </summary>
     public async Task<NodeStatus?> IdentifyAsync(string endpoint, CancellationToken cancellationToken)
     {
@@ -218,8 +221,8 @@ internal sealed class ClientCall : IAsyncDisposable
         }
         catch (QuorateException diagnosis)
         {
-            // For a write with an unknown outcome, report the probe's error only if it shows that the port is not a
-            // client port. Only then is it certain that the write was not applied.
+            // The diagnostic request failed too. If the original call was a write with an unknown outcome, keep its
+            // error, unless the port turns out not to be a client port. Only then was the write certainly not applied.
             return isUnreachable || (isBrokenWrite && diagnosis.Reason == QuorateErrorReason.Unsupported)
                 ? diagnosis
                 : fault;

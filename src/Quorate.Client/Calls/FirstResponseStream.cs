@@ -45,7 +45,7 @@ internal sealed class FirstResponseStream(
             return ReadFirstAsync(buffer, cancellationToken);
         }
 
-        // Count the traffic when a read starts, which implies that the previous read has received data.
+        // A new read implies that the previous one received data, so record activity on the connection now.
         traffic.OnRead();
         return inner.ReadAsync(buffer, cancellationToken);
     }
@@ -85,8 +85,8 @@ internal sealed class FirstResponseStream(
         var count = await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
         if (count > 0)
         {
-            // Throw the same error for every HTTP/1 response. The HTTP/2 handler's first read is too short to contain
-            // the server's error message.
+            // An HTTP/1 response to an HTTP/2 request gets a generic error. The server's own error message is not
+            // available, because the HTTP/2 handler's first read is too short to contain it.
             if (isHttp2 && buffer.Span[..count].StartsWith("HTTP/"u8))
             {
                 throw new IOException("the server responded with HTTP/1, but gRPC needs HTTP/2");

@@ -7,12 +7,12 @@ namespace Quorate.Client.Calls;
 
 /// <summary>
 /// Allocates the ids with which the server deduplicates retried writes, and tracks whether the cluster supports them.
-/// Each concurrent write uses one slot; see docs/format/write-ids.md.
+/// An id consists of a slot and a sequence number, and a slot serves one write at a time; see docs/format/write-ids.md.
 /// </summary>
 internal sealed class WriteIds
 {
-    // A client uses at most an eighth of the server's slot table, so that a burst from one client does not evict the
-    // slots of writes that are still in progress.
+    // The most writes with an id that a client has in progress. Each takes a slot in the server's deduplication table.
+    // The limit is an eighth of that table, so that one busy client does not evict the slots of unfinished writes.
     private const int SlotsMax = 4096;
 
     // How long the client caches the write id floor: a log index that the server reports and that is sent with each
@@ -74,7 +74,8 @@ internal sealed class WriteIds
     }
 
     /// <summary>
-    /// The write id support that a member reported, and when it did; see <see cref="DescribeResponse.WriteIdFloor"/>.
+    /// A member's response on whether the cluster supports write ids, received at the <c>Stopwatch</c> timestamp
+    /// <c>At</c>. <c>Floor</c> is the log index to send with each id; see <see cref="DescribeResponse.WriteIdFloor"/>.
     /// </summary>
     internal sealed record Support(ulong ClusterId, long Floor, long At);
 

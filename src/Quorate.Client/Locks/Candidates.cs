@@ -3,8 +3,8 @@ using Quorate.Client.Calls;
 namespace Quorate.Client;
 
 /// <summary>
-/// Acquires a client's locks, leaderships, semaphores and reader-writer locks. A caller puts a key with a lease under
-/// the name, and holds the lock once no key that blocks it is left.
+/// Acquires a client's locks, leaderships, semaphores and reader-writer locks. A caller joins a lock's queue by putting
+/// a leased key under the lock's name. It holds the lock once all the keys that block it are gone.
 /// </summary>
 /// <remarks>
 /// The server's Lock service is not used, because a waiter would lose its place in the queue whenever its connection
@@ -18,7 +18,10 @@ internal sealed class Candidates(IKvClient kv, IWatchClient watch, ILeaseClient 
     private readonly HoldTable _holds = new();
     private readonly CancellationTokenSource _closing = new();
 
-    /// <summary>Returns the instance that the client uses, or a new one for a custom client implementation.</summary>
+    /// <summary>
+    /// Returns the <c>Candidates</c> that a client uses for its locks. Creates a new one if the client has a custom
+    /// lock implementation.
+    /// </summary>
     public static Candidates Of(IQuorateClient client) =>
         (client.Lock as LockClient)?.Candidates ?? new Candidates(client.Kv, client.Watch, client.Lease);
 
@@ -58,8 +61,8 @@ internal sealed class Candidates(IKvClient kv, IWatchClient watch, ILeaseClient 
                     && error.Reason is QuorateErrorReason.NotHeld or QuorateErrorReason.LeaseNotFound
                     && options.Lease is not { Lost.IsCancellationRequested: true })
                 {
-                    // The key or its lease was gone before the join completed, for example after a slow response.
-                    // Retry.
+                    // The caller's key or lease disappeared while it was joining the lock's queue, for example after a
+                    // slow response. Join again.
                 }
             }
         }

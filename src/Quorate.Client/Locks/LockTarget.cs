@@ -3,7 +3,9 @@ using System.Globalization;
 
 namespace Quorate.Client;
 
-/// <summary>A lock's name and the caller's mode, which together define how the queue is read.</summary>
+/// <summary>
+/// A lock's name and the mode in which a caller wants it. Together they determine which keys the caller must wait for.
+/// </summary>
 /// <param name="Name">The lock or election. As in etcd's clients, each caller has the key <c>name/lease</c>.</param>
 /// <param name="Mode">How the caller wants to hold it.</param>
 internal sealed record LockTarget(Bytes Name, LockMode Mode)
@@ -32,7 +34,7 @@ internal sealed record LockTarget(Bytes Name, LockMode Mode)
         ? Oldest with { Limit = 2, Order = SortOrder.Descending, MaxCreateRevision = fence, KeysOnly = true }
         : new GetOptions { KeysOnly = !Mode.ReadsValues };
 
-    /// <summary>Whether a caller that joined now would have to wait.</summary>
+    /// <summary>Whether a new caller would have to wait for the lock, given the keys now in its queue.</summary>
     public bool IsTaken(GetAnswer listed) =>
         FindBlockers(listed, new(Bytes.Empty, Mode.Value, long.MaxValue, long.MaxValue, 1, LeaseId.None)).Count > 0;
 

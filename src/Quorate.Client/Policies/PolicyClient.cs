@@ -5,7 +5,8 @@ using Quorate.Protocol.V1;
 namespace Quorate.Client;
 
 /// <summary>
-/// Calls the Policies service. An unconfirmed change is never retried, because the retry could undo a later change.
+/// Calls the Policies service. A policy change whose outcome is unknown is never retried, because the retry could
+/// overwrite a later change.
 /// </summary>
 internal sealed class PolicyClient(Caller caller) : IPolicyClient
 {

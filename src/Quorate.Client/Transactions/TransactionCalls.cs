@@ -46,7 +46,9 @@ internal sealed class TransactionCalls(Caller caller)
         }
     }
 
-    /// <summary>Returns the limits, and requests them if they are not known yet.</summary>
+    /// <summary>
+    /// Returns the cluster's transaction limits, requesting them from a member if they are not cached.
+    /// </summary>
     public async ValueTask<TransactionLimits> GetLimitsAsync(CancellationToken cancellationToken) =>
         Limits ?? (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Limits;
 
@@ -78,7 +80,10 @@ internal sealed class TransactionCalls(Caller caller)
             .ConfigureAwait(false)).Value;
     }
 
-    /// <summary>Returns the change that conflicts with these reads, or null.</summary>
+    /// <summary>
+    /// Asks a member whether the key ranges that a transaction has read have changed since. Returns the conflict, or
+    /// null if there is none.
+    /// </summary>
     public async Task<TransactionConflict?> CheckAsync(
         CheckRequest request, IEnumerable<Interval> reads, CancellationToken cancellationToken)
     {

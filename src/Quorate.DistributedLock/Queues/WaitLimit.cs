@@ -17,7 +17,7 @@ internal readonly struct WaitLimit
                 nameof(timeout), timeout, "The timeout must be infinite, or from 0 to Int32.MaxValue milliseconds."),
         };
 
-    /// <summary>Whether the caller waits for other holders.</summary>
+    /// <summary>Whether the caller waits for a lock that is taken, instead of giving up at once.</summary>
     public bool Waits => _milliseconds != 0;
 
     /// <summary>

@@ -20,7 +20,10 @@ internal sealed record AuthUser(
     /// <summary>The names of the user's roles, sorted.</summary>
     public ImmutableSortedSet<string> Roles { get; init; } = NoRoles;
 
-    /// <summary>The user's permissions under these roles. Thread-safe: a race only computes them twice.</summary>
+    /// <summary>
+    /// Returns the user's permissions, given the definitions of all roles, and caches them. Thread-safe: at worst, two
+    /// threads compute the same result.
+    /// </summary>
     public UserPermissions Resolve(NamedList<AuthRole> roles)
     {
         var resolved = _resolved;

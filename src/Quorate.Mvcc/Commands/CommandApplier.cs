@@ -104,8 +104,8 @@ internal sealed class CommandApplier(WriteBatch batch)
             return ApplyCommand(entry);
         }
 
-        // The fingerprint must be the same for all retries of a request. It therefore omits a commit's first field,
-        // FirstTriedAfter, which is the only one that a retry may change.
+        // The fingerprint is a hash of the command, and must be the same for all retries of a request. A retry may
+        // change only a commit's first field, FirstTriedAfter, so leave that field out of the hash.
         var body = entry.Payload.Span[headBytes..];
         var triedAfter = 0L;
         if (kind == CommandFormat.Commit && BinaryPrimitives.TryReadInt64LittleEndian(body, out triedAfter))
@@ -121,8 +121,8 @@ internal sealed class CommandApplier(WriteBatch batch)
         batch.HashEffect(head.Session);
         batch.HashEffect(head.Request);
 
-        // Also look up the id without its user scope: the first attempt may have been applied before the feature level
-        // rose, or before auth was enabled.
+        // The request id was hashed with the user's name. Look up the plain id too: the first attempt may have been
+        // stored under it, before auth was enabled or before the feature level allowed per-user ids.
         if (request.Id != id && batch.Tables.Sessions.Replay(request with { Id = id }) is { IsReplayed: true } earlier)
         {
             return earlier;
@@ -243,7 +243,8 @@ internal sealed class CommandApplier(WriteBatch batch)
 
     private ApplyResult ApplyTxn(ReadOnlyMemory<byte> body, bool hasPuts, bool wantsResult)
     {
-        // As in etcd, the alarm rejects a transaction with a put in any branch, even one that would not be taken.
+        // As in etcd, the NOSPACE alarm rejects a transaction with a put in any branch, even one that would not be
+        // taken.
         if (batch.Tables.Alarms.StopsPuts && hasPuts)
         {
             return new ApplyResult { Error = ApplyError.NoSpace };
@@ -271,9 +272,9 @@ internal sealed class CommandApplier(WriteBatch batch)
         return ApplyError.None;
     }
 
-    // Applies a command that was added after feature level 1. It is proposed only once the cluster's level allows it.
-    // So if this build does not know the command, or expects a higher level for it, this build must be older than the
-    // proposer's, and the method throws.
+    // Applies a command that was added after feature level 1. Throws if this build does not know the command, or
+    // expects a higher cluster feature level for it. Members propose only commands that the cluster's level allows, so
+    // in both cases this build must be older than the proposer's.
     private ApplyResult ApplyToTable(byte kind, ReadOnlyMemory<byte> bytes, ulong index, ReadOnlySpan<byte> principal)
     {
         var body = bytes.Span;

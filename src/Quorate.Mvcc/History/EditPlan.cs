@@ -6,9 +6,10 @@ namespace Quorate.Mvcc;
 /// any of them has changed.
 /// </summary>
 /// <remarks>
-/// An edit may carry the token of an earlier dry run (a preview). This class checks that the preview is still valid.
-/// Using the preview's revision as the commit's base would check that too, but would fail after a compaction. A digest
-/// in the token detects changes that leave no newer version: a delete that was compacted, and the end of a lease.
+/// An edit may carry the token of an earlier dry run (a preview), and this class then checks that the preview is still
+/// valid. It does not leave that to the commit's conflict check, which would fail once the preview's revision is
+/// compacted. The token includes a digest, to detect changes that leave no newer version of a key: a delete that was
+/// compacted, and the end of a lease.
 /// </remarks>
 internal sealed class EditPlan
 {

@@ -10,7 +10,7 @@ internal abstract record KeyEdit
     {
     }
 
-    /// <summary>The commit's label in conflict reports.</summary>
+    /// <summary>The label that identifies this edit's transaction in conflict reports.</summary>
     public virtual string Label => "revert";
 
     /// <summary>The keys that the edit names. The caller must be allowed to read them.</summary>

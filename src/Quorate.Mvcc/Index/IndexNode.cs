@@ -73,7 +73,7 @@ internal unsafe struct IndexNode
         }
     }
 
-    /// <summary>The bytes of a separator block.</summary>
+    /// <summary>Returns the key that separates two child nodes, given the address of the block that holds it.</summary>
     public static ReadOnlySpan<byte> SeparatorKey(ulong separator)
     {
         var head = (BlockHead*)separator;

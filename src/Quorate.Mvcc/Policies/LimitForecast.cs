@@ -1,7 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Predicts, before a command is proposed, whether it will exceed a prefix's limit. The binding check runs at apply.
+/// Predicts, before a command is proposed, whether it will exceed a limit in a key prefix's policy. The limit is
+/// enforced later, when the command is applied.
 /// </summary>
 internal static unsafe class LimitForecast
 {

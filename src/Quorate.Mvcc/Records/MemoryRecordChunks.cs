@@ -17,8 +17,8 @@ internal sealed unsafe class MemoryRecordChunks(int chunkBytes, bool poison) : I
     private readonly Stack<int> _freeNumbers = new();
     private readonly List<nint> _poisoned = [];
 
-    // The address of each chunk, by chunk number. When the array is full, a larger copy is published before any record
-    // position in the new chunk, so a reader always finds the chunk of a position that it has seen.
+    // The address of each chunk, by chunk number. A full array is replaced by a larger copy. The copy is published
+    // before any record in the new chunk, so a reader that knows a record's position can always find its chunk.
     private nint[] _addresses = new nint[64];
     private RecordChunk?[] _chunks = new RecordChunk?[64];
     private int _lastNumber;

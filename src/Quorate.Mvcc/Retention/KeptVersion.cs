@@ -1,6 +1,8 @@
 namespace Quorate.Mvcc;
 
-/// <summary>A put or delete that is still in its key's history. It is valid while its view is open.</summary>
+/// <summary>
+/// A put or delete that is still in its key's history. Use it only while the read view that it came from is open.
+/// </summary>
 internal readonly unsafe struct KeptVersion(KeptKeys keys, Record* record, long floor)
 {
     public Record* Record => record;
@@ -19,7 +21,7 @@ internal readonly unsafe struct KeptVersion(KeptKeys keys, Record* record, long 
 
     public Stamp Stamp => keys.Root!.StampOf(record);
 
-    /// <summary>The key's previous change, including a delete; null if there is none or it is not kept.</summary>
+    /// <summary>The previous put or delete of this key; null if the stored history has none.</summary>
     public KeptVersion? Older =>
         keys.Reader.Previous(record, floor) is var older && older is not null && Mvcc.Record.IsKept(older, floor)
             ? new KeptVersion(keys, older, floor)
@@ -44,7 +46,8 @@ internal readonly unsafe struct KeptVersion(KeptKeys keys, Record* record, long 
     }
 
     /// <summary>
-    /// Returns the version. If a value reader is given, it also reads the value, which may wait for the disk.
+    /// Returns this version as a key-value pair. The value is included only if a value reader is given, and reading it
+    /// may wait for the disk.
     /// </summary>
     public StoredKeyValue Show(ValueReader? values) =>
         values is null ? Mvcc.Record.Show(record, []) : values.Show(record);

@@ -11,7 +11,8 @@ namespace Quorate.Mvcc;
 /// </summary>
 /// <remarks>
 /// A row's value never changes, so nothing is ever invalidated. A reader copies an entry, checks that the ring has not
-/// wrapped over it meanwhile, and verifies the checksum. That also catches a writer that was suspended for a whole lap.
+/// wrapped over it meanwhile, and verifies the checksum. The checksum also detects an entry that was overwritten by a
+/// late writer: one that was suspended while the ring wrapped around.
 /// </remarks>
 internal sealed unsafe class ValueCache : IDisposable
 {
@@ -41,7 +42,7 @@ internal sealed unsafe class ValueCache : IDisposable
     /// <summary>How much can still be added before the first entry is overwritten.</summary>
     public long UnusedBytes => Math.Max(0, _size - (_size / Shares) - Volatile.Read(ref _head));
 
-    /// <summary>Whether a value is here, and not about to be overwritten.</summary>
+    /// <summary>Whether the value with this row number is cached, and not about to be overwritten.</summary>
     public bool Contains(long row) => Find(row, _size - (_size / Shares), out _) is not null;
 
     /// <summary>
@@ -93,8 +94,9 @@ internal sealed unsafe class ValueCache : IDisposable
         NativeMemory.Free(_ring);
     }
 
-    // Concurrent writers may leave a slot with the row number of one value and the position of another. TryRead detects
-    // this by checking the row number that is stored just before the value.
+    // Looks up a value's position in the ring buffer. Concurrent writers may leave a lookup slot with the row number
+    // (cache key) of one value and the position of another. TryRead detects the mismatch, because the ring also stores
+    // each value's row number just before the value.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private byte* Find(long row, long ageMax, out long position)
     {

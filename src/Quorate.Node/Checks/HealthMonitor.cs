@@ -99,9 +99,9 @@ internal sealed class HealthMonitor(
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
 
-        // Compaction normally cannot free the history that policies retain. After a purge, however, the next compaction
-        // may free some of it, so report no bytes as retained. The two revisions compared below differ only after a
-        // purge.
+        // retainedBytes is the history that compaction cannot free, because retention policies keep it. After a purge,
+        // the next compaction may free some of that history, so use 0 instead. LastCompaction differs from
+        // CompactRevision only after a purge.
         var compaction = view.Root.LastCompaction;
         var retainedBytes = compaction == view.CompactRevision ? view.Stats.RetainedBytes : 0;
         Memory.Measure(view.Stats, isCompacted: compaction == view.Revision, retainedBytes);

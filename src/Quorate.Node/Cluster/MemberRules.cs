@@ -61,7 +61,7 @@ internal static class MemberRules
             return $"'{text}' is not a valid peer URL (example: http://10.0.0.1:2380){cause}";
         }
 
-        // A member that dials a wildcard address reaches itself.
+        // A wildcard address such as 0.0.0.0 is useless to other members: dialing it reaches their own machine.
         return !isAlone && !url.IsUnix && (url.Port == 0 || url.IsWildcard)
             ? $"other members cannot connect to '{text}': specify the address and port at which they can reach this "
                 + "member"

@@ -11,21 +11,22 @@ internal enum StreamNeeds
     Membership = 1,
 
     /// <summary>
-    /// As a follower, the member is never unable to write the leader's entries to disk for longer than the request
-    /// timeout.
+    /// The call ends if the member, as a follower, cannot write the leader's entries to disk for longer than the
+    /// request timeout.
     /// </summary>
     Disk = 2,
 
     /// <summary>
-    /// The member is never without a leader for more than three heartbeats, which allows a leadership transfer.
+    /// The call ends if the member has no leader for more than three heartbeats. That is long enough for a leadership
+    /// transfer.
     /// </summary>
     SteadyLeader = 4,
 
-    /// <summary>The member is never without a leader for more than three election timeouts, as in etcd.</summary>
+    /// <summary>The call ends if the member has no leader for more than three election timeouts, as in etcd.</summary>
     Leader = 8,
 
     /// <summary>
-    /// The member is never without a leader for more than the request timeout. The call may begin while there is none.
+    /// The call may begin without a leader, but ends if the member has none for longer than the request timeout.
     /// </summary>
     EventualLeader = 16,
 

@@ -26,7 +26,9 @@ internal sealed class DeferredAppends(GroupContext context, ApplyLoop apply)
         _frames.Enqueue(frame);
     }
 
-    /// <summary>Dequeues the next append, unless apply is still behind.</summary>
+    /// <summary>
+    /// Dequeues the oldest deferred append. Returns false if there is none, or the apply loop is still far behind.
+    /// </summary>
     public bool TryTake(out ArrivedFrame frame)
     {
         frame = default;

@@ -163,9 +163,9 @@ internal sealed partial class NodeLoop
         return upTo;
     }
 
-    // Handles damaged log entries that were read for a follower. If they are already applied, the append is retried at
-    // each heartbeat until a snapshot replaces them. If they are not, no local snapshot can replace them, so the node
-    // fails and must restart without them.
+    // Handles damage found while reading log entries to send to a follower. If the entries are already applied, a
+    // snapshot will replace them; until then, each heartbeat retries the append. A local snapshot cannot replace
+    // unapplied entries, so in that case the node fails and must restart without them.
     private void OnRangeDamaged(NodeInput.RangeDamaged damaged)
     {
         if (damaged.Range.First > _applied)
@@ -192,7 +192,7 @@ internal sealed partial class NodeLoop
         }
     }
 
-    // Like a forwarded proposal, a change is processed once. Duplicates are silently dropped.
+    // Handles a membership change that another member has forwarded. Duplicates are silently dropped.
     private void OnChangeRequested(NodeInput.ChangeRequested requested)
     {
         if (_core.TryJudgeForward(requested.Request.Proposal))

@@ -48,7 +48,10 @@ internal sealed class BootstrapBarrier
         }
     }
 
-    /// <summary>Keeps the barrier closed permanently, because this node is changing its identity.</summary>
+    /// <summary>
+    /// Prevents the barrier from ever lifting, which keeps this node out of elections. Called when the node is changing
+    /// its identity.
+    /// </summary>
     public void GiveUp() => _isGivenUp = true;
 
     private void Publish()

@@ -27,14 +27,14 @@ internal sealed class RedialTimer(int ticksMax, IRandomSource random)
         return _ticksLeft <= 1 || --_ticksLeft == 0;
     }
 
-    /// <summary>Records a failed dial or a short-lived link.</summary>
+    /// <summary>Records a failed dial, or a connection that closed soon after it was opened.</summary>
     public void Failed()
     {
         Failures++;
         _mustDraw = true;
     }
 
-    /// <summary>Resets the backoff, after a stable link or when the peer has restarted.</summary>
+    /// <summary>Resets the backoff, after a connection has proved stable or the peer has restarted.</summary>
     public void Reset()
     {
         Failures = 0;

@@ -22,7 +22,8 @@ internal sealed class SnapshotCoordinator : IDisposable
     private readonly SnapshotReceiver _receiver;
     private readonly Queue<Action> _control = new();
 
-    // Round robin, so that a long local snapshot does not delay one that a peer is waiting for.
+    // Alternates between taking, sending and receiving snapshots and deleting unused files, so that writing a large
+    // snapshot does not hold up a transfer that a peer is waiting for.
     private readonly RoundRobin _kinds;
     private int _ticks;
     private (StateCheckpoint State, SnapshotMetadata Metadata)? _asked;

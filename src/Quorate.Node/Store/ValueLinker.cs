@@ -10,9 +10,9 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
 {
-    // Values in the WAL file that is still being written cannot be left there; a checkpoint must copy them. To copy few
-    // of them when most data is in large values, prefer to start a checkpoint while the last applied entry is in the
-    // first 1/StartShare of its WAL file.
+    // A checkpoint can leave large values in finished WAL files, but must copy those in the file that is still being
+    // written. So when most data is in large values, prefer to start a checkpoint while that file is nearly empty:
+    // while the last applied entry is in the first 1/StartShare of its WAL file.
     private const int StartShare = 8;
 
     /// <summary>
@@ -30,7 +30,10 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
         return unflushed >= usual * 3 / 2 || offset <= file?.Length / StartShare;
     }
 
-    /// <summary>Returns the values to link, in the same order. Only the background loop may call this.</summary>
+    /// <summary>
+    /// Chooses which values a checkpoint refers to in their WAL files instead of copying them. The result keeps the
+    /// order of the input. Only the background loop may call this.
+    /// </summary>
     public Queue<ValueLink> Choose(LoggedValue[] values)
     {
         var links = new Queue<ValueLink>();

@@ -54,7 +54,10 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
         view.Dispose();
     }
 
-    /// <summary>Runs up to <paramref name="max"/> steps of a few reads each, and returns how many it ran.</summary>
+    /// <summary>
+    /// Runs up to <paramref name="max"/> steps, each of which loads the values of a few events for one watcher. Returns
+    /// the number of steps that ran.
+    /// </summary>
     public int Pump(int max)
     {
         var done = 0;

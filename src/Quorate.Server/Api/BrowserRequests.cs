@@ -33,8 +33,8 @@ internal static class BrowserRequests
 
     /// <summary>Whether the request uses TLS, an IP address, localhost or a host in the allowed list.</summary>
     /// <remarks>
-    /// Browsers send <c>Sec-Fetch-Site</c> only over HTTPS or to loopback, so that header is accepted too. This covers
-    /// a proxy that terminates TLS.
+    /// A request with a <c>Sec-Fetch-Site</c> header also qualifies, because browsers send that header only over HTTPS
+    /// or to loopback. This covers requests through a proxy that terminates TLS.
     /// </remarks>
     public static bool HasTrustedHost(HttpRequest request, WebAccess access) =>
         request.IsHttps || FetchSiteOf(request) is not null || (HostOf(request).Trim('[', ']') is var host

@@ -5,16 +5,16 @@ namespace Quorate.Server;
 /// charges are ignored. Thread-safe.
 /// </summary>
 /// <remarks>
-/// The budget has a ceiling for each kind of use. A connection may charge more only while its usage is at most the
-/// memory still free below that ceiling. So no connection can take the whole budget (the "dynamic threshold" of
-/// shared-buffer switches). Above the ceiling it gets only a small share.
+/// The budget has a ceiling for each kind of use. A connection may charge more only if it holds no more than would
+/// remain free below that ceiling, so no connection can take the whole budget. Network switches share their buffers by
+/// the same "dynamic threshold" rule. Once total usage is above the ceiling, each connection gets only a small share.
 /// </remarks>
 internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
 {
     // Each connection gets this much even if the budget is full, so that it can always put, get and renew leases.
     private const long GuaranteedBytes = 24 << 10;
 
-    // When total usage is above the budget's ceiling, a connection may still hold 1/64 of the unused budget.
+    // A connection may always hold 1/64 of the unused budget, even if total usage exceeds MemoryBudget.CeilingOf.
     private const int SmallShareDivisor = 64;
 
     // The value of a disposed account's counters. It is so negative that later charges cannot bring it near zero.
@@ -31,7 +31,10 @@ internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
     /// <summary>Charges bytes unless that exceeds the connection's share.</summary>
     /// <param name="use">What the memory is used for.</param>
     /// <param name="bytes">The number of bytes to charge.</param>
-    /// <param name="own">What the same request holds already; one request may grow beyond a fair share.</param>
+    /// <param name="own">
+    /// The bytes that the same request already holds. They do not count toward the connection's share, so a single
+    /// request may grow beyond that share.
+    /// </param>
     public bool TryAdd(MemoryUse use, long bytes, long own = 0)
     {
         // The check and the charge are not atomic, so concurrent threads can each exceed the limit by one charge.

@@ -1,8 +1,8 @@
 namespace Quorate.Server;
 
 /// <summary>
-/// The memory that all clients together may make the process hold. Connections charge it through a
-/// <see cref="MemoryAccount"/> each; docs/operations/connections.md describes the rules. Thread-safe.
+/// Limits the total memory that the process holds on behalf of clients. Each connection charges its usage through its
+/// own <see cref="MemoryAccount"/>; docs/operations/connections.md describes the rules. Thread-safe.
 /// </summary>
 internal sealed class MemoryBudget(long limit)
 {

@@ -1,14 +1,14 @@
 namespace Quorate.Server;
 
 /// <summary>
-/// The memory reserved for one large request body or response. Sizes are totals in payload bytes, not increments.
-/// Thread-safe; after it is disposed nothing more is charged.
+/// The memory reserved for one large request body or response. Its methods take the new total size of the payload, not
+/// an increment. Thread-safe. Once disposed, it charges nothing more to the memory budget.
 /// </summary>
 internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
 {
     /// <summary>
-    /// The payload size that needs no reservation, because the fixed amount that each call is charged to the memory
-    /// budget covers it.
+    /// A payload up to this size needs no reservation. Every call already charges a fixed amount to the memory budget,
+    /// and that amount covers such a payload.
     /// </summary>
     public const int FreeBytes = 1 << 10;
 
@@ -63,7 +63,10 @@ internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
     public ValueTask<bool> ReserveAsync(long bytes, CancellationToken callerGone) =>
         TryReserve(bytes) ? new(true) : bytes > MaxBytes ? new(false) : new(WaitAsync(bytes, callerGone));
 
-    /// <summary>Sets the size without a check: to shrink it, or for memory that is already allocated.</summary>
+    /// <summary>
+    /// Sets the reserved size without checking that it fits the budget. Use it to shrink the reservation, or to account
+    /// for memory that is already allocated.
+    /// </summary>
     public void Resize(long bytes)
     {
         var wanted = ChargeFor(bytes);
@@ -76,7 +79,7 @@ internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
         }
     }
 
-    /// <summary>Like <see cref="Resize"/>, but never shrinks it.</summary>
+    /// <summary>Like <see cref="Resize"/>, but never shrinks the reservation.</summary>
     public void Grow(long bytes)
     {
         if (ChargeFor(bytes) > Volatile.Read(ref _charged))
@@ -86,7 +89,8 @@ internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
     }
 
     /// <summary>
-    /// Makes <see cref="OnSent"/> release this reservation, because the transport then charges the same bytes itself.
+    /// Makes <see cref="OnSent"/> release this reservation. From then on the transport charges the response to the
+    /// memory budget, so keeping the reservation would count the bytes twice.
     /// </summary>
     public void ReleaseWhenSent() => _endsWhenSent = true;
 

@@ -56,7 +56,9 @@ internal enum FailureCode
     /// <summary>The caller gave up waiting for keys that a transaction with priority has reserved.</summary>
     Reserved,
 
-    /// <summary>The uncommitted entries that a transaction has read may have been replaced.</summary>
+    /// <summary>
+    /// A transaction read data from uncommitted log entries, and those entries may since have been overwritten.
+    /// </summary>
     BasisLost,
 
     /// <summary>This member did not reach the transaction's revision in time.</summary>
@@ -108,7 +110,7 @@ internal enum FailureCode
 /// <summary>Whether a failed call may have changed anything.</summary>
 internal enum Effect
 {
-    /// <summary>The failure is only the result of a lookup ("not found"), so no outcome is reported.</summary>
+    /// <summary>A lookup found nothing. The error response does not say whether the call took effect.</summary>
     Asks,
 
     /// <summary>The call had no effect, and never will.</summary>
@@ -143,8 +145,8 @@ internal sealed record Failure(FailureCode Code, string Message)
     public ApplyResult? Result { get; init; }
 
     /// <summary>
-    /// Set if a revision cannot be undone as a whole, because part of its history is compacted or purged: a key prefix
-    /// under which its changes can still be undone.
+    /// A key prefix under which a revision's changes can still be undone. It is set when undoing the whole revision
+    /// fails because part of the history is compacted or purged.
     /// </summary>
     public byte[]? KeptPrefix { get; init; }
 

@@ -22,7 +22,9 @@ internal sealed class SocketThreadQueue : IDisposable
         _ = WaitAsync();
     }
 
-    /// <summary>The queue of this process; null unless socket completions run on the I/O threads of epoll.</summary>
+    /// <summary>
+    /// The process-wide queue. It is null except on Linux with .NET's inline socket completions enabled.
+    /// </summary>
     public static SocketThreadQueue? Shared { get; } =
         OperatingSystem.IsLinux()
         && Environment.GetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS") == "1"

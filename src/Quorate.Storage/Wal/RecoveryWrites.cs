@@ -1,9 +1,9 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// The writes with which recovery makes the last frame and its record in <see cref="StateSlots"/> durable. On a
-/// copy-on-write file system even these overwrites fail if the disk is full, so they can be resumed later. No new frame
-/// may be written before all of them are done.
+/// The writes with which recovery makes the last WAL frame, and its record in <see cref="StateSlots"/>, durable. They
+/// only overwrite existing bytes, but on a copy-on-write file system even that fails if the disk is full. This class
+/// therefore keeps the unfinished writes for a retry. No new frame may be written until all are done.
 /// </summary>
 internal sealed class RecoveryWrites
 {

@@ -20,7 +20,8 @@ internal sealed record PresentedCertificate(X509Certificate2 Leaf, X509Certifica
             var names = new AsnReader(Leaf.SubjectName.RawData, AsnEncodingRules.BER).ReadSequence();
             while (names.HasData)
             {
-                // .NET does not expose the attributes of a multi-valued name such as "O=a+CN=b".
+                // Parse the ASN.1 directly, because .NET does not expose the attributes of a multi-valued name such as
+                // "O=a+CN=b".
                 for (var set = names.ReadSetOf(skipSortOrderValidation: true); set.HasData;)
                 {
                     var attribute = set.ReadSequence();

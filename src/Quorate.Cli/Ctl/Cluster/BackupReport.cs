@@ -31,7 +31,7 @@ internal static class BackupReport
         }
     }
 
-    /// <summary>The fields to append to a node's line.</summary>
+    /// <summary>Formats the backup state as <c>name=value</c> fields, to append to a node's status line.</summary>
     public static string Fields(BackupStatus? backup) => backup switch
     {
         null => "",

@@ -34,8 +34,8 @@ internal sealed class QuorumReport
     /// <summary>The names of the voters and learners that are down.</summary>
     public IReadOnlyList<string> Down { get; }
 
-    // If a follower confirms a leader that we cannot reach, assume a quorum: without one, that leader would have
-    // stepped down.
+    // If we cannot reach the leader but a follower still reports it, assume that there is a quorum. A leader without a
+    // quorum would have stepped down.
     public bool HasQuorum => Leader is not null && (Up >= Needed || _isLeaderUnreachable);
 
     /// <summary>The machine-readable state.</summary>

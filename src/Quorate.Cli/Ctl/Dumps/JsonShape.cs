@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>Decides from the first value of a JSON file whether it holds records or nested settings.</summary>
+/// <summary>
+/// Detects whether a JSON file to import holds key-value records or nested settings, from its first JSON value.
+/// </summary>
 internal static class JsonShape
 {
     /// <exception cref="InvalidDataException">The format is ambiguous, or the file is an error response.</exception>
@@ -68,7 +70,8 @@ internal static class JsonShape
         || names.SetEquals(["revision", "count"]) || names.IsSupersetOf(["code", "message", "retryable"])
         || (names.IsSupersetOf(["code", "message"]) && names.IsSubsetOf(["code", "message", "error", "details"]));
 
-    // The gateway wraps each message of a stream in "result".
+    // Skips a field, and returns whether it holds an etcd response header. Also looks inside "result", because the gRPC
+    // gateway wraps each message of a stream in that field.
     private static bool SkipAndFindHeader(JsonTokens json, JsonField field)
     {
         if (field is not { Name: "header" or "result", Type: JsonTokenType.StartObject })

@@ -98,7 +98,8 @@ internal static class PolicyCommand
         command.Add(user);
         options.AddTo(command);
 
-        // Check this in a validator, so that the error appears before --user prompts for a password.
+        // Require exactly one of PREFIX and --for-user. A validator reports the error before --user prompts for a
+        // password.
         command.Validators.Add(result =>
         {
             if (result.GetResult(prefix) is { Tokens.Count: > 0 } == result.GetResult(user) is not null)

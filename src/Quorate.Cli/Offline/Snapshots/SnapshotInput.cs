@@ -150,9 +150,10 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
         }
     }
 
-    // Unless TMPDIR is set, prefers the data directory, because in a container /tmp is often read-only or in memory.
-    // Windows uses the system's temporary directory instead: a deleted file may stay listed while it is open, so the
-    // copy would make a new data directory look non-empty.
+    // Chooses the directory for the snapshot's temporary copy. Unless TMPDIR is set, prefers the data directory,
+    // because in a container /tmp is often read-only or in memory. Windows uses the system's temporary directory
+    // instead. There, a deleted file may stay listed while it is open, so the copy would make a new data directory look
+    // non-empty.
     private string FindTemporaryDirectory()
     {
         var near = dataDirectory is null || OperatingSystem.IsWindows() ? null : Path.GetFullPath(dataDirectory);

@@ -17,7 +17,10 @@ internal sealed record ForeignSetting(string Name)
     /// </summary>
     public string? Warning { get; init; }
 
-    /// <summary>The values that match what Quorate does anyway, besides an empty one and <c>false</c>.</summary>
+    /// <summary>
+    /// The values of this setting that ask for what Quorate does anyway. An empty value and <c>false</c> are always
+    /// treated that way, and need not be listed.
+    /// </summary>
     public IReadOnlyList<string> Neutral { get; init; } = [];
 
     public ServeFlag Flag => IsSwitch ? ServeFlag.Switch(Name, "") : new ServeFlag(Name, "", "");

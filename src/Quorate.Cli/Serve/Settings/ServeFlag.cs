@@ -2,7 +2,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Settings;
 
-/// <summary>A flag of <c>quorate serve</c>. To the command-line parser its value is text.</summary>
+/// <summary>A flag of <c>quorate serve</c>. The command-line parser treats its value as a plain string.</summary>
 /// <param name="Name">The name without dashes.</param>
 /// <param name="Value">The placeholder for the value in the help text.</param>
 /// <param name="Words">The description.</param>
@@ -17,7 +17,7 @@ internal sealed record ServeFlag(string Name, string Value, string Words)
     /// <summary>Whether the flag alone means <c>true</c>.</summary>
     public bool IsSwitch => Value == SettingType.SwitchPlaceholder;
 
-    /// <summary>The name in messages.</summary>
+    /// <summary>The flag's name with its leading dashes, as shown in messages.</summary>
     public string Written => Dashes + Name;
 
     /// <summary>The description, followed by the default.</summary>

@@ -10,10 +10,12 @@ namespace Quorate.Cli.Serve.Spellings;
 /// </summary>
 internal sealed class PermazenSpelling : Spelling
 {
-    /// <summary>The flag that asks for the key/value mode.</summary>
+    /// <summary>The name of the switch that selects Permazen's key/value mode.</summary>
     public const string KvMode = "kv-mode";
 
-    /// <summary>The flag that selects the mode in later Permazen versions. It has a value.</summary>
+    /// <summary>
+    /// The flag that selects key/value mode in later Permazen versions: <c>--session-mode KEY_VALUE</c>.
+    /// </summary>
     public const string SessionMode = "session-mode";
 
     private const int DefaultPort = 9660;

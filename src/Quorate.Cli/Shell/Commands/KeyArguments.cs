@@ -30,7 +30,7 @@ internal sealed class KeyArguments(ByteNotation notation)
     public static Option<bool> Flag(string name, string description) =>
         new(name) { Arity = ArgumentArity.Zero, Description = description };
 
-    /// <summary>The switch for weak reads.</summary>
+    /// <summary>Creates <c>--weak</c>, which excludes a read from its transaction's conflict check.</summary>
     public static Option<bool> Weak() => Flag("--weak", "in a transaction, do not check this read for conflicts");
 
     /// <summary>Whether tab completion should offer stored keys for an argument.</summary>

@@ -16,7 +16,7 @@ internal sealed class TxnCommand : ReplCommand
             SharedCommand.WithoutConnection(TxnConflictsCommand.Create(context), context),
         };
 
-        // Without an action the parser demands a subcommand.
+        // Set a dummy action, or the parser would reject a plain `txn` for lacking a subcommand.
         Syntax.SetAction(static _ => ExitCodes.Ok);
     }
 
@@ -43,7 +43,8 @@ internal sealed class TxnCommand : ReplCommand
             return;
         }
 
-        // Read all parts before parsing any: after an error, an unread request would run as a shell command.
+        // Read all lines of the transaction before parsing any. Otherwise a parse error would leave lines unread, and
+        // the shell would run them as separate commands.
         var text = LineReader.Of(await ReadPartsAsync(session, cancellationToken));
         var txn = await new TxnReader(text, session.Call.Context with { IsInteractive = false }, asks: false)
             .ReadAsync(cancellationToken);

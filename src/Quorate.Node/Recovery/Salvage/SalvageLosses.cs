@@ -23,7 +23,9 @@ internal sealed record LostVersion(ReadOnlyMemory<byte> Key, long Revision, long
 /// <param name="Revision">The revision of its last readable value; null if it has none.</param>
 internal sealed record UncertainKey(ReadOnlyMemory<byte> Key, long? Revision);
 
-/// <summary>Collects what a salvaged state lacks, and works out which keys that affects.</summary>
+/// <summary>
+/// Records what could not be recovered while salvaging a damaged store, and works out which keys are affected.
+/// </summary>
 internal sealed class SalvageLosses
 {
     private readonly HashSet<VersionId> _damaged = [];
@@ -36,7 +38,9 @@ internal sealed class SalvageLosses
     /// <summary>The versions with a damaged value. Filled in by Resolve.</summary>
     public List<LostVersion> Lost { get; } = [];
 
-    /// <summary>The keys that a missing change may have written. Filled in by Resolve.</summary>
+    /// <summary>
+    /// The keys whose current value is unknown, because a lost change may have written them. Filled in by Resolve.
+    /// </summary>
     public List<UncertainKey> Uncertain { get; } = [];
 
     /// <summary>Whether the current value of every key is known. Only history may be lost then.</summary>
@@ -49,7 +53,9 @@ internal sealed class SalvageLosses
 
     public bool IsDamaged(VersionId version) => _damaged.Contains(version);
 
-    /// <summary>Records that the versions strictly between two others may be outdated or wrong.</summary>
+    /// <summary>
+    /// Marks the key versions between <c>after</c> and <c>before</c>, both excluded, as possibly outdated or wrong.
+    /// </summary>
     public void Doubt(VersionId after, VersionId before) => _doubtedVersions.Add((after, before));
 
     /// <summary>Marks a key's value as uncertain, unless the key is written again after the given revision.</summary>

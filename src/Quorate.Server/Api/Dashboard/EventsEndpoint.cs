@@ -96,8 +96,8 @@ internal sealed class EventsEndpoint(
                 : (await services.Authorizer.AdmitAsync(caller.Credentials, Access.User, closing.Token)).Denial;
         }
 
-        // Limit the time to send the error. Otherwise a client that has stopped reading would keep the event sources
-        // running.
+        // Sending the error can block if the client has stopped reading. Set a deadline, so that the stream still
+        // closes and the tasks that produce its events stop.
         closing.CancelAfter(AuthInterval);
         await stream.SendErrorAsync("error", denial);
         await closing.CancelAsync();

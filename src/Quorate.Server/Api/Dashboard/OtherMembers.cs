@@ -34,9 +34,9 @@ internal sealed class OtherMembers
     }
 
     /// <summary>
-    /// Returns the latest status of each other member. Each is polled at most once a second, and all dashboard pages
-    /// share the result, because every user may read the same status. For a slow member, the previous status is
-    /// returned until the request times out.
+    /// Returns the latest status of each other member, polling each at most once a second. All open dashboards share
+    /// the result, because every user may read the same status. While a member is slow to respond, its previous status
+    /// is returned, until the poll times out.
     /// </summary>
     public async Task<Dictionary<NodeId, MemberReport?>> GetReportsAsync(Caller caller, CancellationToken cancellation)
     {

@@ -5,7 +5,7 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>Parses the <c>grpc-timeout</c> header.</summary>
 internal static class GrpcTimeout
 {
-    // Close to the maximum of a timer. A longer timeout is treated as none.
+    // Roughly the longest delay that a timer supports. A call with a longer timeout gets no deadline.
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(24);
 
     /// <summary>The deadline of a call that starts now; null if it has none.</summary>

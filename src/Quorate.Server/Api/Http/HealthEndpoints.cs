@@ -19,8 +19,8 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
         [("serializable_read", HealthCheck.Liveness)];
 
     /// <summary>
-    /// Responds to <c>/livez</c> and <c>/readyz</c> while the store loads: the node is alive, and every readiness check
-    /// fails with the progress. Returns null for other requests.
+    /// Responds to <c>/livez</c> and <c>/readyz</c> while the store loads. The liveness check passes, and readiness
+    /// checks fail with the loading progress as their message. Returns null for other requests.
     /// </summary>
     public static Task? TryRespondWhileLoading(HttpContext http, string progress)
     {

@@ -105,7 +105,7 @@ public sealed class EmbeddedNode : BackgroundService, IHostedLifecycleService
     {
         if (Running is not { } server)
         {
-            // gRPC clients report this as UNAVAILABLE.
+            // A plain HTTP 503 works for gRPC clients too: they report it as UNAVAILABLE.
             http.Response.Headers.RetryAfter = "1";
             await PlainText.SendAsync(http.Response, StatusCodes.Status503ServiceUnavailable, WhyNotRunning);
             return;

@@ -25,8 +25,8 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
 
     /// <summary>Whether a query may wait for the disk. The check itself never waits for it.</summary>
     /// <remarks>
-    /// An expensive read checks only its first keys. A full check would double its cost, and a wrong guess delays only
-    /// other expensive reads.
+    /// For an expensive range read, only the first keys are checked, because checking all would double the read's cost.
+    /// If a later key does need the disk, the wait delays only other expensive reads.
     /// </remarks>
     public static bool IsCold(ReadView view, in RangeQuery query, CallOptions options) =>
         query.RangeEnd.IsEmpty || !options.IsExpensive
@@ -44,7 +44,10 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
     /// </summary>
     public static bool MayBeCold(ReadView view) => view.Root.Segments is { Files.Length: > 0 };
 
-    /// <summary>Reserves the memory for a response, and waits briefly for it. Returns null, or the rejection.</summary>
+    /// <summary>
+    /// Reserves memory for a response, waiting briefly if too little is free. Returns null on success, and otherwise
+    /// the error for the client.
+    /// </summary>
     /// <param name="bytes">The size of the response.</param>
     /// <param name="options">The options of the call.</param>
     /// <param name="wasApplied">Whether it is the response to a write that took effect.</param>
@@ -88,7 +91,7 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         }
         catch (Exception fault) when (fault is BlockingReadException or StorageException)
         {
-            // A value was evicted from the caches after it was checked, or is unreadable. Retry on a disk thread.
+            // The inline read found a value that is no longer cached, or is unreadable. Retry on a disk thread.
         }
 
         return RunColdAsync(state, read, options);
@@ -133,7 +136,8 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
         return read(state);
     }
 
-    // Every read that meets an unreadable value ends up here.
+    // Runs a read on a disk thread, and converts a storage error to a Failure. Inline reads that hit a storage error
+    // are retried here too.
     private async ValueTask<Outcome<T>> RunColdAsync<TState, T>(
         TState state, Func<TState, Outcome<T>> read, CallOptions options)
     {

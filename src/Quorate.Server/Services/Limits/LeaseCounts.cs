@@ -14,8 +14,8 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
     /// <summary>The most leases that can be checked against the lease table cheaply enough for an I/O thread.</summary>
     public const int CheapLeasesMax = 256;
 
-    // The minimum interval between sweeps of a user's leases is this value times the number of leases. That limits the
-    // sweeps for a user with many leases to a few percent of a core.
+    // Rate-limits the search for a user's expired or revoked leases: the pause between two searches is at least this
+    // value times the number of leases. Even a user with many leases then costs only a few percent of a core.
     private static readonly TimeSpan RestPerLease = TimeSpan.FromMicroseconds(5);
 
     private readonly Lock _gate = new();
@@ -56,7 +56,10 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
     /// <summary>Records the outcome of a grant. If it returns true, call <see cref="SweepAll"/>.</summary>
     /// <param name="name">The caller.</param>
     /// <param name="id">The lease; 0 if it was definitely not granted.</param>
-    /// <param name="doubt">If the outcome is unknown, how long to count the lease even though it is absent.</param>
+    /// <param name="doubt">
+    /// If the grant's outcome is unknown, how long the lease counts toward the caller's limit while it is missing from
+    /// the lease table.
+    /// </param>
     public bool End(string name, long id, TimeSpan doubt = default)
     {
         lock (_gate)
@@ -97,8 +100,8 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
     }
 
     /// <summary>
-    /// Stops counting all leases that no longer exist. This is due whenever the number of recorded leases has doubled,
-    /// which keeps that number bounded.
+    /// Removes expired and revoked leases from every caller's count. Call it whenever the number of recorded leases has
+    /// doubled, so that stale records cannot pile up.
     /// </summary>
     public void SweepAll()
     {

@@ -8,7 +8,7 @@ internal sealed partial class Http2Sender
 {
     private volatile bool _isWithheld;
 
-    /// <summary>Whether nothing is written until <see cref="SendPreface"/> is called.</summary>
+    /// <summary>Whether all output is held back until <see cref="SendPreface"/> is called.</summary>
     public bool IsWithheld
     {
         get => _isWithheld;

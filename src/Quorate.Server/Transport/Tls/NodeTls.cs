@@ -146,8 +146,8 @@ internal sealed class NodeTls : IDisposable
                 : (isClient ? asClient : null, failure);
         }
 
-        // The connection is valid as a client connection. DNS only decides whether it also counts as a peer, so defer
-        // the lookup until a request needs to know.
+        // The certificate is already accepted for a client. A DNS lookup of its names would only decide whether it also
+        // identifies a peer, so defer the lookup until a request needs to know.
         return (asClient with { PeerLookup = new(() => Task.Run(LookUpAsync, CancellationToken.None)) }, null);
 
         async Task<VerifiedCertificate> LookUpAsync() =>

@@ -36,8 +36,7 @@ internal sealed class TlsContext
         _suites = TlsProtocols.Policy(options);
         _certificate = Load(role.CertFlag, options.CertFile, role.KeyFlag, options.KeyFile, _suites);
 
-        // Cipher suites restrict only the key type of a server certificate, so load the client certificate without
-        // checking it against them.
+        // Pass no cipher suites: they restrict the key type of a server certificate, but not of a client certificate.
         _clientCertificate =
             Load(role.ClientCertFlag, options.ClientCertFile, role.ClientKeyFlag, options.ClientKeyFile, suites: null);
         Verifier = new CertificateVerifier(role, options, logger, time);
@@ -177,7 +176,8 @@ internal sealed class TlsContext
                 RemoteCertificateValidationCallback = handshake.Capture,
                 AllowRenegotiation = false,
 
-                // A resumed session does not carry the client's chain, so it could not be verified again.
+                // Disable session resumption if clients are verified: a resumed session lacks the client's certificate
+                // chain, which verification needs.
                 AllowTlsResume = check is null,
             };
             return await handshake.RunAsync((tls, token) => tls.AuthenticateAsServerAsync(options, token), check);
@@ -268,7 +268,8 @@ internal sealed record HandshakeLimits
     public int AcceptedMax { get; init; } = 8192;
 
     /// <summary>
-    /// The limit on handshakes that have started. Their TLS state takes far more memory than a socket.
+    /// The limit on incoming handshakes in progress. It is separate from the limit on accepted connections, because a
+    /// handshake's TLS state takes far more memory than a socket.
     /// </summary>
     public int StartedMax { get; init; } = 512;
 }

@@ -27,7 +27,10 @@ internal sealed class DirectRange(
     /// <summary>Whether a request reads the current version of one key.</summary>
     public static bool IsBrief(RangeRequest request) => request is { RangeEnd.IsEmpty: true, Revision: 0 };
 
-    /// <summary>Takes the fast path for a request that is certainly valid.</summary>
+    /// <summary>
+    /// Takes the fast path for an unsorted read of one non-empty key at the current revision, which needs no further
+    /// validation. Other requests go to the general handler.
+    /// </summary>
     protected override Task ServeAsync(RangeRequest request, DirectContext call) =>
         IsBrief(request) && request is { Key.IsEmpty: false, SortOrder: 0, SortTarget: 0 }
             ? GetAsync(request, call)
@@ -84,8 +87,8 @@ internal sealed class DirectRange(
         context.Answer(response);
     }
 
-    // Hands the call to the general handler after a large value or an error. An error is not sent to the client
-    // directly, because GrpcEdge may relay the failed call to the leader.
+    // Hands the call to the general handler if the value is too large for the fast path, or the read failed. A failure
+    // goes there too, instead of straight to the client, because GrpcEdge may relay the failed call to the leader.
     private Task ContinueAsync(
         RangeRequest request, DirectContext context, GrpcEdge.Call call, Failure? error, CallOptions options)
     {

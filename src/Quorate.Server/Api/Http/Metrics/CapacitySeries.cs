@@ -29,9 +29,9 @@ internal static class CapacitySeries
         }
     }
 
-    // Estimates the store size at which memory or disk runs out. These limits must be expressed as a size, because
-    // etcd's alert rules only compare the store's size with its quota. Returns infinity until the store has reached
-    // half of the estimate: before that, fixed overhead makes the estimate far too low.
+    // Estimates the store size at which memory or disk space runs out. etcd's alert rules only compare the store's size
+    // with its quota, so they can cover memory and disk only through such an estimate. Returns infinity until the store
+    // has reached half of the estimate: before that, fixed overhead makes the estimate far too low.
     private static double EstimateCapacity(MemberStatus status)
     {
         double size = Math.Max(1, status.StateBytes);
