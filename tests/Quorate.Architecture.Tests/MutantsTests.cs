@@ -1,6 +1,9 @@
 namespace Quorate.Architecture.Tests;
 
-/// <summary>A mutant that no longer applies proves nothing, so its text must occur exactly once in its file.</summary>
+/// <summary>
+/// A .mutant file injects a bug by replacing some text in a source file. That text must occur exactly once in the
+/// source file; otherwise the mutant cannot be applied and tests nothing.
+/// </summary>
 public sealed class MutantsTests
 {
     [Fact]

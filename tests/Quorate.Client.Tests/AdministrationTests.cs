@@ -35,7 +35,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public async Task Any_member_changes_membership_and_only_the_leader_transfers_leadership()
+    public async Task Any_member_accepts_a_membership_change_but_only_the_leader_accepts_a_leadership_transfer()
     {
         await using var nodes = new CalmNodes();
         var first = await nodes.StartFirstAsync();

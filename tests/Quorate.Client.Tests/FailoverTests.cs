@@ -167,7 +167,8 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Single(hashes.Select(static hash => hash.Hash).Distinct());
     }
 
-    // Records entry and exit with writes guarded by the lock. Repeats until both are known to be applied.
+    // Acquires the lock and writes "enters" and then "leaves" while holding it. Starts over unless both writes are
+    // known to have been applied.
     private static async Task TakeTurnAsync(QuorateClient client)
     {
         while (true)

@@ -73,7 +73,7 @@ public sealed class KeepAliveStreamTests
     }
 
     [Fact]
-    public void Keeping_streams_open_is_valid_only_for_a_workload_of_lease_renewals_alone()
+    public void Option_to_keep_streams_open_is_rejected_unless_every_operation_is_a_lease_renewal()
     {
         Assert.Empty(Options.Validate());
         Assert.Single((Options with { Mix = MixOf("renew=50,put=50") }).Validate());

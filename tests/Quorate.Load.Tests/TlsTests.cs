@@ -8,7 +8,7 @@ namespace Quorate.Load.Tests;
 public sealed class TlsTests
 {
     [Fact]
-    public async Task Both_protocols_send_the_client_certificate_and_the_token()
+    public async Task Load_generator_sends_the_client_certificate_and_the_auth_token_over_both_grpc_and_http()
     {
         using TestCertificates ca = new(), otherCa = new("Other CA");
         var (server, client) = (ca.Node(), ca.Client("not-a-user"));

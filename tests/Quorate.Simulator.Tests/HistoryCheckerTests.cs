@@ -62,7 +62,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void A_write_that_is_in_the_log_twice_is_rejected()
+    public void A_write_that_is_in_the_log_twice_fails_the_check()
     {
         var doubled = Put("a", "1");
         _checker.Committed(1, doubled);
@@ -85,7 +85,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void Writes_logged_out_of_real_time_order_are_rejected()
+    public void Writes_logged_out_of_real_time_order_fail_the_check()
     {
         Commit(Put("a", "1"), index: 1, revision: 2);
         var early = Put("a", "0");
@@ -98,7 +98,7 @@ public sealed class HistoryCheckerTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_write_ordered_before_an_already_completed_read_is_rejected(bool isStale)
+    public void Check_fails_if_a_write_starts_after_a_read_ends_but_commits_before_the_revision_read(bool isStale)
     {
         Commit(Put("a", "1"), index: 1, revision: 2);
         var read = Read("a", isStale ? OperationKind.StaleRead : OperationKind.Read);
@@ -164,7 +164,7 @@ public sealed class HistoryCheckerTests
     }
 
     [Fact]
-    public void Two_renewals_cannot_match_one_entry()
+    public void Two_lease_renewals_that_report_the_same_log_entry_fail_the_check()
     {
         var (one, other) = (Renew(), Renew());
         _checker.Committed(1, Renew(isAsked: false));

@@ -6,10 +6,10 @@ using Quorate.Mvcc;
 namespace Shared;
 
 /// <summary>
-/// Everything in a state machine that must be equal on all members at one log index, as lines of text. It includes what
-/// a snapshot does not store and loading must derive: the key index, version links, sizes, and the indexes of leases,
-/// request ids and claims. Tables are read by reflection, so a new table or field is compared without a change here.
-/// A local cache is excluded by marking its field as not serialized.
+/// A text dump of everything in a state machine that must be equal on all members at one log index. It includes the
+/// data that is rebuilt when a snapshot is loaded: the key index, the links between versions of a key, sizes, and the
+/// indexes of leases, request ids, compaction pins and range reservations. Tables are read by reflection, so a new
+/// table or field is included automatically. To exclude a local cache, mark its field as not serialized.
 /// </summary>
 internal sealed class StateImage : IChangeSink
 {

@@ -42,7 +42,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Lock_names_the_blocking_key_when_it_waits_for_a_key_without_a_lease()
+    public async Task Lock_command_that_is_blocked_by_a_key_without_a_lease_prints_that_key()
     {
         await node.RunAsync("put", "users/ada\u001b[2J", "1");
         using var waiting = LongRun.Start(node, "lock", "users");

@@ -27,7 +27,7 @@ public sealed class ShellScreenTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lost_leader_matches_its_golden_screen()
+    public async Task Shell_session_that_loses_the_leader_matches_its_golden_screen()
     {
         var (node, other) = (await StartNodeAsync(), new RealNode { Name = "n2", IsUnconfigured = true });
         await other.InitializeAsync();
@@ -41,7 +41,7 @@ public sealed class ShellScreenTests : IAsyncLifetime
         await Task.WhenAll(shells.Select(shell => shell.EnterAsync(
             "put app/color red", "begin read-committed --time-limit 1h", "get app/color", "commit")));
 
-        // Mask the term, because the two nodes may have held another election on a stalled machine.
+        // Replace the Raft term with a fixed value, because a stall of the test machine may cause an extra election.
         Demand("lost-leader", shells.Select(shell => Regex.Replace(shell.TakePicture(), @"\) t\d+ ", ") t2 ")));
         await Task.WhenAll(shells.Select(shell => shell.DisposeAsync().AsTask()));
     }

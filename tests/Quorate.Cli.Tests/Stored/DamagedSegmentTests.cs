@@ -32,7 +32,7 @@ public sealed class DamagedSegmentTests
         Assert.DoesNotContain("quorate reset", inspected.Error, StringComparison.Ordinal);
         Assert.Equal(before, await TestRun.OfAsync(["db", "inspect", n1]));
 
-        // If an index is damaged, the state is read from an older snapshot and the log instead.
+        // If a segment file's index is damaged, the command rebuilds the state from an older snapshot and the log.
         Assert.Equal((0, intact.Out), (older.ExitCode, older.Out));
         Assert.Contains(Path.GetFileName(index), older.Error, StringComparison.Ordinal);
         Assert.Matches(@"segments +\d+ with \d+ bytes of keys and values\n +warning +.*index", reset.Out);

@@ -25,7 +25,7 @@ internal sealed class CalmNodes : IAsyncDisposable
         return node;
     }
 
-    /// <summary>Starts a node. All but the first wait to be added.</summary>
+    /// <summary>Starts a node. Every node except the first waits until it is added to the cluster.</summary>
     public async Task<CalmNode> StartAsync(string name, string peerUrl)
     {
         var node = _cluster.AddNode(options =>
@@ -33,7 +33,7 @@ internal sealed class CalmNodes : IAsyncDisposable
             (options.Name, options.InitialCluster, options.Limits) = (name, [], Limits);
             options.ListenPeerUrls = options.AdvertisePeerUrls = [peerUrl];
 
-            // Without a client URL for the leader, a follower cannot redirect to it.
+            // Advertise no client URL, so that followers cannot redirect requests to the leader.
             options.AdvertiseClientUrls = [];
             options.HeartbeatInterval = TimeSpan.FromMilliseconds(20);
             options.ElectionTimeout = TimeSpan.FromSeconds(50);
@@ -77,7 +77,7 @@ internal sealed class CalmNodes : IAsyncDisposable
 /// <summary>A node and a client that connects only to it.</summary>
 internal sealed record CalmNode(QuorateServer Server, QuorateClient Client)
 {
-    /// <summary>Safe to read even while the node is joining.</summary>
+    /// <summary>The node's Raft status. It is safe to read even while the node is joining.</summary>
     public RaftStatus Raft => Server.Member.Raft;
 
     public ulong Id => Raft.Self.Value;

@@ -3,7 +3,7 @@ namespace Quorate.Client.Tests.Security;
 public sealed class ServerCertificateTests
 {
     [Fact]
-    public async Task The_common_name_is_not_a_host_name()
+    public async Task A_server_certificate_that_has_the_host_name_only_as_its_common_name_is_rejected()
     {
         using var ca = new TestCertificates();
         using var server = new ScriptedServer(ca.Issue("n1.test", usages: [], hosts: []));

@@ -45,9 +45,9 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
     {
         var writers = new List<Task>();
 
-        // Each attempt reads, starts the competing writers, and then waits for an unrelated write, which must not be
-        // blocked. Retries are allowed because a leader change, or a stall that outlasts the reservation, fails an
-        // attempt.
+        // A priority transaction reserves the keys that it reads. The writers of "hot/" must wait for it, but the write
+        // to "cold" must not. The transaction may retry, because an attempt fails if the leader changes or the
+        // reservation expires during a stall.
         var commit = await nodes[0].Transactions.RunAsync(
             async tx =>
             {

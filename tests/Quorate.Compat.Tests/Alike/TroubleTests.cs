@@ -7,8 +7,8 @@ using Cluster = Quorate.Eng.Cluster;
 namespace Quorate.Compat.Tests.Alike;
 
 /// <summary>
-/// Errors that only a follower, a learner or a failing cluster returns. Each request is repeated until the member has
-/// noticed its state.
+/// Compares with etcd the errors that only a follower, a learner or a failing cluster returns. Each request is repeated
+/// until it gets the expected error, because a member takes time to notice a failure or a change of role.
 /// </summary>
 public sealed class TroubleTests(ThreeMembers pair) : IClassFixture<ThreeMembers>
 {
@@ -16,7 +16,7 @@ public sealed class TroubleTests(ThreeMembers pair) : IClassFixture<ThreeMembers
     private static readonly RangeRequest Read = new() { Key = ByteString.CopyFromUtf8("a") };
 
     [FactNeeding(Needs.Etcd)]
-    public Task Rejections_match_etcd() =>
+    public Task Errors_of_followers_learners_and_an_unhealthy_cluster_match_etcd() =>
         Task.WhenAll(TakeApartAsync("etcd", pair.Etcd), TakeApartAsync("quorate", pair.Ours));
 
     private static async Task TakeApartAsync(string who, Cluster cluster)
@@ -32,8 +32,8 @@ public sealed class TroubleTests(ThreeMembers pair) : IClassFixture<ThreeMembers
         // Match only the message, because the status code differs between etcd versions.
         await ExpectAsync(": etcdserver: rpc not supported for learner", Read, learner);
 
-        // The add request is retried until the cluster notices the killed node. It reuses an existing member's URL, so
-        // that the earlier attempts fail too, instead of adding a member.
+        // The add request is retried until the cluster notices the killed node and reports itself unhealthy. The
+        // request reuses an existing member's URL, so an attempt made before then cannot add a member.
         cluster.Nodes[1].Kill();
         add.IsLearner = false;
         await ExpectAsync("Unavailable: etcdserver: unhealthy cluster", add, first);

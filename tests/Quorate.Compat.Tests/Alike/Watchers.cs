@@ -42,7 +42,8 @@ internal sealed class Watchers(WatchLog etcd, WatchLog quorate, Seen seen, Findi
                 await SendAsync(request);
                 break;
 
-            // etcd 3.4 reports progress even while a watcher waits for a future revision.
+            // Skip progress requests while a watcher waits for a future revision, because etcd 3.4 reports progress
+            // even then.
             case WatchRequest.RequestUnionOneofCase.ProgressRequest
                 when _open.Values.All(watch => watch.StartRevision <= seen.Revision):
                 await SendAsync(request);

@@ -59,7 +59,7 @@ public sealed class DataProtectionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public void Deletion_follows_the_chosen_order_and_stops_at_an_element_that_has_changed()
+    public void DeleteElements_follows_DeletionOrder_and_stops_at_an_element_that_was_changed_concurrently()
     {
         var repository = NewRepository(_prefix);
         Array.ForEach(["a", "b", "c"], name => repository.StoreElement(new XElement(name), name));

@@ -16,7 +16,7 @@ public sealed class DistributedLockTests(OneNode node) : IClassFixture<OneNode>
     private string ReaderWriterKeys => "_rwlocks/" + _name;
 
     [Fact]
-    public async Task The_registration_adds_every_provider_and_synchronous_methods_do_not_deadlock()
+    public async Task AddQuorateDistributedLock_registers_every_provider_and_blocking_calls_do_not_deadlock()
     {
         await using var app = await App.StartAsync(
             node.Client, services => services.AddQuorateDistributedLock(options => options.Prefix = _name));

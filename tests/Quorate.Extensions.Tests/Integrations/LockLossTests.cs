@@ -36,7 +36,8 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_callback_that_throws_or_blocks_does_not_prevent_a_release(bool blocks)
+    public async Task A_Lost_token_callback_that_throws_or_blocks_does_not_prevent_releasing_a_lock_or_lease(
+        bool blocks)
     {
         var (work, unblocked) = (new CancellationTokenSource(), new ManualResetEventSlim());
         var held = await node.Client.Lock.AcquireAsync(_name, Long);
@@ -124,7 +125,8 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
     [InlineData("writer", 1)]
     [InlineData("semaphore", 3)]
     [InlineData("reader", 30)]
-    public async Task Concurrent_TryAcquire_calls_write_a_key_only_if_they_succeed(string kind, int winners)
+    public async Task Among_concurrent_TryAcquire_calls_only_those_that_get_the_lock_write_a_key(
+        string kind, int winners)
     {
         var before = await RevisionAsync();
 

@@ -8,8 +8,8 @@ namespace Quorate.Extensions.Tests.Integrations;
 
 public sealed class PartitionTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
 {
-    // The lock holder is connected to a follower, which is the harder case. Isolating the leader would cause an
-    // election, which would delay the lease's expiry and give the holder more time to stop.
+    // The lock holder is connected to a follower, and the test isolates that follower. Isolating the leader would be an
+    // easier case: the election would delay the lease's expiry and give the holder more time to stop.
     [Fact]
     public async Task A_partitioned_holder_is_canceled_before_another_instance_takes_over()
     {

@@ -11,7 +11,7 @@ namespace Quorate.Extensions.Tests.Integrations;
 /// </summary>
 internal static class StarvedProcess
 {
-    // A lock holder has a tenth of this TTL to notice its deadline before another client can get the lock.
+    // A lock holder must treat its lock as lost a tenth of this TTL before another client can acquire it.
     private const int LeaseSeconds = 25;
 
     public static void Main(string[] args)
@@ -49,7 +49,8 @@ internal static class StarvedProcess
         var leader = await client.Election.CampaignAsync("election", "starved", new() { Lease = lease });
         var handle = await new QuorateDistributedLock("handle", client, new() { LeaseDuration = ttl }).AcquireAsync();
 
-        // Block in these tokens' callbacks, to check that the tokens derived from them are still cancelled on time.
+        // Register blocking callbacks on these two tokens. The tokens derived from them must still be cancelled on
+        // time.
         lease.Lost.Register(Block);
         run.Context.Lost.Register(Block);
         return (new()

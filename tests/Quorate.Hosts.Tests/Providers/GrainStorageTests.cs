@@ -80,7 +80,7 @@ public sealed class GrainStorageTests(ProviderFixture node) : IClassFixture<Prov
     }
 
     [Fact]
-    public async Task Different_names_never_share_a_key()
+    public async Task Different_grain_ids_state_names_and_providers_never_map_to_the_same_key()
     {
         var silo = node.Silo("names");
         (GrainId Grain, string State)[] names =

@@ -26,7 +26,7 @@ public sealed class SessionTableTests : IDisposable
     }
 
     [Fact]
-    public void Late_copy_of_a_request_that_was_rejected_is_rejected_too()
+    public void Duplicate_of_a_failed_request_gets_the_original_error_even_if_it_would_now_succeed()
     {
         _store.Put("n", "text");
         _store.Request(1, Add("n", 1));

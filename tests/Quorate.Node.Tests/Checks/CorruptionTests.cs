@@ -41,7 +41,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Divergence_that_affects_a_write_is_found_within_two_seconds()
+    public void Corrupt_value_in_memory_is_detected_within_two_seconds_if_a_put_reuses_it()
     {
         using var cluster = WithKeys(3);
         var victim = cluster.Follower;
@@ -71,7 +71,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Corrupt_member_keeps_its_log_until_a_majority_continues_without_it()
+    public void Corrupt_member_postpones_its_repair_until_the_other_members_have_a_quorum_without_it()
     {
         using var cluster = WithKeys(3);
         var (victim, away) = (cluster.Leader, cluster.Follower);
@@ -139,7 +139,7 @@ public sealed class CorruptionTests
         var snapshots = Rot.FilesOf(node, "snapshots", ".snap");
         TransferRefusal? told = null;
 
-        // A damaged file would normally trigger a new snapshot.
+        // Damage the newest snapshot file. A member that is not corrupt would respond by writing a new snapshot.
         Assert.True(Rot.FlipFirst(node.Files, snapshots[^1], "QRMSTATE"u8));
         node.Member.ForceElection(answer => told = answer);
         cluster.Tick(Minute);
@@ -204,8 +204,8 @@ public sealed class CorruptionTests
         }
     }
 
-    // Writes a key and immediately corrupts it in the victim's memory. No periodic hash check has seen the intact
-    // record, so only a comparison with peers can detect the change.
+    // Writes a key and corrupts it in the victim's memory before the periodic hash check sees it. The victim then has
+    // no correct hash of its own to compare with, so only a comparison with its peers can detect the corruption.
     private static void Spoil(TestCluster cluster, TestNode victim, string key)
     {
         cluster.Write(victim, key);

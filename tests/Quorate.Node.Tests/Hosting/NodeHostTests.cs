@@ -41,7 +41,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Requesting_the_current_identity_succeeds_without_a_change()
+    public void Asking_a_node_to_take_the_identity_that_it_already_has_succeeds_and_changes_nothing()
     {
         using var cluster = new TestCluster();
         var (alone, none) = (Lone(cluster), cluster.Add(2));
@@ -88,7 +88,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void One_of_two_concurrent_identity_changes_is_told_to_retry()
+    public void Second_of_two_concurrent_identity_changes_is_rejected_as_busy()
     {
         using var cluster = new TestCluster();
         var node = cluster.Add(1);
@@ -196,7 +196,7 @@ public sealed class NodeHostTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Node_whose_sync_failed_makes_no_identity_change(bool isHeard)
+    public void Pending_identity_change_is_not_carried_out_after_an_fsync_failure(bool isHeard)
     {
         using var cluster = new TestCluster { TakesSteps = false };
         var (node, told) = Asked(cluster, new FailingDisk(), "alone");

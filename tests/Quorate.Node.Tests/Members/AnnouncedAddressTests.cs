@@ -7,7 +7,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class AnnouncedAddressTests
 {
     [Fact]
-    public void Node_that_responds_at_the_previous_address_of_a_pending_member_is_not_added()
+    public void Node_at_the_old_url_is_not_added_after_the_url_of_an_unstarted_member_is_changed()
     {
         using var cluster = TestCluster.OfList(1);
         var leader = cluster.UntilLed();

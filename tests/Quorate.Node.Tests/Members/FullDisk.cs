@@ -16,7 +16,10 @@ internal sealed class FullDisk
     /// <summary>The name suffix of unreadable files, or null.</summary>
     public string? Unreadable { get; set; }
 
-    /// <summary>The only 4 KiB block of those files that cannot be read; null for all blocks.</summary>
+    /// <summary>
+    /// Limits read errors in the <c>Unreadable</c> files to the 4 KiB block with this number. If null, every read of
+    /// those files fails.
+    /// </summary>
     public long? BadBlock { get; set; }
 
     /// <summary>Part of the name of a file whose next write is silently lost, or null.</summary>

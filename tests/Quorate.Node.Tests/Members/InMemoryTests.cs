@@ -7,7 +7,7 @@ public sealed class InMemoryTests
     private readonly StartMember _self = new("n1", [TestCluster.UrlOf(1)]);
 
     [Fact]
-    public void Trimmed_segments_and_older_snapshots_are_freed()
+    public void In_memory_node_frees_trimmed_wal_segments_and_older_snapshots()
     {
         var (inMemory, snapshots) = Run(inMemory: true);
         var (onDisk, _) = Run(inMemory: false);

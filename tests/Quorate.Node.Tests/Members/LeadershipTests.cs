@@ -53,7 +53,7 @@ public sealed class LeadershipTests
         Assert.Equal(NodeId.None, leader.Member.Raft.TransferTarget);
         cluster.Write(leader, "after");
 
-        // TimeoutNow was never sent while the target hung, so it cannot arrive late.
+        // Resuming the target must not start an election: it never caught up, so the leader never sent it TimeoutNow.
         target.IsPaused = false;
         cluster.Tick(400);
         Assert.True(leader.Leads);
@@ -63,7 +63,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Target_that_lags_catches_up_first_and_then_leads()
+    public void Lagging_target_of_a_leadership_transfer_catches_up_and_then_becomes_leader()
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 5);
         var leader = cluster.UntilLed();
@@ -197,7 +197,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Shutdown_completes_a_pending_transfer()
+    public void Pending_leadership_transfer_fails_with_NotLeader_when_the_leader_shuts_down()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

@@ -24,7 +24,9 @@ internal sealed class TestCluster : IDisposable
     /// </summary>
     public bool TakesSteps { get; init; } = true;
 
-    /// <summary>The clock of all nodes, which each tick advances. Without one each node counts its ticks.</summary>
+    /// <summary>
+    /// A clock that all nodes share and each tick advances. If null, each node measures time by counting its own ticks.
+    /// </summary>
     public TestClock? Clock { get; init; }
 
     /// <summary>The units of work that a node performs before the next node runs.</summary>

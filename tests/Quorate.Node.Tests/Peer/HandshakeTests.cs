@@ -103,7 +103,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Peer_that_expects_our_previous_directory_id_is_rejected()
+    public void Node_rejects_a_peer_that_expects_it_to_have_a_different_data_directory_id()
     {
         var refusal = HandshakeValidator.Check(Own, Good with { ExpectedDirectory = 0xBAD }, knownDirectory: null);
 
@@ -182,10 +182,10 @@ public sealed class HandshakeTests
         Assert.Equal(because, refusal?.Because);
     }
 
-    // A node that lost its data directory bootstraps with its old member id, while its cluster invites it to join under
-    // a new one.
+    // A node that lost its data directory bootstraps again with its old member id. Meanwhile, its cluster invites it to
+    // join with a new member id.
     [Fact]
-    public void Bootstrapping_node_rejoins_its_own_cluster_only_under_a_new_id()
+    public void Bootstrapping_node_acts_on_an_invitation_from_its_own_cluster_only_if_it_offers_a_new_member_id()
     {
         var waiting = Own with { State = NodeState.FirstStart };
         var asAnother = Invitation() with { Expected = new NodeId(9) };
@@ -243,7 +243,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Single_node_rejects_a_hello_without_an_invitation_as_a_foreign_cluster()
+    public void Single_node_cluster_rejects_a_hello_from_another_cluster_that_is_not_an_invitation()
     {
         var caller = Invitation() with { IsInvitation = false, ExpectedDirectory = UInt128.Zero };
 
@@ -286,7 +286,7 @@ public sealed class HandshakeTests
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
-    public void Inquiry_and_invitation_flags_round_trip(bool isInquiry, bool isInvitation)
+    public void Hello_round_trips_its_IsInquiry_and_IsInvitation_flags(bool isInquiry, bool isInvitation)
     {
         var hello = Samples.LongHello() with
         {

@@ -48,7 +48,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Peer_is_dialed_at_a_hinted_address()
+    public void Peer_is_also_dialed_at_a_fallback_address_given_to_Hint()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, url: Elsewhere);
@@ -63,7 +63,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Peer_with_a_tls_url_is_dialed_at_tls_hints_only()
+    public void Peer_with_a_tls_url_is_never_dialed_at_a_plaintext_fallback_address()
     {
         const string Secure = "https://elsewhere:2380";
         var one = new HubMember(_network, 1, options => With(options, new StartMember("n2", [Elsewhere])));
@@ -81,7 +81,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Hints_that_cannot_be_dialed_do_not_displace_one_that_can()
+    public void Invalid_fallback_addresses_of_a_peer_do_not_evict_a_valid_one()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, url: Elsewhere);
@@ -95,7 +95,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void New_member_finds_a_moved_peer_that_does_not_know_it_yet()
+    public void New_member_connects_to_a_peer_whose_address_changed_before_that_peer_learns_of_the_new_member()
     {
         var moved = new HubMember(_network, 1);
         var (two, newcomer) = (new HubMember(_network, 2), new HubMember(_network, 3));
@@ -110,7 +110,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Connected_peer_is_not_dialed_at_hinted_addresses()
+    public void Connected_peer_is_not_dialed_at_its_fallback_addresses()
     {
         var (one, two) = (new HubMember(_network, 1), new HubMember(_network, 2));
         one.Link.SetPeers([two.Info]);
@@ -142,14 +142,14 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Refused_connection_at_a_hinted_address_does_not_mark_the_peer_as_gone()
+    public void Refused_connection_at_a_fallback_address_is_not_reported_as_a_refusal_by_the_peer()
     {
         var one = new HubMember(_network, 1, options => With(options, new StartMember("n2", [Elsewhere])));
         var two = new HubMember(_network, 2);
         one.Link.SetPeers([two.Info]);
         _network.Tick(200, one, two);
 
-        // Dials to the peer's own address now hang, while the hinted address refuses them.
+        // Dials to the peer's configured address now hang, while dials to its fallback address are refused.
         _network.Silence(two.Url);
         _network.Connections.ForEach(static connection => connection.Dialer.Close());
         _network.Tick(1000, one);

@@ -33,7 +33,8 @@ internal sealed class LeftDirectory(int number)
     public IReadOnlyList<PeerNote> Met { get; init; } = [];
 
     /// <summary>
-    /// If set, the member once lost a log that may have reached this entry. It received its current entries afterwards.
+    /// If set, the member once lost its log, and this is the highest entry that the lost log may have held. The entries
+    /// in this directory were received after that loss.
     /// </summary>
     public EntryId? LastHeld { get; init; }
 

@@ -48,7 +48,7 @@ public sealed class BurstTests
     }
 
     [Fact]
-    public void Batching_scope_skips_a_work_loop_that_the_caller_took_over_and_runs_its_other_deferred_work()
+    public void TakeTurn_returns_the_deferred_pump_without_running_it_and_the_other_deferred_work_still_runs()
     {
         var done = new List<string>();
         var pump = new SharedPump("test", _ => throw new InvalidOperationException("It ran."), fault => throw fault);

@@ -8,7 +8,9 @@ internal sealed class RecordingOwner : IWatchOwner
     /// <summary>How many more event batches this owner accepts.</summary>
     public int Credit { get; set; } = int.MaxValue;
 
-    /// <summary>Called for each batch that is offered.</summary>
+    /// <summary>
+    /// Called whenever a batch of events is offered to this owner, whether or not it accepts the batch.
+    /// </summary>
     public Action Offered { get; set; } = static () => { };
 
     public List<IReadOnlyList<WatchEvent>> Batches { get; } = [];

@@ -21,7 +21,7 @@ public sealed class CompareLimitTests
     [InlineData(CompareResult.Less, "large", "", 32, true, false)]
     [InlineData(CompareResult.Less, "large", "", 33, true, true)]
     [InlineData(CompareResult.Equal, "large", "", 33, true, false)]
-    public async Task Compare_limit_counts_only_values_that_must_be_read_during_apply(
+    public async Task Limit_on_txn_compares_counts_only_stored_values_that_applying_the_txn_must_read(
         CompareResult relation, string key, string end, int compares, bool writes, bool isRejected)
     {
         await using var api = await ApiUnderTest.StartAsync();

@@ -120,7 +120,7 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Lease_limit_counts_earlier_and_concurrent_grants_but_not_failed_or_expired_ones()
+    public async Task Lease_limit_counts_existing_leases_and_pending_grants_but_not_failed_grants_or_expired_leases()
     {
         var user = await node.AddUserAsync("tenant");
         await node.Leases.LeaseGrantAsync(new() { ID = 500, TTL = 600 }, user);

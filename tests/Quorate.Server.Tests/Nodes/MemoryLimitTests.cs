@@ -189,7 +189,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     [Fact]
-    public async Task Watchers_beyond_the_budget_are_cancelled_with_a_reason()
+    public async Task New_watcher_that_would_exceed_the_memory_budget_is_cancelled_with_a_reason()
     {
         await node.WaitUntilIdleAsync();
         using var watch = new Watch.WatchClient(node.Channel).Watch();

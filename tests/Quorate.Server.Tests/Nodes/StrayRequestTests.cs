@@ -25,7 +25,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Key_named_like_a_node_does_not_affect_redirects()
+    public async Task Writing_a_key_named_after_the_leader_does_not_change_where_followers_redirect()
     {
         var (first, second, _) = await JoinedAsync(Compat.Raftdb);
         var body = $$"""{"{{first.Name}}":"evil.example:80","n0":"evil.example:80"}""";
@@ -109,7 +109,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Setup_is_idempotent_and_the_cluster_survives_the_loss_of_its_first_leader()
+    public async Task Raftdb_setup_request_is_idempotent_and_its_cluster_survives_the_loss_of_the_first_leader()
     {
         var nodes = await StartLoneAsync(Compat.Raftdb, "node1", "node2", "node3");
 
@@ -125,7 +125,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Setup_with_a_node_down_changes_nothing_and_succeeds_once_it_is_up()
+    public async Task Raftdb_setup_request_changes_nothing_while_a_node_is_down_and_succeeds_once_it_is_up()
     {
         var nodes = await StartLoneAsync(Compat.Raftdb, "node1", "node2", "node3");
         await nodes[2].StopAsync();
@@ -147,7 +147,8 @@ public sealed class StrayRequestTests : IAsyncLifetime
     [InlineData("\"clientIds\":[\"2\",\"3\"]", "\"clientIds\":[\"2\",\"2\"]", "duplicate")]
     [InlineData("\"leaderId\":\"1\"", "\"leaderId\":\"2\"", "duplicate")]
     [InlineData("\"leaderRaftAddr\":\"", "\"leaderRaftAddr\":\"CLOSED\",\"x\":\"", "leaderRaftAddr")]
-    public async Task Inconsistent_setup_is_rejected_and_forms_no_cluster(string right, string wrong, string words)
+    public async Task Inconsistent_raftdb_setup_request_is_rejected_and_forms_no_cluster(
+        string right, string wrong, string words)
     {
         var nodes = await StartLoneAsync(Compat.Raftdb, "node1", "node2", "node3");
 

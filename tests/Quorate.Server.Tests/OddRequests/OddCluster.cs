@@ -26,7 +26,7 @@ internal sealed class OddCluster : IAsyncDisposable
 
     public OddNode[] Nodes { get; }
 
-    /// <summary>For each target, how many requests were accepted.</summary>
+    /// <summary>The number of accepted requests for each RPC or HTTP route.</summary>
     public ConcurrentDictionary<string, int> Accepted { get; } = new();
 
     public MemberStatus Status => Nodes[0].Running.Server.Member.Status();
@@ -34,7 +34,9 @@ internal sealed class OddCluster : IAsyncDisposable
     /// <summary>Reaches the first node without a socket.</summary>
     public CallInvoker Invoker => Nodes[0].Running.Server.CallInvoker;
 
-    /// <summary>Repeats a plain call until it succeeds: elections and short timeouts may fail it.</summary>
+    /// <summary>
+    /// Retries a normal, unfuzzed call until it succeeds, because an election or a short timeout may make it fail.
+    /// </summary>
     public Task RetryAsync(Func<Task> call) => Eventually.HoldsAsync(async () =>
     {
         AssertNoFault();
@@ -106,8 +108,8 @@ internal sealed class OddCluster : IAsyncDisposable
         _directory.Dispose();
     }
 
-    // Leases, compaction pins and range reservations can expire at any time. So the state images are valid only if no
-    // log entry was pending or applied while they were read.
+    // Returns null if a log entry was pending or applied during the read, because the two images could then differ.
+    // That can happen without any request: leases, compaction pins and range reservations expire on their own.
     private static (StateImage Live, StateImage Rebuilt)? TryRead(Node.Member member)
     {
         var index = member.Machine.Applied.Index;

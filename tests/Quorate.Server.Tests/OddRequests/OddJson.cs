@@ -7,7 +7,8 @@ internal static class OddJson
 {
     private const string Marker = "odd value";
 
-    // The list has no valid JSON string, because a node could treat a string as a host name.
+    // Replacements for one value in a request body. None is a valid JSON string, because a node could treat a string as
+    // a host name.
     private static readonly string[] Wrong =
     [
         "null", "true", "-0", "1.5", "1e400", "-9223372036854775809", "18446744073709551616", "[]", "[null]", "[[1]]",

@@ -14,9 +14,9 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.Permissions;
 
 /// <summary>
-/// Calls every RPC and route in the server's own tables, anonymously and as a user without permissions. A call must be
-/// denied unless it is listed here, so a new call must declare its access level. If it is open to users other than
-/// root, it must also be listed here.
+/// Calls every RPC and HTTP route that the server registers, anonymously and as a user without permissions. Each call
+/// must be denied unless this class lists it as open to that caller. When you add an RPC or route, declare its access
+/// level, and add it to the lists below if it needs no permission.
 /// </summary>
 public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode>
 {

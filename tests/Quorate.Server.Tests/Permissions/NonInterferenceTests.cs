@@ -66,7 +66,8 @@ public sealed class NonInterferenceTests : IAsyncLifetime
             var pins = _worlds.Select(static world => world.PinsOfOthers).ToList();
             foreach (var name in tables.Grpc.Methods.Select(static method => method.FullName).Order())
             {
-                // A call that needs the root role is denied before its request is looked at.
+                // One round is enough for an RPC that needs the root role, because it is denied whatever the request
+                // contains.
                 if (round == 0 || RpcAccess.Declared[name] is not (Access.Admin or Access.Root or Access.Anyone))
                 {
                     await CompareRpcAsync(name, requests);
@@ -257,7 +258,8 @@ public sealed class NonInterferenceTests : IAsyncLifetime
             return line;
         }
 
-        // Some headers take their revision from the member's status, which may lag behind a response.
+        // Waits until the member's status shows the store's current revision. Some response headers take their revision
+        // from that status, which can lag behind a completed write.
         private Task WaitForStatusAsync() => Eventually.HoldsAsync(() =>
         {
             using var view = Secured.Node.Server.Member.OpenView();

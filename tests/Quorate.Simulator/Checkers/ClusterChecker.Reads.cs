@@ -20,8 +20,8 @@ internal sealed partial class ClusterChecker
         var term = core.HardState.Term;
         if (before.HardState.Term != term)
         {
-            // Skip the check: the term has changed, and the event does not show whether the read round was confirmed in
-            // the old term or the new one.
+            // The term has changed since the previous check, so it is unknown in which term the leader confirmed this
+            // round of linearizable reads. Its quorum therefore cannot be checked.
             return;
         }
 

@@ -36,8 +36,8 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
     {
         if (payload.Span[1] == NextLevelTable.CommandKind)
         {
-            // A member proposes this command only after applying the entry that raises the feature level, so that entry
-            // must already be committed.
+            // This command needs the test-only feature level. A member proposes it only after applying the entry that
+            // activates that level, so that entry must already be committed.
             Demand(HasRisen, $"a command of the next level stands at {id}, and that level is not in force");
             _commands.Add(id);
         }
@@ -71,7 +71,10 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
         Demand(level == expected, $"level {level} is in force on machine {node} at {index}, not level {expected}");
     }
 
-    /// <summary>Checks that a command is rejected for its feature level only until that level is active.</summary>
+    /// <summary>
+    /// Checks the response to a command that needs the test-only feature level. The command must be rejected before
+    /// that level is active. After that, it must not be rejected because of the feature level.
+    /// </summary>
     /// <param name="outcome">The response.</param>
     /// <param name="levelAsked">The machine's feature level at the time of the request.</param>
     /// <param name="levelNow">Its current feature level.</param>
@@ -85,7 +88,9 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
             $"a command of the next level was not refused at level {levelNow}, but {outcome}");
     }
 
-    /// <summary>Checks the count and sum in a node's test-only table against the committed log.</summary>
+    /// <summary>
+    /// Checks that a node's <c>NextLevelTable</c> has the same count and sum of <c>Add</c> operations as the model.
+    /// </summary>
     public void DemandTally(int node, ReadView view, ModelStore model)
     {
         var tables = view.Root.Tables;

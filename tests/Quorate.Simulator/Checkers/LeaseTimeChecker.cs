@@ -51,8 +51,8 @@ internal sealed class LeaseTimeChecker(EventQueue events, HistoryChecker history
     public void BeginCalm() => _calmSinceUs = _atLeast.Now;
 
     /// <summary>
-    /// Checks that no lease is overdue by more than half a second, plus the given allowance for restarts and leadership
-    /// transfers.
+    /// Checks that no lease has outlived its TTL by more than half a second plus <c>disturbedUs</c>, which allows for
+    /// restarts and leadership transfers.
     /// </summary>
     public void DemandPrompt(long disturbedUs)
     {

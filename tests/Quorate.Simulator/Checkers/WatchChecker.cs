@@ -81,7 +81,7 @@ internal sealed class WatchChecker(ModelStore model, string low, string high)
         Demand(told.IsDelete == expected.IsDelete && kv == expected.Kv,
             $"hears of {new KeyChange(told.IsDelete, kv, null)}, not of {expected}");
 
-        // The previous version may have been compacted, or not requested.
+        // An event may lack the key's previous version if that version was compacted or the watcher did not ask for it.
         var before = told.Before is { } shown ? OperationBook.PairOf(shown) : (Pair?)null;
         var mayLack = !WithBefore || kv.ModRevision <= model.CompactRevision;
         Demand(before == expected.Before || (before is null && mayLack),

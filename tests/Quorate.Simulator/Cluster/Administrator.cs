@@ -23,7 +23,9 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
     private int _names;
     private AdminCall? _last;
 
-    /// <summary>Begins to change the members of a cluster that has spare machines.</summary>
+    /// <summary>
+    /// Starts scheduling random operator actions. Schedules none if the cluster has no spare machines.
+    /// </summary>
     public void Begin()
     {
         _last = null;
@@ -174,8 +176,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         _ => null,
     };
 
-    // Resets a machine only if that is safe. Either its member was removed, so its log no longer counts toward a
-    // quorum, or its disk was wiped, so its peers already ignore it.
+    // Resets a machine only in the two cases where discarding its data is safe. If its member was removed, its log no
+    // longer counts toward a quorum. If its disk was wiped, its peers already ignore it.
     private void ResetIfLost(SimNode machine)
     {
         var isRemoved = machine is { IsForeign: false, Member: { } member }
@@ -186,8 +188,9 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         }
     }
 
-    // Changes a machine's address, but only if all members are at their configured addresses: two members that move
-    // together cannot find each other. A member must also know the configuration, to announce its new address.
+    // Changes a machine's address, but only while all members are at their configured addresses. Two members that moved
+    // at the same time could not find each other. If the machine is a member, it must also know the other members, so
+    // that it can send them its new address.
     private void MoveIfAlone(SimNode machine)
     {
         var roster = Roster.Of(cluster.Checker.CommittedConfig);
@@ -216,8 +219,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         }
     }
 
-    // Makes membership changes overlap. It adds a machine, and while the leader probes that machine's identity, it
-    // repeatedly changes the address of another member, which never responds.
+    // Makes membership changes overlap. First adds a free machine. While the leader probes that machine's identity,
+    // repeatedly changes the address of another member, one that was added but has no running node.
     private void BeginFlurry(SimNode leader)
     {
         var roster = Roster.Of(cluster.Checker.CommittedConfig);
@@ -260,8 +263,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
             return;
         }
 
-        // If the cluster under test has a single member (machine 0), never pick it: while it has no data, it would
-        // agree to join the separate cluster.
+        // Pick a machine to add to the separate cluster. Skip machine 0 if it is the only member of the cluster under
+        // test, because a single member without data would agree to join.
         var other = cluster.Nodes[random.Between(Math.Min(1, cluster.Plan.Voters - 1), cluster.Nodes.Count - 1)];
         if (other != machine && (cluster.Plan.Voters > 1 || other.Number > 0))
         {

@@ -5,9 +5,9 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Checks that the service layer allows only the requests that the auth model allows. A write must be authorized at its
-/// own log index. For a read, there must be one log index, already applied by the serving member, at which the read is
-/// authorized and its result is correct. That index must not be older than the member's join, the latest user change
-/// that the member has ever applied or, for a linearizable read, the start of the request.
+/// own log index. A read must be both authorized and correct at some log index that the serving member has applied.
+/// That index must not precede the member's joining the cluster, or the latest change to users that the member has ever
+/// applied. For a linearizable read, it must also not precede any entry applied before the read began.
 /// </summary>
 internal sealed class AccessChecker
 {
@@ -58,8 +58,8 @@ internal sealed class AccessChecker
         : Math.Max(_floors[_identities[server.Node.Number]], isLinearizable ? _appliedAnywhere : 0);
 
     /// <summary>
-    /// Checks that the model allows a successful read at some log index between <c>floor</c> and the member's applied
-    /// index.
+    /// Checks a read that the member served. At some log index from <c>floor</c> to the member's applied index, the
+    /// model's state must justify the read, as decided by <c>explains</c>.
     /// </summary>
     public void CheckRead(SimServer server, ulong floor, Func<AuthState, bool> explains, string what)
     {

@@ -13,7 +13,8 @@ internal static class StoreRot
         [FaultKind.ValueRotted, FaultKind.IndexRotted, FaultKind.RootRotted];
 
     /// <summary>
-    /// Damages a value, an index or the newest checkpoint's metadata. Returns false if there is none.
+    /// Damages a segment file's values, its index, or the newest checkpoint's metadata, depending on <c>kind</c>.
+    /// Returns false if the member has no such data.
     /// </summary>
     public static bool TryStrike(SimDisk disk, Member member, FaultKind kind, SimRandom random)
     {
@@ -43,8 +44,9 @@ internal static class StoreRot
     }
 
     /// <summary>
-    /// Whether a member's state has a damaged index or live value, or may get one from a snapshot that is on its way.
-    /// This reads the disk directly, so the member learns nothing from it.
+    /// Whether the member's segment files may have a damaged index or a damaged live value. Also true while the member
+    /// is receiving or installing a snapshot, which may contain such damage. This reads the simulated disk directly, so
+    /// that the check does not make the member notice the damage.
     /// </summary>
     public static bool MayBeDamaged(SimDisk disk, Member member)
     {

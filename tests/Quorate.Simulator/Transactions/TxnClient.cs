@@ -186,8 +186,8 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
         Think();
     }
 
-    // A transaction must not conflict while its keys are reserved. This is checked only in the first half of the
-    // reservation's TTL, because clocks may run fast and a resumed node gets its missed ticks all at once.
+    // A transaction must not fail with a conflict while its keys are reserved. A reservation can expire early, because
+    // clocks may run fast and a paused node gets its missed ticks all at once. So check only the first half of its TTL.
     private void DemandClaimHeld(ApplyError error)
     {
         if (error == ApplyError.Conflict && _claim is { IsPin: false }
@@ -218,8 +218,8 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
     private void Propose(Member member, byte[] command, Action<ApplyResult?> told) =>
         member.Propose(command, DeadlineTicks, new ProposalWaiter(Heard(told)));
 
-    // Runs a step on a random machine. Calls "failed" if the machine is down, or if the step does not schedule the next
-    // step before the timeout.
+    // Runs one step of the transaction on a random machine. Calls "failed" if the machine is down, or if the
+    // transaction has not moved on to its next step before the timeout.
     private void Ask(Action<Member> step, Action failed)
     {
         var node = random.Pick(_core ?? cluster.Nodes);

@@ -29,7 +29,7 @@ public sealed record TxnProgram(string Name, TxnSpan[] Reads, Action<TxnRecord> 
             txn.Puts.AddRange((from, ValueOf(txn, from) - amount), (to, ValueOf(txn, to) + amount)));
     }
 
-    // Detects write skew: each of two parties may leave only if the other is present. They write different keys.
+    // Detects write skew. Two parties each have an "away" key. Each may set its own key only if the other's is not set.
     private static TxnProgram Leave(int who) => new("leave", [TxnSpan.Key($"t/away/{1 - who}")], txn =>
         txn.Puts.Add(($"t/away/{who}", txn.Seen.Any(static row => row.Value == 1) ? 0 : txn.Base % 2)));
 

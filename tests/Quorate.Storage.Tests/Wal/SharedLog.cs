@@ -58,7 +58,9 @@ internal sealed class SharedLog
         return this;
     }
 
-    /// <summary>Records the install of a received snapshot in the current write.</summary>
+    /// <summary>
+    /// Adds a record to the group's pending batch, saying that the group installed a received snapshot.
+    /// </summary>
     public SharedLog Install(GroupId group, SnapshotMetadata snapshot, bool keepSuffix = false)
     {
         _batches[group].AddInstall(snapshot, keepSuffix);

@@ -13,8 +13,8 @@ public sealed class WalRecoveryTests
     [Fact]
     public void Unsynced_frame_is_all_or_nothing_wherever_it_was_cut()
     {
-        // Cuts single-block and multi-block frames, written once or twice, at every 31st byte and near block
-        // boundaries.
+        // Truncate the write at every 31st byte, and at each byte near a block boundary. The cases cover frames of one
+        // block and of several, each stored as one copy and as two.
         foreach (var (payload, term) in new[] { (40, 1ul), (40, 2ul), (1300, 1ul), (1300, 2ul) })
         {
             for (var cut = 0; cut <= 2 * 1536; cut += cut % 512 is < 8 or > 504 ? 1 : 31)
