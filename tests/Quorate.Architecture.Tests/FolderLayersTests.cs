@@ -15,7 +15,7 @@ public sealed class FolderLayersTests
     [InlineData("bool Is(object o) => o is Engine;")]
     [InlineData("string Text => $\"size {Engine.Size} of {(true ? \"a\" : \"b\")}\";")]
     [InlineData("string Url = \"http://a\"; char Quote = '\"'; Engine Field;")]
-    public void A_reference_to_a_higher_layer_is_found(string member) => Assert.Equal(
+    public void A_reference_to_a_higher_layer_is_a_violation(string member) => Assert.Equal(
         "p/Low/Part.cs:3: Low must not use Engine, which is in High", Assert.Single(Check("Low", member)).ToString());
 
     [Theory]

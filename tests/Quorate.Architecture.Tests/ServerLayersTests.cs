@@ -40,7 +40,7 @@ public sealed class ServerLayersTests
     public void The_grpc_and_http_apis_do_not_reference_each_other(string api, string other) =>
         AssertNone($@"\bApi\.{other}\b", Repository.FilesUnder(".cs", $"{Server}/Api/{api}"));
 
-    // This lets each compatibility API be removed without changes elsewhere.
+    // Each API that imitates another system must be removable by editing only HttpApi.cs and RouteTable.cs.
     [Fact]
     public void Compatibility_routes_are_referenced_only_where_the_api_is_assembled()
     {

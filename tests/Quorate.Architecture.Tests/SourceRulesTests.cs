@@ -37,7 +37,7 @@ public sealed class SourceRulesTests
         where Regex.IsMatch(Repository.Read(file), @"if \(.*(OperatingSystem\.|IsPrivileged).*\s*\{\s*return;")
         select new Finding(file, 1, "passes without running; use FactNeeding"));
 
-    // All calls must go through the wrapper class, which throws unless it runs on a password hashing thread.
+    // All bcrypt calls must go through the Bcrypt class, which throws unless it runs on a password hashing thread.
     [Fact]
     public void Only_one_class_calls_the_bcrypt_library() => Assert.Equal(
         ["src/Quorate.Server/Auth/Passwords/Bcrypt.cs"],

@@ -95,7 +95,7 @@ public sealed class ErrorJsonTests
     }
 
     [Fact]
-    public async Task Server_error_is_passed_through()
+    public async Task Json_error_keeps_the_fields_of_the_server_error()
     {
         const string body =
             """

@@ -37,8 +37,8 @@ public sealed partial class SurfaceTests
             new ReplCommands(session).Groups.SelectMany(group => group).SelectMany(one => EntriesOf("", one.Syntax)));
     }
 
-    // The parser treats every flag of serve as a text option, so this test separately records each flag's style and
-    // whether it is a switch.
+    // The serve command accepts flags in several styles, such as etcd's and raftdb's. The command-line parser sees them
+    // all as text options, so this test records each flag's style and whether it takes a value.
     [Fact]
     public void Flag_styles_of_serve_are_never_removed()
     {

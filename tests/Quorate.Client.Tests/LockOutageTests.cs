@@ -47,7 +47,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Release_failure_is_thrown_by_ReleaseAsync_but_only_reported_by_DisposeAsync()
+    public async Task Release_failure_is_thrown_by_ReleaseAsync_but_passed_to_a_callback_by_DisposeAsync()
     {
         await using var client = NewClient();
         var held = await client.Lock.AcquireAsync("thrown");
@@ -64,7 +64,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Disposing_the_client_releases_its_locks_and_leaves_the_queues()
+    public async Task Disposing_the_client_releases_its_locks_and_cancels_its_pending_acquisitions()
     {
         var client = NewClient();
         var observer = node.InProcess;

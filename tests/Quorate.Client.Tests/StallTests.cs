@@ -3,7 +3,9 @@ using Quorate.Client.Tests.Security;
 
 namespace Quorate.Client.Tests;
 
-/// <summary>A member that keeps its connections open and sends nothing, as a frozen process does.</summary>
+/// <summary>
+/// Tests how the client handles a stalled member, which keeps its connections open but sends nothing.
+/// </summary>
 [Collection("real nodes")]
 public sealed class StallTests(OneNode node, SecureNode secure)
     : IClassFixture<OneNode>, IClassFixture<SecureNode>, IDisposable
@@ -36,7 +38,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Write_without_an_id_is_not_resent_and_the_next_write_goes_to_another_member(bool isConnected)
+    public async Task Stalled_write_without_a_request_id_is_not_resent_but_the_next_write_fails_over(bool isConnected)
     {
         await using var client = NewClient(_frozen.Endpoint, _good);
         if (isConnected)
@@ -55,7 +57,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     }
 
     [Fact]
-    public async Task Put_is_resent_to_another_member()
+    public async Task Put_to_a_stalled_member_is_resent_to_another_member()
     {
         await using var client = NewClient(_frozen.Endpoint, _good);
         await client.Kv.PutAsync("resent", "1", TimeSpan.FromHours(1));

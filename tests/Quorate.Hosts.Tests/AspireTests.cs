@@ -72,7 +72,7 @@ public sealed class AspireTests : IDisposable
     }
 
     [Fact]
-    public void Publishing_asks_for_a_connection_string_instead_of_adding_nodes()
+    public void Publish_mode_uses_a_connection_string_parameter_instead_of_starting_nodes()
     {
         var builder = DistributedApplication.CreateBuilder(["--operation", "publish"]);
 
@@ -102,7 +102,8 @@ public sealed class AspireTests : IDisposable
         return DistributedApplicationTestingBuilder.Create(
             "ASPIRE_DASHBOARD_TELEMETRY_OPTOUT=true", "ASPIRE_VERSION_CHECK_DISABLED=true",
 
-            // Aspire probes a container runtime even without containers. This keeps it away from the Docker daemon.
+            // Aspire probes a container runtime even if the app has no containers. Selecting podman keeps Aspire from
+            // contacting the Docker daemon.
             "ASPIRE_CONTAINER_RUNTIME=podman",
             $"Aspire:Store:Path={_folder.FullName}", "DcpPublisher:DashboardPath=unused",
             $"DcpPublisher:ProxylessEndpointPortRangeStart={ports[0]}",

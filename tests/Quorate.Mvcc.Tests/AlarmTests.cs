@@ -55,7 +55,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
-    public void Alarm_count_is_limited_and_malformed_alarms_change_nothing()
+    public void Raising_an_alarm_fails_if_there_are_too_many_or_its_kind_is_unknown()
     {
         for (var member = 1; member <= AlarmTable.AlarmsMax; member++)
         {

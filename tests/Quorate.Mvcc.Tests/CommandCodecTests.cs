@@ -172,7 +172,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void A_buffer_writer_gets_exactly_the_encoded_length()
+    public void Encoding_to_a_buffer_writer_agrees_with_EncodedLength_and_ToBytes()
     {
         var target = new ArrayBufferWriter<byte>();
         CommandCodec.Write(Everything, target);

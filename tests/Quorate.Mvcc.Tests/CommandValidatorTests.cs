@@ -53,7 +53,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void The_limit_on_bytes_is_exact()
+    public void A_command_at_the_size_limit_is_accepted_and_one_byte_more_is_rejected()
     {
         var head = CommandCodec.EncodedLength(Put("k"));
         var most = CommandLimits.BytesMax - head;
@@ -148,7 +148,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void Other_invalid_commands_are_rejected()
+    public void Invalid_member_attributes_compares_and_sort_options_are_rejected()
     {
         Refuses(
             CommandFaultCode.InvalidMember,

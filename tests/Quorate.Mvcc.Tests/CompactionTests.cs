@@ -22,12 +22,13 @@ public sealed class CompactionTests
         Assert.InRange(most, 0, 4 << 20);
         Assert.Equal(2_000, store.State.Stats.Keys);
 
-        // Statistics are captured when a state is published, so a chunk freed after that is still counted.
+        // One memory chunk may still show as waiting to be freed. The statistics date from when the state was last
+        // published, and the chunk may have been freed since.
         Assert.InRange(store.State.Stats.RetiredChunks, 0, 1);
     }
 
     [Fact]
-    public void Deleted_keys_leave_the_index_and_the_log()
+    public void Compaction_frees_the_index_entries_and_records_of_deleted_keys()
     {
         using var store = new StoreDriver();
         for (var i = 0; i < 5_000; i++)
@@ -129,7 +130,7 @@ public sealed class CompactionTests
         store.CompactFully();
         Assert.False(store.State.IsReclaiming);
 
-        // Completion does not wait for open views of the old state.
+        // A compaction finishes even while a reader has a view of the state from before it.
         using var view = store.State.OpenView();
         store.Put("key", "value");
         store.Apply(new CompactCommand());
@@ -264,12 +265,12 @@ public sealed class CompactionTests
         Assert.Equal(StoreDriver.SnapshotOf(lazy.State), StoreDriver.SnapshotOf(eager.State));
     }
 
-    // Compaction lags, so each key keeps a long chain of versions. Those versions are relocated one after another,
-    // which updates every pointer between neighbours many times.
+    // The compact revision trails the current one by 250, so each key keeps a long linked list of versions. Compaction
+    // moves those versions in memory one by one, and so updates the pointers between them many times.
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Lagging_compaction_keeps_every_version_chain_intact(int seed)
+    public void Compacting_to_an_old_revision_preserves_all_later_versions_of_each_key(int seed)
     {
         using var rewritten = new StoreDriver(
             new StateMachineOptions { ChunkBytes = 1 << 13, RetiredNodesMax = 1, PoisonFreedMemory = true });

@@ -107,7 +107,7 @@ public sealed class FeatureLevelTests
     [InlineData(1)]
     [InlineData(7)]
     [InlineData(4096)]
-    public void Snapshot_inspector_detects_truncation_and_bad_checksums_at_any_piece_size(int pieceBytes)
+    public void Snapshot_inspector_detects_truncation_and_bad_checksums_however_its_input_is_split(int pieceBytes)
     {
         using var store = new StoreDriver();
         store.Put("k", new string('v', 5000));

@@ -28,7 +28,7 @@ public sealed unsafe class IndexMemoryTests
     }
 
     [Fact]
-    public void A_block_created_in_the_current_batch_is_freed_immediately()
+    public void A_memory_block_created_and_discarded_in_the_same_write_batch_is_freed_immediately()
     {
         using var memory = new IndexMemory(retiredMax: 1, poison: false);
         var pins = new PinTable();

@@ -5,7 +5,8 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 namespace Quorate.Mvcc.Tests;
 
 /// <summary>
-/// Apply reads a transaction directly from its bytes. The results must match the decoder and earlier releases.
+/// The state machine applies a transaction directly from its encoded bytes. It must accept the same transactions as the
+/// full decoder, and produce the same results as earlier releases.
 /// </summary>
 public sealed class TxnInPlaceTests
 {
@@ -32,8 +33,8 @@ public sealed class TxnInPlaceTests
         }
     }
 
-    // The expected digest comes from a build that fully decodes every transaction. Update it if CommandMaker changes,
-    // but never because of a change to apply.
+    // The expected checksum comes from a build that fully decodes every transaction. Update it if the test's command
+    // generator, CommandMaker, changes. Never update it because the state machine changed.
     [Fact]
     public void Transaction_results_and_state_hashes_match_a_golden_checksum()
     {

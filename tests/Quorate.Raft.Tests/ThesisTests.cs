@@ -17,7 +17,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_3_4_one_vote_in_each_term()
+    public void Thesis_3_4_a_node_votes_for_only_one_candidate_per_term()
     {
         var solo = new Solo().Step(AskVote(N2, 2, Id(1, 1)), AskVote(N3, 2, Id(9, 1))).Persist();
 
@@ -102,7 +102,8 @@ public class ThesisTests
     [InlineData(1, 3, true)]
     [InlineData(2, 2, false)]
     [InlineData(9, 1, false)]
-    public void Thesis_3_6_1_vote_goes_to_up_to_date_logs(ulong index, ulong term, bool granted)
+    public void Thesis_3_6_1_a_vote_is_granted_only_to_a_candidate_with_an_up_to_date_log(
+        ulong index, ulong term, bool granted)
     {
         var solo = new Solo([2, 2]).Step(AskVote(N2, 5, Id(index, term))).Persist();
 
@@ -271,7 +272,7 @@ public class ThesisTests
     }
 
     [Fact]
-    public void Thesis_6_4_no_read_before_an_entry_of_the_own_term_is_committed()
+    public void Thesis_6_4_a_leader_serves_reads_only_after_committing_an_entry_of_its_own_term()
     {
         var solo = new Solo().Lead().Do(core => core.ReadIndex(new ReadId(1))).Step(Echo(1));
         Assert.Empty(solo.Reads);

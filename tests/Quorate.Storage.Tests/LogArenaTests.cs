@@ -48,7 +48,7 @@ public sealed class LogArenaTests
         _arena.HandedToApply(2, Range(2, 2));
         _arena.Persisted(new WriteId(1));
 
-        // The first chunk is persisted but not freed yet, because apply batch 2 still uses its record 2.
+        // The arena's first memory chunk is on disk but cannot be freed yet: apply batch 2 still uses record 2 in it.
         Assert.Equal(1ul, _arena.First.Value);
         _arena.AppliedBatch(2);
 

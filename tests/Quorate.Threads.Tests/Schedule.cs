@@ -116,7 +116,7 @@ internal sealed class Schedule
             next.Turn.Release();
         }
 
-        // Once the run has ended, no thread is scheduled and the remaining ones stay blocked.
+        // Block until this thread is scheduled again. If the run has ended, that never happens.
         actor.Turn.Wait();
     }
 

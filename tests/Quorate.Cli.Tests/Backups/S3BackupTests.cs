@@ -47,7 +47,7 @@ public sealed class S3BackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rejected_upload_is_aborted_and_keeps_the_older_object()
+    public async Task Upload_rejected_by_S3_is_aborted_and_leaves_the_existing_object_unchanged()
     {
         await StartNodeAsync();
         _s3.Objects["a b+c/x.db"] = [1];

@@ -83,7 +83,7 @@ internal static class FakeCluster
             return response.WriteAsync(body);
         });
 
-    /// <summary>The requests that changed something, each with its body.</summary>
+    /// <summary>The non-GET requests that the node received, each as its method, target and body.</summary>
     public static string[] Changes(FakeNode node) =>
     [
         .. node.Seen.Where(request => request.Method != "GET")

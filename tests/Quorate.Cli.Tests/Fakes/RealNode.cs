@@ -31,7 +31,7 @@ public class RealNode : IAsyncLifetime
     /// <summary>Runs a command line at this node.</summary>
     internal Task<TestRun> RunAsync(params string[] words) => RunWithAsync("", words);
 
-    /// <summary>Runs a script in a shell at this node.</summary>
+    /// <summary>Runs a script in <c>quorate shell</c>, connected to this node.</summary>
     internal Task<TestRun> RunScriptAsync(string script, params string[] options) =>
         RunWithAsync(script, ["shell", .. options]);
 

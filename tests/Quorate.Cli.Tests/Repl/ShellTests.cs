@@ -143,7 +143,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     [Theory]
     [InlineData("kvget -range 12 13 1", 1, false)]
     [InlineData("kvget -n -range 12", 0, true)]
-    public async Task Range_requests_only_the_data_that_is_displayed(string line, int limit, bool keysOnly)
+    public async Task Shell_fetches_only_the_keys_and_values_that_it_displays(string line, int limit, bool keysOnly)
     {
         await using var store = await FakeStore.StartAsync();
 
@@ -202,7 +202,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task No_advice_is_added_to_an_error_that_already_has_some()
+    public async Task Shell_adds_no_second_hint_to_an_error_that_already_suggests_a_command()
     {
         await using var follower = await FakeCluster.StartAsync(
             ("POST /leader/step-down", 503, FakeCluster.Refusal("no_leader", "no_leader", "because")));

@@ -12,7 +12,9 @@ using Shared;
 
 namespace Quorate.Cli.Tests.Stored;
 
-/// <summary>A fixture unpacked into a temporary directory, and whole nodes in this process that run on it.</summary>
+/// <summary>
+/// Unpacks data directories from an earlier release into a temporary folder, and runs in-process nodes on them.
+/// </summary>
 internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
 {
     // The fixtures use fixed ports from 12701 up. A test process reserves them by listening on this port.

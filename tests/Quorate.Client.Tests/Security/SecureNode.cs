@@ -4,8 +4,8 @@ using Quorate.Server;
 namespace Quorate.Client.Tests.Security;
 
 /// <summary>
-/// A node that listens on http, https, unix and unixs and requires client certificates. It issues JWTs, so every change
-/// to users or roles invalidates all tokens without any waiting.
+/// A node that listens on http, https, unix and unixs and requires client certificates. Its auth tokens are JWTs. A
+/// test can invalidate them all by changing a user or role, instead of waiting for them to expire.
 /// </summary>
 public sealed class SecureNode : IAsyncLifetime
 {

@@ -130,7 +130,7 @@ public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task A_rejected_client_recovers_when_its_files_are_replaced()
+    public async Task A_rejected_client_connects_once_its_certificate_and_key_files_are_replaced()
     {
         using var foreign = new TestCertificates("Other CA");
         var (bad, good) = (foreign.Client(), node.TlsOf("ada"));

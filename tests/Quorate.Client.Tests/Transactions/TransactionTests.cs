@@ -61,7 +61,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
             }
         }
 
-        // Few keys, made of the bytes that ranges treat specially.
+        // Draws from a small set of keys. Their bytes (0, 1 and 255) are the edge cases for range bounds.
         Bytes Key() => random.GetItems<byte>([0, 1, 255], random.Next(1, 4));
 
         (KeyRange, KeyValuePair<Bytes, long>[]) Range()
@@ -148,7 +148,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Snapshot_stays_readable_after_a_rollback_and_put_copies_its_buffers()
+    public async Task Transaction_snapshot_is_unaffected_by_a_rollback_or_by_reuse_of_a_put_buffer()
     {
         var (tx, buffer) = (_client.BeginTransaction(Options), "a"u8.ToArray());
         tx.Put(buffer, buffer);
@@ -208,7 +208,8 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     [Theory]
     [InlineData(EarlyConflict.Notify, TransactionState.Open)]
     [InlineData(EarlyConflict.Fail, TransactionState.Failed)]
-    public async Task Conflict_is_detected_before_commit_and_counted_once(EarlyConflict mode, TransactionState then)
+    public async Task Conflict_detected_before_commit_is_counted_once_in_the_conflict_statistics(
+        EarlyConflict mode, TransactionState then)
     {
         var before = (await _client.Transactions.GetConflictsAsync()).Conflicts;
         await using var tx = _client.BeginTransaction(Options with { EarlyConflict = mode });
@@ -239,7 +240,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Commit_that_adjusts_a_non_counter_fails_but_succeeds_after_putting_a_counter()
+    public async Task Counter_adjustment_fails_to_commit_until_the_non_counter_value_is_overwritten()
     {
         await using var tx = _client.BeginTransaction(Options);
         tx.Adjust("b", 1);
@@ -270,7 +271,8 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     [Theory]
     [InlineData(1, 3_600_000, KeyWatchReason.Evicted)]
     [InlineData(2, 1, KeyWatchReason.Expired)]
-    public async Task Key_watches_are_bounded(int most, int lifetimeMs, KeyWatchReason expected)
+    public async Task Key_watch_ends_when_the_watch_count_or_lifetime_limit_is_exceeded(
+        int most, int lifetimeMs, KeyWatchReason expected)
     {
         await using var client = new QuorateClient(
             node.Server.CallInvoker,

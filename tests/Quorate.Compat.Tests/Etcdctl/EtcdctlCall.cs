@@ -35,7 +35,7 @@ internal sealed record EtcdctlCall(string Words, string Input = "", string? Unti
 
         """;
 
-    /// <summary>Every command but those for users and roles, and those that put a cluster under load.</summary>
+    /// <summary>Calls of every etcdctl command, except user, role and load-testing commands.</summary>
     public static readonly IReadOnlyList<EtcdctlCall> All =
     [
         new("put a 1"),

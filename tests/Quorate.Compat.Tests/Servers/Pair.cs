@@ -30,7 +30,7 @@ public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        // Includes ports for one more member.
+        // Reserve extra ports, so that a test can add one member to each cluster.
         var portsEach = PortsOfNode * (members + 1);
         var ports = FreePorts.TakeRow(2 * portsEach);
         _etcd = NewCluster("etcd", ports, Build.OfEtcd(EtcdPrograms.Etcd));

@@ -4,8 +4,8 @@ using Quorate.Protocol;
 namespace Quorate.Compat.Tests.Users;
 
 /// <summary>
-/// Generates requests on so few users, roles, keys and leases that they collide. Requests for keys are well-formed, so
-/// their result depends on permissions.
+/// Generates random requests from a small set of users, roles, keys and leases, so that requests often affect each
+/// other. Key/value requests are always well-formed, so that their results depend on permissions.
 /// </summary>
 internal sealed class RandomAuthCalls(Random random)
 {
@@ -24,7 +24,9 @@ internal sealed class RandomAuthCalls(Random random)
 
     public string User() => Chance(40) ? "" : OneOf(Users);
 
-    /// <summary>Sometimes empty or too long, but never for root, who must stay able to log in.</summary>
+    /// <summary>
+    /// Picks a password that is sometimes empty or too long. Root always gets a valid one, so that it can still log in.
+    /// </summary>
     public string Password(string user) => user == Root || !Chance(8) ? OneOf(Passwords)
         : Chance(2) ? ""
         : new string('x', 73);

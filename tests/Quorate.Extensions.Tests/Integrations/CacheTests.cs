@@ -117,7 +117,8 @@ public sealed class CacheTests : IClassFixture<OneNode>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Concurrent_reads_extend_a_large_entry_once_without_writing_its_value(bool isFromOlderVersion)
+    public async Task Concurrent_reads_extend_the_expiry_of_a_large_entry_once_without_rewriting_its_value(
+        bool isFromOlderVersion)
     {
         var value = new string('v', 200_000);
         await (isFromOlderVersion ? PutAsOlderVersionAsync("k", value) : _cache.SetStringAsync("k", value, Sliding));
@@ -275,7 +276,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     private IBufferDistributedCache NewCache() =>
         Services(_node.Client).BuildServiceProvider().GetRequiredService<IBufferDistributedCache>();
 
-    // Writes an entry as older versions did, without a separate expiry key. The bytes follow the documented format.
+    // Writes a cache entry in the documented format of older library versions, which had no separate expiry key.
     private async Task PutAsOlderVersionAsync(string key, string value)
     {
         var (bytes, window) = (new MemoryStream(), Sliding.SlidingExpiration!.Value);

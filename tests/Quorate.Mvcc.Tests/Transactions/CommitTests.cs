@@ -53,7 +53,7 @@ public sealed class CommitTests : IDisposable
     }
 
     [Fact]
-    public void Base_revision_below_the_compact_revision_fails_and_one_equal_to_it_is_checked()
+    public void Commit_can_be_checked_for_conflicts_only_if_it_read_at_or_after_the_compact_revision()
     {
         var older = _store.Put("a", "1").Revision;
         var oldest = _store.Put("a", "2").Revision;
@@ -113,7 +113,7 @@ public sealed class CommitTests : IDisposable
     }
 
     [Fact]
-    public void Command_truncated_anywhere_is_malformed()
+    public void Applying_a_command_truncated_at_any_byte_fails_as_malformed()
     {
         Command[] commands =
         [

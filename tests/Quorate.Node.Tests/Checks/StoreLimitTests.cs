@@ -33,7 +33,7 @@ public sealed class StoreLimitTests
     [Theory]
     [InlineData(2 * GiB)]
     [InlineData(null)]
-    public void Explicit_quota_ignores_the_disk(long? quota)
+    public void Explicit_quota_is_used_regardless_of_the_disk_size(long? quota)
     {
         using var cluster = new TestCluster();
         var node = cluster.Add(1);

@@ -5,7 +5,7 @@ public sealed class EntryAgesTests
     private readonly EntryAges _ages = new();
 
     [Fact]
-    public void Entry_age_is_measured_from_the_first_sample_at_or_above_its_index()
+    public void Entry_age_is_the_time_since_its_index_or_a_higher_one_was_first_recorded()
     {
         _ages.Record(10, 0);
         _ages.Record(10, 3000);

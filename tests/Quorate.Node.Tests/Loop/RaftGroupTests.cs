@@ -46,7 +46,7 @@ public sealed class RaftGroupTests : IDisposable
     }
 
     [Fact]
-    public void Groups_of_a_process_share_its_log_and_keep_their_own_state()
+    public void Raft_groups_in_one_process_share_a_WAL_but_have_separate_keys()
     {
         Until(() => Array.TrueForAll(_groups, group => group.Status.Raft.Role == RaftRole.Leader));
 
@@ -104,7 +104,8 @@ public sealed class RaftGroupTests : IDisposable
         }
     }
 
-    // Bootstrap writes the first entry of the first group only, so write the second group's here.
+    // Gives both Raft groups their initial configuration entry. Bootstrap writes it only for the first group, so this
+    // method copies it to the second.
     private void BeginBoth()
     {
         var start = NodeStarter.Open(_options, _seams);

@@ -2,7 +2,10 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A member that lost its data directory restarts with its old flags and replaces itself.</summary>
+/// <summary>
+/// A member that lost its data directory restarts with its old flags. It rejoins under a new id after a <c>member
+/// replace</c>.
+/// </summary>
 public sealed class LostDirectoryTests
 {
     [Fact]
@@ -34,7 +37,7 @@ public sealed class LostDirectoryTests
     }
 
     [Fact]
-    public void Node_being_reset_during_bootstrap_starts_no_election_when_its_peer_connects()
+    public void Bootstrapping_node_starts_no_election_while_a_reset_of_its_identity_is_pending()
     {
         using var cluster = new TestCluster { TakesSteps = false };
         StartMember[] list = [new("n1", [TestCluster.UrlOf(1)]), new("n2", [TestCluster.UrlOf(2)])];

@@ -45,7 +45,9 @@ public sealed class MemberStopTests
         return steps.Where((_, i) => i % stride == 0);
     }
 
-    /// <summary>Enough voters to tolerate one failure, a learner, and a spare node.</summary>
+    /// <summary>
+    /// Runs one membership change in a cluster with a learner, a spare node, and enough voters to survive one failure.
+    /// </summary>
     private sealed class Run : IDisposable
     {
         private readonly int _voters;
@@ -145,7 +147,9 @@ public sealed class MemberStopTests
             return phase;
         }
 
-        /// <summary>The others continue, the stopped member restarts, and all converge.</summary>
+        /// <summary>
+        /// Checks that the cluster accepts writes without the stopped leader, and converges after that member restarts.
+        /// </summary>
         public void Check(string what)
         {
             var leader = _cluster.UntilSettled();

@@ -43,7 +43,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void Published_attributes_are_deleted_with_their_member()
+    public void Removing_a_member_deletes_the_attributes_that_it_published()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();
@@ -77,7 +77,7 @@ public sealed class RemovalTests
         cluster.Until(() => told.IsTold && leaving.Member.Status().NodeState == NodeState.Removed);
         cluster.Tick(20);
 
-        // The removed member's log may no longer hold any configuration that includes it.
+        // With frequent snapshots, the removed member's log no longer holds any configuration that lists that member.
         Assert.Equal(snapshotCount > 100, IsNamedByItsLog(leaving.Member));
         AssertKnowsThatItIsRemoved(cluster, leaving);
         leaving.Stop();

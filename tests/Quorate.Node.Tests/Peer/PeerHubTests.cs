@@ -85,7 +85,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Loss_of_one_of_two_connections_is_not_reported_and_the_other_takes_over()
+    public void Peer_stays_up_and_reachable_when_one_of_its_two_connections_closes()
     {
         var (one, two) = Pair();
         _network.Tick(3, one, two);
@@ -285,7 +285,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Same_seed_gives_the_same_run()
+    public void Peer_dials_and_log_messages_are_deterministic()
     {
         Assert.Equal(Run(), Run());
 

@@ -11,7 +11,8 @@ public sealed class UnknownFrameTests
     [Theory]
     [InlineData(99, 0, "kind 99, UnknownKind")]
     [InlineData(24, 7, "group 7, UnknownGroup")]
-    public void Frame_of_a_newer_version_gets_a_response_and_the_link_stays_open(byte kind, uint group, string words)
+    public void Frame_of_an_unknown_kind_or_group_is_rejected_without_closing_the_connection(
+        byte kind, uint group, string words)
     {
         var (one, two) = Linked();
         var connection = _network.Connections.Single(pair => pair.Dialer.Remote == two.Url);

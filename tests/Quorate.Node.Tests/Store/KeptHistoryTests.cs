@@ -4,7 +4,9 @@ using static Quorate.Node.Tests.Store.StoreSteps;
 
 namespace Quorate.Node.Tests.Store;
 
-/// <summary>In these tests, key 3 has a version below the compact revision that a retention policy keeps.</summary>
+/// <summary>
+/// Tests old versions that a retention policy protects from compaction. Each test keeps such a version of key 3.
+/// </summary>
 public sealed class KeptHistoryTests
 {
     [Fact]

@@ -48,7 +48,7 @@ public sealed class PurgeTests
     }
 
     [Fact]
-    public void Erasing_continues_after_a_restart_at_any_step()
+    public void Erasing_a_purged_value_resumes_after_a_restart_at_any_step()
     {
         using var cluster = StartWithSecret(members: 1);
         var (node, steps) = (cluster.Leader, 0);
@@ -81,7 +81,7 @@ public sealed class PurgeTests
     }
 
     [Fact]
-    public void Erasing_is_not_complete_while_a_view_reads_an_old_segment()
+    public void Purge_does_not_finish_while_a_reader_holds_a_view_from_before_it()
     {
         using var cluster = StartWithSecret(members: 1);
         using (cluster.Leader.Host.OpenView())

@@ -199,7 +199,8 @@ public sealed class MigrationTests
     [Fact]
     public void Snapshot_that_was_received_just_before_the_crash_replaces_the_log()
     {
-        // The log ends where the member was stopped; the snapshot that it was sent afterwards is already on the disk.
+        // Simulate a crash after a received snapshot was saved, but before the WAL recorded its installation. To do so,
+        // erase the WAL frame that records the installation, and all later frames.
         var disk = Load(Faults, "installed");
         var frames = Frames(disk);
         var marker = frames.FindIndex(frame => disk.Content(frame.Segment)[frame.Offset + 120] == 128);

@@ -6,7 +6,10 @@ using Shared;
 
 namespace Quorate.Node.Tests.Stored;
 
-/// <summary>Opens a directory of a fixture as startup does, and compares it with what its node last reported.</summary>
+/// <summary>
+/// Opens a data directory that an earlier release wrote, in the same way as startup. Compares the content with what the
+/// original node reported before it was killed.
+/// </summary>
 internal static class StoredContent
 {
     public static readonly WalOptions Log = new() { SegmentBytes = 16 * 1024, SegmentsAhead = 1 };

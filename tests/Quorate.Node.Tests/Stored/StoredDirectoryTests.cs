@@ -11,7 +11,7 @@ public sealed class StoredDirectoryTests
 
     [Theory]
     [MemberData(nameof(Fixtures))]
-    public void Directory_opens_with_the_content_and_hash_that_its_release_reported(string name)
+    public void Data_directory_from_an_earlier_release_opens_with_the_same_content_and_hash(string name)
     {
         var fixture = StoredFixture.Read(name);
         var files = StoredContent.Load(new MemoryFileSystem(), name);
@@ -19,7 +19,7 @@ public sealed class StoredDirectoryTests
         var states = fixture.Directories
             .Select(pair => (Node: pair.Value, State: StoredContent.Check(files, fixture, pair.Key))).ToList();
 
-        // Some members load a snapshot and others replay the log: at the same entry their states are the same bytes.
+        // Members at the same log index must have identical state, whether they loaded a snapshot or replayed the log.
         Assert.NotEmpty(states);
         Assert.All(
             states.GroupBy(one => (one.Node.ClusterId, one.Node.HashIndex)),

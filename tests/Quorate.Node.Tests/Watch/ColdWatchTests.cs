@@ -60,7 +60,7 @@ public sealed class ColdWatchTests : IDisposable
     }
 
     [Fact]
-    public void Short_read_does_not_wait_for_a_long_one()
+    public void Watcher_that_needs_one_value_from_disk_does_not_wait_for_a_watcher_that_needs_many()
     {
         Watch(_cold, from: 2);
         Watch(_other, withBefore: true);
@@ -103,7 +103,7 @@ public sealed class ColdWatchTests : IDisposable
     }
 
     [Fact]
-    public void Events_read_from_disk_are_delivered_once_a_full_stream_resumes()
+    public void Events_read_from_disk_are_delivered_once_backpressure_on_the_stream_ends()
     {
         Watch(_cold, withBefore: true);
         Put(key: 0);

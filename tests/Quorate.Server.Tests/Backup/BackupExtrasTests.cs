@@ -41,7 +41,7 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Revision_bump_compacts_only_history_that_no_policy_retains(bool compacts)
+    public void Restore_with_a_revision_bump_keeps_the_history_that_a_policy_retains(bool compacts)
     {
         using var run = Write("app/", compacts);
         using var saved = run.State.Machine.OpenView();

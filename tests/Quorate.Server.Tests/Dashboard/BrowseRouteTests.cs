@@ -14,7 +14,7 @@ namespace Quorate.Server.Tests.Dashboard;
 public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     [Fact]
-    public async Task Limited_user_sees_no_name_or_count_outside_its_range()
+    public async Task Key_listings_and_counts_include_only_keys_that_the_user_may_read()
     {
         var user = await node.AddUserAsync("org/team", PermissionType.Read);
         foreach (var key in (string[])["org/other/a", "org/team/a", "org/team/b/c", "org/team0", "org/z"])

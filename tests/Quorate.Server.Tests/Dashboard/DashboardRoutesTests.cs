@@ -89,7 +89,7 @@ public sealed class DashboardRoutesTests
     }
 
     [Fact]
-    public void Percentiles_cover_only_the_latest_interval()
+    public void Latency_percentiles_cover_only_the_samples_since_the_previous_reading()
     {
         var (window, histogram) = (new LatencyWindow(), new Durations());
         histogram.Add(TimeSpan.FromMinutes(1));

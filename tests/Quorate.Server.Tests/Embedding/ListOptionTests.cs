@@ -2,7 +2,9 @@ using Microsoft.Extensions.Configuration;
 
 namespace Quorate.Server.Tests.Embedding;
 
-/// <summary>The configuration binder appends to a list. A configured list must replace the default instead.</summary>
+/// <summary>
+/// A list from configuration must replace the option's default, although .NET's binder normally appends to a list.
+/// </summary>
 public sealed class ListOptionTests
 {
     private static readonly IConfiguration Configuration = new ConfigurationBuilder().AddCommandLine(

@@ -35,7 +35,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public async Task Stream_set_to_cancel_at_snapshots_cancels_its_watchers_at_each_snapshot_install()
+    public async Task CancelAtSnapshotsAsync_cancels_the_watchers_each_time_a_snapshot_is_installed()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var (client, hub) = (new Client(), api.Member.Watches);

@@ -7,7 +7,7 @@ namespace Quorate.Server.Tests.Limits;
 public sealed class ClusterLoadTests
 {
     [Fact]
-    public async Task Lease_limit_of_a_client_ip_is_per_member_and_top_merges_usage_of_reachable_members()
+    public async Task Lease_limit_applies_per_member_and_the_top_route_sums_requests_of_reachable_members()
     {
         using var directory = new TempDirectory();
         var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");

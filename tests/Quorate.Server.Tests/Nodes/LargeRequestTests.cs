@@ -6,7 +6,9 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>A value that is larger than a WAL segment, a store chunk and the queues between members.</summary>
+/// <summary>
+/// Tests a put whose value is larger than a WAL segment, a memory chunk of the store, and the peer message queues.
+/// </summary>
 [Collection("real nodes")]
 [Trait("Tier", "System")]
 public sealed class LargeRequestTests

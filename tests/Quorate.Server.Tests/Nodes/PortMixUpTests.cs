@@ -6,7 +6,10 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>When the client and peer ports are confused, each reports the mistake and the correct address.</summary>
+/// <summary>
+/// A client that connects to the peer port, or a peer that connects to the client port, gets an error with the correct
+/// address.
+/// </summary>
 [Collection("real nodes")]
 public sealed class PortMixUpTests : IAsyncLifetime
 {

@@ -37,9 +37,9 @@ public sealed class OddRequestRegressionTests
         cluster.AssertNoFault();
     }
 
-    // Grpc.AspNetCore logs every exception of a handler as an error, except a cancellation.
+    // The call must end as cancelled, because Grpc.AspNetCore logs any other exception from a handler as an error.
     [Fact]
-    public async Task Write_to_a_stream_that_its_client_has_left_ends_the_call_as_cancelled()
+    public async Task Failed_stream_write_is_treated_as_a_cancellation_if_the_client_has_disconnected()
     {
         await using var api = await ApiUnderTest.StartAsync();
         using var metrics = new ServerMetrics(null);

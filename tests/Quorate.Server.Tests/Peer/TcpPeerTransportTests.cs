@@ -26,7 +26,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Dial_that_throws_closes_its_handler_and_the_transport_keeps_running()
+    public async Task Exception_while_dialing_fails_that_connection_but_not_the_transport()
     {
         var options = new TcpPeerOptions
         {
@@ -171,7 +171,7 @@ public sealed class TcpPeerTransportTests
     [InlineData("not a url")]
     [InlineData("https://CLOSED")]
     [InlineData("http://no-such-host.invalid:2380")]
-    public async Task Dial_to_an_invalid_url_closes_the_handler_without_the_refused_flag(string url)
+    public async Task Dial_to_an_invalid_url_fails_but_is_not_reported_as_connection_refused(string url)
     {
         await using var transport = TcpParts.Bind();
         var handler = new Recorder();
@@ -242,7 +242,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Closed_connection_frees_its_slot()
+    public async Task Closed_connection_no_longer_counts_toward_the_connection_limit()
     {
         await using var transport = TcpParts.Bind(acceptedMax: 1);
         var ends = new Queue<Recorder>(Enumerable.Range(0, 5).Select(static _ => new Recorder()));

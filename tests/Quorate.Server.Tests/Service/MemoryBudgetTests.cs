@@ -2,7 +2,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Tests.Service;
 
-/// <summary>The accounting rules, without sockets.</summary>
+/// <summary>Tests how connections share the server's memory budget, without opening sockets.</summary>
 public sealed class MemoryBudgetTests
 {
     private const long MiB = 1 << 20;

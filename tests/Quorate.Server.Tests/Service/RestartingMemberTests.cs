@@ -4,7 +4,9 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Service;
 
-/// <summary>Requests during an identity change are rejected without an exception.</summary>
+/// <summary>
+/// While a member restarts under a new identity, requests that it cannot serve return an error instead of throwing.
+/// </summary>
 public sealed class RestartingMemberTests
 {
     [Fact]

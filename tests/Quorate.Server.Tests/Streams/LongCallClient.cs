@@ -99,7 +99,7 @@ internal sealed class LongCallClient(string url, CallInvoker inProcess) : IDispo
     {
         call.SendAsync = message => stream.RequestStream.WriteAsync(convert(message));
 
-        // If the call has been rejected already, the response stream has the error.
+        // Ignore a failed send. If the server has already rejected the call, reading the responses gives the error.
         await call.SendAsync(first).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return await ReadAsync(call, stream.ResponseStream);
     }

@@ -52,7 +52,7 @@ public sealed class LongCallTests
             expected[$"{transport} Lock"] = expected[$"{transport} Campaign"] = wait;
             expected[$"{transport} LeaseKeepAlive"] = keepAlive;
 
-            // Renewals do not need the local disk: they are passed on to the leader.
+            // A disk problem does not end lease renewal streams, because the member forwards renewals to the leader.
             expected[$"{transport} LeaseKeepAlive hasleader"] = state.StartsWith("disk") ? Open : withLeader;
         }
 

@@ -40,10 +40,10 @@ public sealed class RealNodeStreamTests
         }
     }
 
-    // This also covers disk failures, which the node handles in the same way. The host program keeps the node's ports
-    // open until it stops the node.
+    // The test fails the node with an unsupported command; a disk failure is handled in the same way. A failed node's
+    // ports stay open until the host program stops it, so the node must end the calls itself.
     [Fact]
-    public async Task Failed_node_ends_its_calls()
+    public async Task Fatal_node_error_ends_all_open_long_lived_calls()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];

@@ -4,7 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Quorate.Server.Tests.Tls;
 
-/// <summary>A certificate without key identifiers, whose key, issuer, dates and hash a test chooses.</summary>
+/// <summary>
+/// A certificate whose key, issuer, dates and hash algorithm the test chooses. It has no key identifier extensions.
+/// </summary>
 internal sealed record CustomCertificate(X509Certificate2 Certificate, ECDsa Key)
 {
     public static X509Extension Ca => X509BasicConstraintsExtension.CreateForCertificateAuthority();

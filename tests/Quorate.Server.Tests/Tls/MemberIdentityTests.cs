@@ -54,7 +54,7 @@ public sealed class MemberIdentityTests : IDisposable
     }
 
     [Fact]
-    public void Status_warns_of_a_shared_CA_while_auth_is_on()
+    public void Status_warns_if_clients_and_peers_share_a_CA_while_auth_is_enabled()
     {
         var options = new ServerOptions { ListenPeerUrls = ["https://0.0.0.0:1"], PeerTls = _peer.Context.Options };
 
@@ -81,7 +81,7 @@ public sealed class MemberIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Wildcard_name_is_checked_against_all_PTR_records()
+    public async Task Wildcard_certificate_name_may_match_any_PTR_record_of_the_peer_address()
     {
         using var dns = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         var asking = PeerNames.QueryAsync([new((IPEndPoint)dns.Client.LocalEndPoint!)], IPAddress.Loopback, default);

@@ -16,7 +16,7 @@ using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.Tls;
 
-/// <summary>One node with every kind of client URL.</summary>
+/// <summary>Tests the listeners of one node that serves clients on http, https, unix and unixs URLs.</summary>
 public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture<TlsListenerTests.Node>
 {
     [Theory]
@@ -32,7 +32,7 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
         using var channel = GrpcChannel.ForAddress(url, new GrpcChannelOptions { HttpHandler = handler });
         using var http = new HttpClient(node.Handler(kind, out _));
 
-        // Larger than several TLS records.
+        // The value is large enough to span several TLS records.
         var (key, value) = (kind.Replace(' ', '-'), new string('v', 200_000));
         await new KV.KVClient(channel).PutAsync(
             new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) });

@@ -18,7 +18,7 @@ internal struct AbstractState
     /// <summary>Who led term 1, and who led term 2; two bits each.</summary>
     public byte Leaders;
 
-    /// <summary>Everything that was ever committed.</summary>
+    /// <summary>All log entries that were ever committed.</summary>
     public AbstractLog Committed;
 
     public readonly int LeaderOf(ulong term) => (Leaders >> (2 * ((int)term - 1))) & 3;

@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Applies the committed commands of <see cref="AuthClients"/> to a simple model. At each index, every member must have
-/// the model's users, roles and tokens, and the revision that results from only the permitted puts.
+/// Applies the committed commands of <see cref="AuthClients"/> to a simple model. At each log index, every member must
+/// have the model's users, roles, tokens and store revision. In the model, only permitted puts advance that revision.
 /// </summary>
 internal sealed class AuthChecker(FaultTable table)
 {
@@ -53,7 +53,7 @@ internal sealed class AuthChecker(FaultTable table)
             _roles.Select(role => (role.Key, role.Value.AsEnumerable())), _tokens);
     }
 
-    /// <summary>Checks a member's state at its applied index.</summary>
+    /// <summary>Checks that a member's auth state matches the model at the member's applied index.</summary>
     public void Applied(int node, ReadView view)
     {
         var auth = view.Auth;

@@ -13,7 +13,8 @@ internal sealed class SegmentChecker(SimCluster cluster)
     // The time allowed for repairs. The scrubber, which finds the damage, pauses for up to 30 s between scans.
     private const long RepairUs = 120_000_000;
 
-    // Extra time allowed for deleting segments, because compacted history stays open to watchers for 5 s.
+    // Extra time allowed for deleting unused segment files. Watchers can still read history from them for 5 s after a
+    // compaction.
     private const long WatchGraceUs = 6_000_000;
 
     /// <summary>Runs until the members have found and repaired the damage to their segments.</summary>
@@ -55,8 +56,8 @@ internal sealed class SegmentChecker(SimCluster cluster)
         var held = probe.Segments.Select(static segment => segment.Info.Id).ToList();
         var listed = roots.List().Select(root => ListSegments(node, roots, root.Last)).ToList();
 
-        // Older checkpoints are not checked for missing segments. While the metadata file of such a checkpoint was
-        // unreadable, the node may have deleted its segments as unused.
+        // Only the live state and the newest checkpoint must have all their segment files. If an older checkpoint's
+        // metadata file was ever unreadable, the node may have taken its segments for unused and deleted them.
         var missing = held.Union(listed.FirstOrDefault([])).Except(files).ToList();
         var leaked = files.Except(held).Except(listed.SelectMany(static ids => ids)).ToList();
         return missing.Count > 0 ? $"has lost the segments {string.Join(", ", missing)}"

@@ -35,8 +35,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
     }
 
     /// <summary>
-    /// Starts the liveness check: four more requests go to the given healed nodes, and each is retried until it
-    /// succeeds.
+    /// Starts the liveness check that follows fault injection. Sends four more requests to the given nodes, and retries
+    /// each until it succeeds.
     /// </summary>
     public void AskTheLast(IReadOnlyList<SimNode> core)
     {
@@ -166,8 +166,9 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
     }
 
-    // Runs the reader's next step after a random pause. The reader must retry if the apply loop publishes a newer state
-    // in between, so the maximum pause is halved at each step to let it finish eventually.
+    // Runs the next step of a simulated reader thread after a random pause. If the apply loop publishes a newer state
+    // during the pause, the reader must retry. The maximum pause is halved at each step, so that the reader eventually
+    // finishes.
     private void Step(Call call, StateMachine machine, SlowReader reader, int delayUs) => call.Node.Later(
         random.Below(delayUs + 1), () =>
     {
@@ -183,8 +184,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
         else
         {
-            // Some readers hold their view for a long time before they read. Meanwhile a checkpoint can replace its
-            // segments, or a snapshot can replace the whole state.
+            // Some readers hold their view of the state for a long time before they read. Meanwhile a checkpoint can
+            // replace the value files that the view uses, or a snapshot can replace the whole state.
             call.Node.Later(random.Below(random.Chance(0.1) ? 500_000 : delayUs + 1), () => Read(call, reader));
         }
     });
@@ -197,8 +198,9 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         Finish(call, isDone ? OperationOutcome.Done : OperationOutcome.NotDone);
     }
 
-    // Picks the request's timeout, and allows the response to arrive up to three election timeouts later. The scheduler
-    // may delay both the thread that detects a timeout and the one that reports it, each by one election timeout.
+    // Picks the request's timeout in ticks, and records when the response is due: three election timeouts after the
+    // request times out. That margin covers scheduling delays. One thread detects the timeout and another reports it,
+    // and each may be delayed by one election timeout.
     private int DrawDeadline(Call call)
     {
         var ticks = DrawDeadline();
@@ -210,8 +212,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
     {
         if (_core is not null)
         {
-            // A request can reach this deadline even in a healed cluster, if the node receives a snapshot instead of
-            // the proposal's entry. The outcome is then "unknown", and the client retries.
+            // A write can time out even after all faults have ended: the node may receive a snapshot instead of the
+            // write's log entry. The outcome is then "unknown", and the client retries.
             return cluster.Plan.ElectionTicks * 4;
         }
 

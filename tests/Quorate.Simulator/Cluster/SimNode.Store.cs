@@ -21,7 +21,9 @@ internal sealed partial class SimNode
     /// </summary>
     public bool HasMetDiskError => _isDamaged || DiskFaults.Errors > _diskErrorsBefore;
 
-    /// <summary>Reads the state as a client would. Returns false if that is not possible now.</summary>
+    /// <summary>
+    /// Reads the state as a client would. Returns false if the state is not loaded or a storage error occurs.
+    /// </summary>
     public bool TryRead(Action<ReadView> read)
     {
         using var view = Member!.OpenView();
@@ -74,7 +76,7 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>Ends the process in the file system call that it is making.</summary>
+    /// <summary>Crashes the process during its current file system call.</summary>
     public void CrashNow(bool withPower)
     {
         _crashKeepsPower = withPower;
@@ -101,9 +103,10 @@ internal sealed partial class SimNode
         }
     }
 
-    // Returns the store phase that a disk call belongs to, or null if the call is not used as a crash point. Reads are
-    // not used, because a crash before a read leaves the same files as a crash before the next write. Reads during a
-    // snapshot install are the exception, because an install has very few writes at which to crash.
+    // Returns the store activity, such as a checkpoint or migration, that makes this disk call. Returns null if no
+    // crash should be injected at the call. Reads normally return null, because a crash before a read leaves the same
+    // files as a crash before the next write. Reads during a snapshot install are the exception, because an install has
+    // very few writes at which to crash.
     private StorePhase? PhaseOf(StoreCall call)
     {
         if (_isStarting)

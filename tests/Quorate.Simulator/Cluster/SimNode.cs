@@ -112,8 +112,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         IsDark = false;
         if (IsReplaced)
         {
-            // Notify peers after a random delay: an idle peer is slow to notice that its connection to the old process
-            // is dead.
+            // After a restart with another build, reset the old process's connections only after a random delay. This
+            // simulates an idle peer that is slow to notice a dead connection.
             _cluster.Events.After(_random.Below(3_000_000), _cluster.Network.PowerIsBack);
         }
         else
@@ -189,7 +189,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         IsPaused = false;
         _cluster.RunsOrNot();
 
-        // The timer thread delivers the missed ticks, up to one election timeout.
+        // Deliver the ticks missed during the pause, up to one election timeout, as the real timer thread does.
         var missed = Math.Min((Now - _pausedUs) / _cluster.TickUs, _cluster.Plan.ElectionTicks);
         for (var i = 1; i < missed; i++)
         {
@@ -212,7 +212,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     }
 
     /// <summary>
-    /// Reports to the core that the leader has died. The hint may be false, and must affect only liveness.
+    /// Tells the Raft core that the leader has died, which may be untrue. A false report must never affect safety.
     /// </summary>
     public void SayLeaderGone() => Guard(Process!, () => Member!.Core.LeaderGone(Member.Core.HardState.Term));
 

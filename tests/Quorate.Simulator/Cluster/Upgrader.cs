@@ -8,15 +8,15 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
 {
     private const long PollUs = 1000;
 
-    // Divides the delays between upgrade steps. If the next feature level is real rather than made up for testing,
-    // upgrade sooner, so that most of the run exercises its features.
+    // The factor by which the upgrade is sped up. An upgrade to a real feature level, unlike one to the test-only
+    // level, happens early so that most of the run exercises the new features.
     private int Speed => cluster.Checker.Features.IsNextMadeUp ? 1 : 8;
 
     private bool IsAsked => cluster.Plan.Has(FaultKind.MachineUpgraded);
 
     /// <summary>
-    /// Whether a machine may stay partitioned. In a run with an upgrade, the cluster's feature level must have risen
-    /// first, because it cannot rise while a member is unreachable.
+    /// Whether the simulator may leave a machine partitioned. False until an upgrade, if the run has one, has raised
+    /// the cluster's feature level. The level cannot rise while a member is unreachable.
     /// </summary>
     public bool MayLeaveBehind => !IsAsked || cluster.Checker.Features.HasRisen;
 
@@ -51,7 +51,10 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
     public bool IsInForce(IReadOnlyList<SimNode> core) => !IsAsked
         || core.All(node => node.IsUp && node.Member!.Machine.FeatureLevel > cluster.Checker.Features.OldLevel);
 
-    /// <summary>Checks the next level's table on each machine against the committed log.</summary>
+    /// <summary>
+    /// Checks that each machine's <c>NextLevelTable</c> matches the committed log. Does nothing unless the run upgrades
+    /// to the test-only feature level that adds this table.
+    /// </summary>
     public void DemandTally(IReadOnlyList<SimNode> core)
     {
         if (!IsAsked || !cluster.Checker.Features.IsNextMadeUp)
@@ -88,8 +91,8 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
         cluster.Events.After(random.Between(100_000L, 8_000_000L / Speed), Step);
     }
 
-    // Rolls a machine back to the old build as soon as the feature level rises. This tests rejection by its peers,
-    // which is possible only if the machine has not yet learned of the new level.
+    // Rolls a machine back to the old build as soon as the cluster's feature level rises, to test that its peers reject
+    // it. That case occurs only if the machine is rolled back before it learns of the new level.
     private void RollBackWhenLevelRises()
     {
         if (cluster.IsFaulty && cluster.Checker.Features.HasRisen)

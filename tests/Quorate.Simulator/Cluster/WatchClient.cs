@@ -98,7 +98,8 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
     /// <summary>A member could not read a change from its disk, so the client resumes on a new stream.</summary>
     public void Failed() => Move(_stream!);
 
-    // A restarted machine accepts watchers only once it has reapplied the state that it served before.
+    // Connects to a random machine. Retries a tick later if that machine is down, or has restarted and not yet
+    // reapplied the entries that it served before.
     private void Connect()
     {
         if (_stream is not null)
@@ -140,7 +141,7 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
     {
         if (cluster.IsFaulty && round == _round)
         {
-            // Sometimes sends several requests before the machine has handled the first.
+            // Sometimes perform several random watch actions in a row, before the server has handled the first.
             do
             {
                 Act();

@@ -3,8 +3,8 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The disk as one process of a node sees it. Every call is a possible crash point. It is stricter than a real one:
-/// deleting a segment that is still open fails the seed.
+/// The file system of one simulated process, which may crash at any call. Unlike a real file system, it fails the run
+/// if a segment file is deleted while it is still open.
 /// </summary>
 internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults faults)
     : IFileSystem, ILinkingFileSystem

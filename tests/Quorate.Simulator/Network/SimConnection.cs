@@ -40,7 +40,7 @@ internal sealed class SimConnection
         ProcessEnded(Accepted, process, isTold);
     }
 
-    /// <summary>Closes an end whose peer has died without closing the connection.</summary>
+    /// <summary>Resets the connection if the process at either end has died.</summary>
     public void DropIfHalfOpen()
     {
         if (!Dialed.Transport.Process.IsAlive || !Accepted.Transport.Process.IsAlive)

@@ -9,7 +9,7 @@ namespace Quorate.Simulator;
 /// </summary>
 internal sealed class NextLevelTable : ReplicatedTable
 {
-    /// <summary>The made-up feature level.</summary>
+    /// <summary>A test-only feature level, one above the latest real one.</summary>
     public static readonly uint NextLevel = FeatureLevels.Latest + 1;
 
     public const byte CommandKind = 200;
@@ -20,10 +20,10 @@ internal sealed class NextLevelTable : ReplicatedTable
 
     public static NextLevelTable Empty { get; } = new(0, 0);
 
-    /// <summary>How many numbers were added.</summary>
+    /// <summary>How many <c>Add</c> commands have been applied.</summary>
     public ulong Count { get; }
 
-    /// <summary>The sum of the added numbers.</summary>
+    /// <summary>The sum of the numbers in all applied <c>Add</c> commands.</summary>
     public ulong Sum { get; }
 
     internal override string Name => "tally";
@@ -38,7 +38,7 @@ internal sealed class NextLevelTable : ReplicatedTable
         ChunkBytes = chunkBytes, FeatureLevel = NextLevel, LaterTables = [Empty],
     };
 
-    /// <summary>The command that adds a number.</summary>
+    /// <summary>Encodes the command that adds a number to the table's sum.</summary>
     public static byte[] Add(ulong number)
     {
         var bytes = new byte[3 + sizeof(ulong)];

@@ -6,13 +6,15 @@ namespace Quorate.Simulator;
 /// <summary>How a transaction ended. Clients repeat a commit under its request id until its outcome is known.</summary>
 public enum TxnEnd
 {
-    /// <summary>The transaction wrote nothing: it only read, gave up, or its base revision was compacted.</summary>
+    /// <summary>
+    /// The transaction wrote nothing: it was read-only, the client gave up, or the revision that it read was compacted.
+    /// </summary>
     Read,
 
-    /// <summary>Its writes were acknowledged.</summary>
+    /// <summary>The commit was acknowledged.</summary>
     Committed,
 
-    /// <summary>It was rejected with a conflict.</summary>
+    /// <summary>The commit was rejected because of a conflict.</summary>
     Conflict,
 }
 
@@ -69,7 +71,8 @@ public sealed class TxnRecord
     public long Revision { get; set; }
 
     /// <summary>
-    /// Whether it has writes. Removes always come with a put or an adjust, so that the commit creates a revision.
+    /// Whether the transaction has writes. Deletes need no check here: clients always combine them with a put or a
+    /// counter adjustment, so that the commit creates a revision.
     /// </summary>
     public bool Writes => Puts.Count + Adjusts.Count > 0;
 

@@ -2,7 +2,10 @@ using Quorate.Raft;
 
 namespace Quorate.Storage.Tests;
 
-/// <summary>A frame shared by two groups is all-or-nothing, whether a crash tears it or it is damaged later.</summary>
+/// <summary>
+/// One WAL frame can hold the writes of two Raft groups. Recovery must never keep only part of such a frame, whether a
+/// crash tore it or it was damaged later.
+/// </summary>
 public sealed class SharedLogRecoveryTests
 {
     private const string First = "data/wal/0000000000000001.wal";
@@ -32,7 +35,7 @@ public sealed class SharedLogRecoveryTests
     }
 
     [Fact]
-    public void Frame_is_written_twice_when_a_group_changes_its_vote_and_either_copy_is_enough()
+    public void Frame_with_a_vote_change_is_written_twice_and_can_be_recovered_from_either_copy()
     {
         foreach (var offset in new[] { 0, 200, 512, 712 })
         {
@@ -103,7 +106,7 @@ public sealed class SharedLogRecoveryTests
     }
 
     [Fact]
-    public void Lost_shared_frame_is_reported_as_damage_once_it_is_recorded_as_durable()
+    public void Recovery_reports_damage_if_a_frame_that_was_recorded_as_durable_is_missing()
     {
         var log = Started();
         var write = log.Begin(A, 1).Add(A, 2, 1).Begin(B, 2, vote: 3).Write();
@@ -114,7 +117,7 @@ public sealed class SharedLogRecoveryTests
         Assert.Contains("slots records batch 2 as durable", fault.Message);
     }
 
-    // Frame 1 has an entry for each group, in term 1, with no vote.
+    // Creates a WAL with one frame, which holds an entry of term 1 for each Raft group. Neither group has voted.
     private static SharedLog Started()
     {
         var log = new SharedLog();
@@ -142,7 +145,7 @@ public sealed class SharedLogRecoveryTests
         log.ReopenAndCheck();
     }
 
-    // Sectors that are not kept hold what they held before: zeros.
+    // Simulates a torn write to a zero-filled file. Sector n survives if bit n of kept is set, and is zeros otherwise.
     private static byte[] WithSectors(byte[] bytes, int kept)
     {
         var merged = bytes.ToArray();
