@@ -11,7 +11,10 @@ internal sealed class KeepAliveStream(int id)
 
     public int Id => id;
 
-    /// <summary>The server's window updates minus the bytes sent. The initial window is not included.</summary>
+    /// <summary>
+    /// The stream's HTTP/2 send window, relative to its initial size: the bytes that the server has granted in window
+    /// updates, minus the bytes sent.
+    /// </summary>
     public long Credit { get; set; }
 
     /// <summary>Adds the data of a frame. Returns the outcome once the response is complete.</summary>

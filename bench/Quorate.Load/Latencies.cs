@@ -10,7 +10,8 @@ internal sealed class Latencies
 {
     private const int Digits = 2;
 
-    // Four minutes. The histogram library miscalculates bucket widths from 2^38 upward.
+    // Latencies are capped at four minutes, because the histogram library miscalculates bucket widths from 2^38
+    // nanoseconds (about 4.6 minutes) upward.
     private const long CountedMax = 240_000_000_000;
 
     private readonly LongHistogram _histogram = new(CountedMax, Digits);

@@ -58,7 +58,7 @@ public sealed class Certificates(Build quorate, string folder)
         "--peer-trusted-ca-file", CaFile, "--peer-client-cert-auth",
     ];
 
-    /// <summary>The options for a full handshake with the client certificate.</summary>
+    /// <summary>TLS options that present the client certificate and disable session resumption.</summary>
     public SslClientAuthenticationOptions ClientOptions()
     {
         var trust = new X509ChainPolicy

@@ -48,8 +48,8 @@ internal sealed unsafe class Compactor(KvTable table)
     public long ReclaimedUpTo => _floors.Compact > 0 ? _floors.Compact : Revision.NeverCompacted.Value;
 
     /// <summary>
-    /// Records that floors (the compact revisions of key ranges) have risen. Readers of batches before
-    /// <paramref name="batch"/> may still read the history below the new floors.
+    /// Records that write batch <paramref name="batch"/> raised the floors (the compact revisions of key ranges). Read
+    /// views of earlier batches may still read the history below the new floors.
     /// </summary>
     public void Note(HistoryFloors floors, long batch)
     {
@@ -108,7 +108,7 @@ internal sealed unsafe class Compactor(KvTable table)
         var held = NewestBefore(_since, pins);
         for (var examined = 0L; examined < bytesMax; _at++)
         {
-            // The last chunk is still being written.
+            // End the pass before the last chunk, because that chunk is still being written.
             if (_at >= _log.Count - 1)
             {
                 _at = -1;
@@ -135,7 +135,7 @@ internal sealed unsafe class Compactor(KvTable table)
     private bool IsSparse(in ChunkPart part) =>
         part.Chunk.DoubtfulBytes * 2 >= part.Bytes || part.Bytes <= _log.ChunkBytes / 4;
 
-    // Adjacent sparse chunks are merged, as long as their surviving records fit in one chunk.
+    // Tries to start a run: adjacent sparse chunks whose surviving records fit in one new chunk.
     private bool TryBeginRun(ref long examined)
     {
         var (count, usedBytes, keptBytes) = (0, 0L, 0L);

@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>Receives the results of a range read one at a time, in the requested order.</summary>
 public interface IRangeSink
 {
-    /// <summary>Whether the sink needs each value's bytes, which may take a disk read, or less than that.</summary>
+    /// <summary>What the sink needs of each value. Asking for less than the bytes can save a disk read.</summary>
     internal ValueUse Values => ValueUse.Bytes;
 
     /// <summary>
@@ -19,7 +19,7 @@ internal enum ValueUse
     /// <summary>The value itself.</summary>
     Bytes,
 
-    /// <summary>Only its length, in <see cref="StoredKeyValue.UnreadLength"/>.</summary>
+    /// <summary>Only the value's length, which is passed in <see cref="StoredKeyValue.UnreadLength"/>.</summary>
     Length,
 
     /// <summary>

@@ -7,7 +7,7 @@ internal sealed class ReplicatedTables
 
     private ReplicatedTables(ReplicatedTable[] tables) => _tables = tables;
 
-    /// <summary>The empty tables of this build. Register new tables here.</summary>
+    /// <summary>An empty instance of every table that this build knows. Register new tables here.</summary>
     public static IReadOnlyList<ReplicatedTable> All { get; } =
     [
         MemberTable.Empty, AlarmTable.Empty, LeaseTable.Empty, SessionTable.Empty, ClaimTable.Empty,
@@ -18,7 +18,7 @@ internal sealed class ReplicatedTables
     /// <summary>The index of <see cref="Clock"/>.</summary>
     public static int ClockAt { get; } = All.ToList().IndexOf(ClockTable.Empty);
 
-    /// <summary>The replicated table of clock corrections for commands' timestamps.</summary>
+    /// <summary>The replicated corrections for timestamps that were written while the clock was ahead.</summary>
     public ClockTable Clock => (ClockTable)_tables[ClockAt];
 
     public int Count => _tables.Length;
@@ -34,7 +34,9 @@ internal sealed class ReplicatedTables
     /// <summary>The replicated leases.</summary>
     public LeaseTable Leases => (LeaseTable)_tables[2];
 
-    /// <summary>The replicated request ids.</summary>
+    /// <summary>
+    /// The replicated results of recent commands, by request id. They keep a duplicate from being applied again.
+    /// </summary>
     public SessionTable Sessions => (SessionTable)_tables[3];
 
     /// <summary>The replicated compaction pins and key reservations.</summary>

@@ -51,7 +51,10 @@ internal sealed class ProviderStore(IKvClient kv, string prefix, TimeSpan startu
         }
     }
 
-    /// <summary>Waits for a quorum, which embedded nodes have only after other silos have started.</summary>
+    /// <summary>
+    /// Waits until the cluster serves reads. If its nodes are embedded in the Orleans silos, it has no quorum until
+    /// enough other silos have started.
+    /// </summary>
     public Task WaitUntilAvailableAsync(CancellationToken cancellationToken) =>
         TranslateErrorsAsync(ProbeAsync(cancellationToken));
 

@@ -56,10 +56,12 @@ internal sealed class Progress(
     /// <summary>In the snapshot state, the last entry of the offered snapshot.</summary>
     public EntryId PendingSnapshot { get; private set; }
 
-    /// <summary>In the snapshot state, whether the offer was accepted and the node is streaming the snapshot.</summary>
+    /// <summary>
+    /// In the snapshot state, whether the peer has accepted the offered snapshot, and it is being streamed.
+    /// </summary>
     public bool IsStreaming { get; set; }
 
-    /// <summary>In the snapshot state, whether the offer must be sent or resent.</summary>
+    /// <summary>In the snapshot state, whether the leader must send or resend its offer of a snapshot.</summary>
     public bool IsOfferDue { get; set; }
 
     /// <summary>
@@ -129,8 +131,9 @@ internal sealed class Progress(
     public void LearntCommit(LogIndex commit) => KnownCommit = LogIndex.Max(KnownCommit, commit);
 
     /// <summary>
-    /// Starts a new catch-up round if the peer has reached the commit index from the start of the current one. If the
-    /// finished round took less than an election timeout, records that the peer keeps up (Raft thesis, 4.2.1).
+    /// Checks whether the peer keeps up with the leader (Raft thesis, 4.2.1). In each catch-up round, the peer must
+    /// reach the commit index that the leader had when the round began. Once it has, the next round starts. The peer
+    /// keeps up if a round takes less than an election timeout.
     /// </summary>
     public void JudgeRound(LogIndex commit, ulong tick, ulong electionTicks)
     {

@@ -193,7 +193,7 @@ public abstract record RaftFact
         public override string ToString() => $"{Peer} went back: it does not count any more, and had {Match}";
     }
 
-    /// <summary>The leader offered a snapshot to a follower that needs trimmed entries.</summary>
+    /// <summary>The leader offered a snapshot to a follower that needs entries no longer in the log.</summary>
     public sealed record SnapshotOffered(NodeId Peer, EntryId Last) : RaftFact
     {
         /// <inheritdoc/>

@@ -5,7 +5,7 @@ namespace Quorate.Cli.Common;
 /// <summary>How the command line classifies the client's errors.</summary>
 internal static class ClientErrors
 {
-    /// <summary>The code of a transaction that has lost a conflict or expired.</summary>
+    /// <summary>The error code for a transaction that conflicted with another write, or expired.</summary>
     public const string TransactionLost = "transaction_lost";
 
     /// <summary>The code of a response that did not come from a Quorate node.</summary>

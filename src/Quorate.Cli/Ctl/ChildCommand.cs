@@ -66,7 +66,7 @@ internal static class ChildCommand
         }
         else
         {
-            // A shell does not forward the signal, so its children would keep running.
+            // Signal the descendants too. If the child is a shell, it does not forward the signal to them.
             foreach (var pid in FindFamily(process.Id))
             {
                 Posix.Signal(pid, Posix.Sigterm);

@@ -95,7 +95,8 @@ internal sealed class DevLoop(
 
     private ControlResult Apply(string verb, DevNode node)
     {
-        // Timestamped first, so that the timeline shows the command before its effects.
+        // Create the timestamped line before running the command, so that the timeline shows the command before its
+        // effects.
         var line = new TraceLine(node.Plan.Name);
         var result = DevControls.Apply(verb, node);
         if (result.Event is not null)

@@ -54,7 +54,8 @@ internal sealed class StatusPoller : IDisposable
             catch (QuorateException e) when (!isStatusDenied
                 && e.Reason is QuorateErrorReason.Unauthenticated or QuorateErrorReason.PermissionDenied)
             {
-                // Authentication is on, so use the metrics from now on. Retrying the status would fill the audit log.
+                // Authentication is on, and the status request was denied. Derive the status from the node's metrics
+                // from now on, because repeated denials would fill the audit log.
                 isStatusDenied = true;
                 return await AskAsync(endpoint);
             }

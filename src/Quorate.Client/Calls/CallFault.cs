@@ -30,8 +30,9 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     public bool IsIdForgotten => ServerMessage == "quorate: request id forgotten";
 
     /// <summary>
-    /// Whether this kind of error arises only while the write's log entry is applied. The server stores such an error
-    /// under the write id and returns it for every retry, so it proves that no earlier attempt succeeded.
+    /// Whether this kind of error arises only while the write's log entry is applied. The server stores the outcome of
+    /// an applied write under its write id, and returns that outcome for every retry. Such an error therefore proves
+    /// that no earlier attempt succeeded.
     /// </summary>
     public bool IsRecorded => Reason is QuorateErrorReason.KeyNotFound or QuorateErrorReason.LeaseNotFound
         or QuorateErrorReason.Compacted or QuorateErrorReason.FutureRevision || IsPrefixLimit;

@@ -100,7 +100,7 @@ internal static class Connections
             UseCookies = false,
             ConnectTimeout = options.ConnectTimeout,
 
-            // The handler skips its own handshake when it gets an SslStream.
+            // The HTTP handler skips its own TLS handshake when this callback returns an SslStream.
             ConnectCallback = (_, cancellationToken) => ConnectAsync(cancellationToken),
         };
 

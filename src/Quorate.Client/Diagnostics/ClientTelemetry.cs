@@ -24,7 +24,8 @@ public sealed class ClientTelemetry
 
     internal ClientTelemetry(IMeterFactory? meters)
     {
-        // A meter returns its existing instrument for the same arguments, so clients share them.
+        // Clients that use the same meter share these instruments, because a meter returns its existing instrument when
+        // it is asked to create an identical one.
         var meter = meters?.Create(Name, Version) ?? SharedMeter;
         Duration = meter.CreateHistogram(
             "db.client.operation.duration", "s", "Duration of database client operations.", tags: null, Buckets);

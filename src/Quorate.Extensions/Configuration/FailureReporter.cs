@@ -37,7 +37,10 @@ internal sealed class FailureReporter
         }
     }
 
-    /// <summary>Records a step's failure, or its success if the error is null. Only changes are logged.</summary>
+    /// <summary>
+    /// Records that a step of loading the configuration failed, or succeeded if the error is null. A step that keeps
+    /// failing with the same message is logged only once.
+    /// </summary>
     public void Record(LoadStep step, Exception? error)
     {
         lock (_gate)
@@ -55,7 +58,10 @@ internal sealed class FailureReporter
         }
     }
 
-    /// <summary>Records a result, and runs the callback in the background so that it cannot block updates.</summary>
+    /// <summary>
+    /// Like <c>Record</c>, but also passes an error to the application's callback. The callback runs in the background,
+    /// so that it cannot block configuration updates.
+    /// </summary>
     public void Update(LoadStep step, Exception? error)
     {
         Record(step, error);
@@ -65,7 +71,9 @@ internal sealed class FailureReporter
         }
     }
 
-    /// <summary>Runs the callback, and returns whether the application wants to start despite the error.</summary>
+    /// <summary>
+    /// Passes a load error to the application's callback, and returns whether the application wants to start anyway.
+    /// </summary>
     public bool IsIgnored(Exception error)
     {
         var context = new QuorateLoadExceptionContext(error);

@@ -83,7 +83,8 @@ public static class LeaderElectionServiceCollectionExtensions
         services.TryAddScoped(static scope => scope.GetRequiredService<TermScope>().Context);
         services.TryAddScoped(static scope => scope.GetRequiredService<LeaderContext>().Leadership);
 
-        // All elections share one stop signal, so that they resign in parallel. The host stops its services one by one.
+        // All elections share one stop signal, so that they resign in parallel even though the host stops its services
+        // one by one.
         services.TryAddKeyedSingleton(nameof(ElectionRunner), (_, _) => new CancellationSignal(NullLogger.Instance));
         services.AddKeyedSingleton(name, (provider, _) =>
         {

@@ -19,7 +19,7 @@ internal readonly record struct TokenHash(UInt128 High, UInt128 Low)
     }
 }
 
-/// <summary>A simple token.</summary>
+/// <summary>A login token of the kind that <c>--auth-token simple</c> issues, as opposed to a JWT.</summary>
 /// <param name="Hash">Identifies it.</param>
 /// <param name="User">The user who logged in.</param>
 /// <param name="IssuedAt">The login or the last replicated use, in Unix seconds by the proposer's clock.</param>

@@ -8,9 +8,9 @@ internal static class ChangeSource
     private const int VisitsPerKey = 8;
 
     /// <summary>
-    /// Walks backward from a revision, and yields every visited version so that the caller can limit the work. The
-    /// change is null for a version that is compacted or out of scope. It uses the key index if the scope has few keys,
-    /// and otherwise scans all records.
+    /// Lists the changes to the keys in <c>scope</c>, going backward from revision <c>until</c>. A visited version that
+    /// is compacted or out of scope yields a null change, so that the caller can count and limit the work. Uses the key
+    /// index if the scope has few keys, and otherwise scans all records.
     /// </summary>
     public static IEnumerable<(long Revision, KeptVersion? Change)> Visit(
         ReadView view, SpanSet scope, long until, int visitsMax) =>
@@ -18,7 +18,7 @@ internal static class ChangeSource
             ? Merge(newest)
             : new Scanner(view, scope, until, largeChanges: visitsMax / 32).Visit();
 
-    /// <summary>The visible changes of one revision, one for each key.</summary>
+    /// <summary>The last change that one revision made to each key.</summary>
     public static IEnumerable<KeptVersion> Of(ReadView view, long revision) =>
         view.History.Changes(revision, revision + 1).Where(IsFinal);
 
@@ -83,8 +83,8 @@ internal static class ChangeSource
         }
     }
 
-    // Scans the records backward, but reads a revision with many changes forward. Forward order is usually key order,
-    // which makes it cheap to select the revision's lowest keys.
+    // Scans the records from newest to oldest. Within a revision that has many changes, it reads them in the order of
+    // writing instead. That is usually key order, so the caller can cheaply select the revision's lowest keys.
     private sealed class Scanner(ReadView view, SpanSet scope, long until, int largeChanges)
     {
         private readonly RecordSequence _records = view.Root.Records;

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Why history cannot be read, or an edit cannot be planned.</summary>
+/// <summary>Why history cannot be read, or why a revert, undo, copy or move cannot be planned.</summary>
 internal enum HistoryError
 {
     Future,
@@ -17,13 +17,13 @@ internal enum HistoryError
     /// </summary>
     NotAllKept,
 
-    /// <summary>The revision to undo has changed keys that the caller may not read.</summary>
+    /// <summary>A revision cannot be undone, because it changed keys that the caller may not read.</summary>
     HiddenKeys,
     InvalidCursor,
     InvalidPreview,
     ChangedSincePreview,
 
-    /// <summary>A key was changed again after the revision to undo.</summary>
+    /// <summary>A revision cannot be undone, because one of its keys has been changed again since.</summary>
     Overwritten,
     NoSource,
     DestinationExists,

@@ -53,7 +53,7 @@ internal sealed record StoreRoot
     /// </summary>
     public long HistoryStart { get; init; }
 
-    /// <summary>The rolling hash.</summary>
+    /// <summary>The rolling hash, which members compare to detect that their data has diverged.</summary>
     public required ulong Hash { get; init; }
 
     /// <summary>The rolling hashes recorded at the last applied entry and at some earlier entries.</summary>
@@ -93,7 +93,10 @@ internal sealed record StoreRoot
     /// <summary>When and by whom a record was written. The result is valid while the view is open.</summary>
     public unsafe Stamp StampOf(Record* record) => Authors.Unpack(record).At(TimeOf(record));
 
-    /// <summary>When a record was written, or 0 if that is unknown. It never decreases with the revision.</summary>
+    /// <summary>
+    /// When a record was written, in Unix milliseconds; 0 if that is unknown. A later revision never has an earlier
+    /// time.
+    /// </summary>
     public unsafe long TimeOf(Record* record) => Tables.Clock.Cap(record->ModRevision, record->Stamp.UnixMs);
 
     /// <inheritdoc cref="RevisionBounds.Find"/>

@@ -1,9 +1,14 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Applies transaction commits, and grants and releases compaction pins and key reservations.</summary>
+/// <summary>
+/// Applies transaction commits. It also grants and releases a transaction's key reservation and its pin, which protects
+/// a revision from compaction.
+/// </summary>
 internal static class TransactionApplier
 {
-    /// <summary>Applies the command at log index <paramref name="index"/>. Null means that it is malformed.</summary>
+    /// <summary>
+    /// Applies the command at log index <paramref name="index"/>. A malformed command is passed as null.
+    /// </summary>
     public static ApplyResult Apply(WriteBatch batch, Command? command, ulong index)
     {
         switch (command)

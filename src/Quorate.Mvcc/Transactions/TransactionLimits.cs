@@ -3,7 +3,9 @@ namespace Quorate.Mvcc;
 /// <summary>The limits on commits, compaction pins, key reservations and request ids.</summary>
 public static class TransactionLimits
 {
-    /// <summary>The overhead counted for each span, condition, put and adjustment of a commit.</summary>
+    /// <summary>
+    /// The bytes that <c>SizeOf</c> adds for each key range, condition, put and counter adjustment of a commit.
+    /// </summary>
     public const int ItemBytes = 24;
 
     /// <summary>The maximum length of a transaction's label, in bytes of UTF-8.</summary>
@@ -49,14 +51,17 @@ public static class TransactionLimits
     // The space reserved for a commit's header, label and fixed fields.
     private const int CommitOverheadBytes = 512;
 
-    /// <summary>The greatest <see cref="SizeOf"/> that is sure to fit into a command.</summary>
+    /// <summary>The largest commit, as measured by <see cref="SizeOf"/>, that is sure to fit into a command.</summary>
     public static int CommitBytesMax(CommandBounds bounds)
     {
         ArgumentNullException.ThrowIfNull(bounds);
         return Math.Max(0, bounds.BytesMax - CommitOverheadBytes);
     }
 
-    /// <summary>The size of a commit, by a rule that clients can follow without knowing the format.</summary>
+    /// <summary>
+    /// The size of a commit for the purpose of the size limit: its keys and values, plus a fixed overhead per item.
+    /// Clients can compute it without knowing how commands are encoded.
+    /// </summary>
     public static long SizeOf(CommitCommand commit)
     {
         ArgumentNullException.ThrowIfNull(commit);

@@ -4,8 +4,9 @@ using System.Collections.Immutable;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The latest write of each client slot (thesis 6.3). A client runs one write at a time in a slot, so the table grows
-/// with the number of concurrent writes, not with their rate.
+/// Remembers clients' latest writes, so that a retried write is not applied twice (Raft thesis, 6.3). A client gives
+/// each write a slot number, and runs one write at a time per slot. Only a slot's latest write is kept, so the table
+/// grows with the number of concurrent writes, not with their rate.
 /// </summary>
 /// <remarks>
 /// Invariant: for every write applied after <see cref="EvictedUpTo"/>, the table holds either that write or a later one
@@ -132,7 +133,8 @@ internal sealed class WriteSlots : ReplicatedTable
         public ExceededLimit? Exceeded { get; init; }
 
         /// <summary>
-        /// The branches that the write took and its delete counts, encoded by <see cref="WriteTrace"/>.
+        /// Which branch each of the write's transactions took, and how many keys each delete removed. Encoded by
+        /// <see cref="WriteTrace"/>.
         /// </summary>
         public byte[] Trace { get; init; } = [];
 

@@ -25,7 +25,8 @@ public interface IHostedMember
     ValueTask<ProposeOutcome> ProposeAsync(ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout);
 
     /// <summary>
-    /// Proposes a command, but leaves it to the caller to complete and dispose <see cref="ApplyResult.Pending"/>.
+    /// Proposes a command whose result may still need reads, such as those of a transaction. The caller must run and
+    /// dispose these reads, which are in <see cref="ApplyResult.Pending"/>.
     /// </summary>
     internal ValueTask<ProposeOutcome> ProposeDeferredAsync(ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout) =>
         ProposeAsync(encodedCommand, timeout);
@@ -79,7 +80,10 @@ public interface IHostedMember
     /// <summary>What the current member must apply before it serves clients. Cheap.</summary>
     internal CatchUp CatchUp => CatchUp.Done;
 
-    /// <summary>Whether the member was removed or rolled back, and therefore receives no more entries. Cheap.</summary>
+    /// <summary>
+    /// Whether the member receives no more entries, because it was removed or has lost state that it had acknowledged.
+    /// Cheap.
+    /// </summary>
     internal bool HasLeft => Status.NodeState is NodeState.Removed or NodeState.WentBack;
 
     /// <summary>The startup replay's progress through the committed log, in percent; null once it is done.</summary>

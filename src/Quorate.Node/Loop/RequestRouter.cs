@@ -270,8 +270,8 @@ internal sealed class RequestRouter
         }
     }
 
-    // Entries that do not fit on our disk are not applied here even if they commit, so fail the waiters early instead
-    // of letting them time out.
+    // Fails the pending requests once the log has been out of disk space for an election timeout. They would otherwise
+    // time out, because this member cannot apply entries that it cannot store, even if they commit.
     private void WatchForRoom()
     {
         if (!_log.NoSpace)
@@ -287,7 +287,7 @@ internal sealed class RequestRouter
         }
     }
 
-    // Completes the waiters when this member cannot apply any more entries.
+    // Fails the proposals and reads that wait for entries to be applied, when this member cannot apply any more.
     private void GiveUp(RefusalReason why)
     {
         _waiters.Proposals.GiveUp(_context.Completions);

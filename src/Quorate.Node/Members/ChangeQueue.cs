@@ -242,7 +242,8 @@ internal sealed class ChangeQueue
         }
     }
 
-    // Advances the cursor past a change. If the change was removed from the list, the cursor is already at the next.
+    // Moves _at, the position in the queue, to the change after this one. If this change was just removed from the
+    // queue, _at is already there.
     private void GoOnBehind(PendingChange pending) =>
         _at += _at < _waiting.Count && ReferenceEquals(_waiting[_at], pending) ? 1 : 0;
 

@@ -34,7 +34,8 @@ internal sealed class DialFailures(int patienceTicks)
     }
 
     /// <summary>
-    /// Whether to log now that the peer is unreachable. True only once per outage, after the initial delay.
+    /// Whether the caller should log the peer as unreachable. Returns true once per outage, and only after the peer has
+    /// been unreachable for <c>patienceTicks</c>.
     /// </summary>
     public bool MayTellSilence()
     {

@@ -24,7 +24,8 @@ public static class BackupRestore
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(member);
 
-        // The first pass validates the history, before any file is written. The second one copies the values.
+        // The backup is read twice. This first pass validates its history before any file is written. The second pass
+        // copies the values into the new directory.
         using var machine = state.LoadWithoutValues();
         var (identity, members) = NodeStarter.NewCluster(member, random);
 

@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node;
 
-/// <summary>A value that cannot be read from its segment file. Only the repairer changes it.</summary>
+/// <summary>A value that cannot be read from its segment file. Only <c>ValueRepairer</c> updates this object.</summary>
 /// <param name="id">Identifies it to the peers.</param>
 /// <param name="name">Its key and revision, for log messages.</param>
 internal sealed class DamagedValue(ValueId id, string name)
@@ -31,7 +31,7 @@ internal sealed class DamagedValue(ValueId id, string name)
     /// <summary>Whether the value can be repaired only by copying a peer's whole state.</summary>
     public bool NeedsFullCopy { get; set; }
 
-    /// <summary>Records the result of an attempt to repair it, and wakes the readers that wait.</summary>
+    /// <summary>Records the result of a repair attempt, and wakes the readers that wait for the value.</summary>
     public void Become(RepairState state, byte[]? copy = null)
     {
         lock (_changed)
@@ -42,7 +42,7 @@ internal sealed class DamagedValue(ValueId id, string name)
         }
     }
 
-    /// <summary>Blocks until the first attempt to repair it has ended, for a few seconds at most.</summary>
+    /// <summary>Blocks until the first attempt to repair the value has ended, for a few seconds at most.</summary>
     public void WaitForRepair()
     {
         lock (_changed)
@@ -58,18 +58,21 @@ internal sealed class DamagedValue(ValueId id, string name)
 /// <summary>How far the repair of a value has come.</summary>
 internal enum RepairState
 {
-    /// <summary>The first attempt has not ended.</summary>
+    /// <summary>The damage has been found, and the first repair attempt has not ended yet.</summary>
     Found,
 
-    /// <summary>No copy has arrived, but a member that is unreachable, behind or too old to ask may have one.</summary>
+    /// <summary>
+    /// No peer has sent an intact copy, but one may exist on a member that is unreachable, is lagging, or runs a
+    /// version too old to send values.
+    /// </summary>
     Unavailable,
 
-    /// <summary>No member has a copy.</summary>
+    /// <summary>No member has an intact copy of the value.</summary>
     Lost,
 
     /// <summary>A verified copy is in memory.</summary>
     Recovered,
 
-    /// <summary>Compaction has removed its version.</summary>
+    /// <summary>The value needs no repair, because compaction has removed that version of the key.</summary>
     Compacted,
 }

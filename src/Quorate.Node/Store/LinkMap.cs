@@ -4,8 +4,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// A segment can reuse values that are already in a WAL file, through a hard link to that file or a copy of it (the
-/// "linked file"). This map lists the byte ranges of the segment that are stored there. The segment's own file holds
+/// Lists the byte ranges of a store segment that are kept in its linked WAL file. That file is a hard link to a WAL
+/// file, or a copy of one, and lets the segment reuse values that the WAL already holds. The segment's own file holds
 /// the other bytes, without gaps. See docs/format/segment.md.
 /// </summary>
 /// <param name="fileBytes">The disk space that the linked file takes.</param>
@@ -18,13 +18,15 @@ internal sealed class LinkMap(int fileBytes)
     private readonly List<int> _starts = [];
     private readonly List<(int Length, int FileOffset, int LinkedBefore)> _extents = [];
 
-    /// <summary>The number of the segment's bytes that are in the linked file.</summary>
+    /// <summary>The number of the segment's bytes that are stored in its linked WAL file.</summary>
     public int LinkedBytes { get; private set; }
 
-    /// <summary>The number of bytes in the linked file that are not part of the segment.</summary>
+    /// <summary>The number of bytes in the linked WAL file that the segment does not use.</summary>
     public int UnusedBytes => Math.Max(0, fileBytes - LinkedBytes);
 
-    /// <summary>The first offset of the segment that is in the linked file; null if there is none.</summary>
+    /// <summary>
+    /// The segment offset of the first byte that is stored in the linked WAL file; null if there is none.
+    /// </summary>
     public long? FirstOffset => _starts.Count > 0 ? _starts[0] : null;
 
     private static ReadOnlySpan<byte> Magic => "QRMLINK1"u8;
@@ -33,7 +35,10 @@ internal sealed class LinkMap(int fileBytes)
     public static LinkMap? Decode(ReadOnlySpan<byte> file, ulong id) =>
         DecodeCopy(file, id) ?? DecodeCopy(file[(file.Length / 2)..], id);
 
-    /// <summary>Adds a range that follows all earlier ones.</summary>
+    /// <summary>
+    /// Records that a byte range of the segment is stored at <c>fileOffset</c> in the linked WAL file. Ranges must be
+    /// added in ascending order of <c>start</c>.
+    /// </summary>
     public void Add(int start, int length, int fileOffset)
     {
         _starts.Add(start);
@@ -42,8 +47,8 @@ internal sealed class LinkMap(int fileBytes)
     }
 
     /// <summary>
-    /// Translates an offset in the segment to an offset in one of its two files, and returns how many of the requested
-    /// bytes are contiguous there.
+    /// Translates an offset in the segment to an offset in its own file or its linked WAL file. Also returns how many
+    /// of the requested bytes are contiguous there.
     /// </summary>
     public (bool IsLinked, long Offset, int Length) Locate(long offset, int length)
     {

@@ -38,8 +38,9 @@ internal sealed class SegmentFaults(ulong id, string path)
     }
 
     /// <summary>
-    /// The worst known damage. A damaged value without an intact copy ranks worst, because it prevents rewriting the
-    /// file. If the index is damaged too, the file must be rewritten, so values that no member has are ignored.
+    /// The file's worst known damage. A damaged value without an intact copy ranks worst, because it prevents rewriting
+    /// the file. A damaged index ranks next, and requires a rewrite. To allow that rewrite, values that are lost on
+    /// every member are ignored while the index is damaged.
     /// </summary>
     public SegmentDamage Damage
     {

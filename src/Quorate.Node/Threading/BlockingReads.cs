@@ -17,19 +17,26 @@ internal static class BlockingReads
     public static bool AreForbidden => _isForbidden || (IsStrict && Burst.IsOpen);
 
     /// <summary>
-    /// Forbids blocking reads on this thread until the result is disposed. The caller handles the exception.
+    /// Makes reads on this thread throw <c>BlockingReadException</c> instead of waiting for the disk, until the result
+    /// is disposed. The caller must handle that exception.
     /// </summary>
     public static Scope Forbid() => new(forbids: true);
 
-    /// <summary>Marks an iteration of a loop that must never wait for the disk; see <see cref="IsStrict"/>.</summary>
+    /// <summary>
+    /// Like <c>Forbid</c>, but has no effect unless <see cref="IsStrict"/> is set. Loops that must never wait for the
+    /// disk call this for each iteration.
+    /// </summary>
     public static Scope ForbidIfStrict() => new(forbids: IsStrict);
 
-    /// <summary>When disposed, restores whether blocking reads were forbidden on this thread.</summary>
+    /// <summary>
+    /// Forbids blocking reads on the current thread for the duration of a <c>using</c> block. Disposing it restores the
+    /// thread's previous setting, so scopes can be nested.
+    /// </summary>
     public readonly ref struct Scope : IDisposable
     {
         private readonly bool _wasForbidden = _isForbidden;
 
-        /// <summary>Starts the scope.</summary>
+        /// <summary>Starts the scope. If <c>forbids</c> is false, the thread's setting stays unchanged.</summary>
         public Scope(bool forbids) => _isForbidden |= forbids;
 
         /// <inheritdoc/>

@@ -3,7 +3,8 @@ namespace Quorate.Node;
 /// <summary>
 /// Runs a loop's work function (its "pump") on one thread at a time. A thread that signals an idle pump runs it inline,
 /// which saves two thread switches per request. That thread does a few units of work, including any that arrive
-/// meanwhile. A dedicated thread does the rest, and the work signaled by threads that must not run the pump.
+/// meanwhile, and leaves the rest to a dedicated thread. If the signaling thread must not run the pump, the dedicated
+/// thread does all the work.
 /// </summary>
 internal sealed class SharedPump : IThreadPoolWorkItem
 {

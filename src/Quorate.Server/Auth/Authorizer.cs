@@ -184,8 +184,8 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         Caller caller, Privilege needed, AuthTable table, Failure denial) =>
         await HasChangedAsync(table) ? Check(caller, needed) : denial;
 
-    // Catches up with the leader, and returns whether the auth table has changed. The client may just have been granted
-    // a permission through another member.
+    // Catches up with the leader, and returns whether the auth table has changed. This avoids denying a permission that
+    // was just granted through another member, and that this member has not applied yet.
     private async ValueTask<bool> HasChangedAsync(AuthTable seen)
     {
         if (member.Raft.Leader != NodeId.None && member.Raft.Role != RaftRole.Leader)

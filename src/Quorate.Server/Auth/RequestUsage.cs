@@ -4,7 +4,10 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server;
 
-/// <summary>What is recorded about a request while it is served, to be counted when it ends.</summary>
+/// <summary>
+/// Collects a request's key prefix, rate limit delay and body size while it is served. They are added to the statistics
+/// when the request ends.
+/// </summary>
 internal record struct RequestUsage
 {
     /// <summary>The prefix of the first key that the request has read or written; empty if there is none.</summary>

@@ -13,8 +13,8 @@ internal sealed class BackupHistory(IEnumerable<SavedBackup> backups)
 
     /// <summary>
     /// The backups that a later one makes redundant, oldest first. If a backup has a lower revision than its
-    /// predecessor, the cluster's disks were rolled back. That backup is excluded, to preserve the evidence. All
-    /// earlier ones are excluded too, because they may hold the lost writes.
+    /// predecessor, the cluster's disks were rolled back. That backup is never redundant, because it is the evidence of
+    /// the rollback. Neither are the backups before it, because they may hold the lost writes.
     /// </summary>
     public IEnumerable<SavedBackup> Superseded => _all
         .Skip(Enumerable.Range(0, _all.Length).LastOrDefault(IsRollback, -1) + 1)

@@ -39,7 +39,10 @@ internal static class BackupSchema
         BucketsOf(
             view, view.Revision, set => view.ReadVersions((_, _) => !isOutline, set), isOutline, cancellationToken);
 
-    /// <summary>The buckets of a view, with the given revision and key history in place of its own.</summary>
+    /// <summary>
+    /// Converts a view of the store to etcd's buckets, but takes the revision and the key history from the arguments
+    /// instead of from the view.
+    /// </summary>
     public static BoltBucket[] BucketsOf(
         ReadView view, Revision revision, Func<VersionSet, IEnumerable<(KeyVersion, int)>> history, bool isOutline,
         CancellationToken cancellationToken) =>
@@ -84,7 +87,9 @@ internal static class BackupSchema
         return new KeyVersion(kv, sub, IsDelete: entry.Key.Length > RevisionBytes);
     }
 
-    /// <summary>Decodes a lease. Its TTL restarts with the first entry of the restored cluster.</summary>
+    /// <summary>
+    /// Decodes a lease. It counts as renewed by the restored cluster's first log entry, so it gets its full TTL again.
+    /// </summary>
     /// <exception cref="InvalidDataException">The entry is not a valid lease.</exception>
     public static Lease DecodeLease(BoltEntry entry)
     {

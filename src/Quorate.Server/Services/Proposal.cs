@@ -13,7 +13,8 @@ internal sealed class Proposal(ValidCommand valid, CallOptions options, CommandH
     public CallOptions Options => options;
 
     /// <summary>
-    /// Encodes the command for one attempt, because the time and feature level can change between attempts.
+    /// Encodes the command. Call it again for each attempt to propose the command, because the encoding depends on the
+    /// current time and feature level.
     /// </summary>
     public ReadOnlyMemory<byte> Encode(IHostedMember member)
     {

@@ -42,8 +42,9 @@ internal static class Format1Command
         return converted;
     }
 
-    // In version 1 a read at a negative revision returned the newest data; in version 2 it fails the transaction.
-    // A malformed body stays malformed, so the walk simply stops where the lengths do not fit.
+    // Sets the negative revisions of a transaction's reads to 0, which reads the newest data. A negative revision did
+    // the same in version 1, but fails the transaction in version 2. If the body is malformed, this stops at the first
+    // length that does not fit, and the body stays malformed.
     private static void ClearNegativeRevisions(Span<byte> txn, int depth)
     {
         if (txn.Length < TxnFixedBytes || depth > TxnDepthMax)

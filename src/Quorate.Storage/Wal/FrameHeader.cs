@@ -47,12 +47,12 @@ internal readonly record struct FrameHeader
 
     public ulong PreviousHash { get; init; }
 
-    /// <summary>One part for each group in the frame, sorted by group.</summary>
+    /// <summary>One part for each Raft group in the frame, sorted by group.</summary>
     public ReadOnlyMemory<FramePart> Parts { get; init; }
 
     public uint RecordsChecksum { get; init; }
 
-    /// <summary>How many records are in it, of all groups.</summary>
+    /// <summary>The number of records in the frame, across all Raft groups.</summary>
     public int Records { get; init; }
 
     /// <summary>The size of the header.</summary>
@@ -73,13 +73,13 @@ internal readonly record struct FrameHeader
         }
     }
 
-    /// <summary>The size of one copy, including padding.</summary>
+    /// <summary>The frame's size, including padding. If it is written twice, this is the size of one copy.</summary>
     public int Size => SizeOf(Parts.Length, RecordBytes, Block);
 
     /// <summary>The frame's size on disk, including the second copy if it is written twice.</summary>
     public int TotalSize => Copy == FrameCopy.Only ? Size : 2 * Size;
 
-    /// <summary>Where the frame begins: its first copy.</summary>
+    /// <summary>The offset at which the frame begins; that of the first copy if it is written twice.</summary>
     public int Start => Copy == FrameCopy.SecondOfTwo ? Offset - Size : Offset;
 
     /// <summary>The header size of a frame with this many parts.</summary>

@@ -8,17 +8,18 @@ internal sealed class FramePlan
 {
     public required FrameHeader Header { get; init; }
 
-    /// <summary>The effects on each group in the frame, sorted by group.</summary>
+    /// <summary>The effects on each Raft group in the frame, sorted by group.</summary>
     public required List<PartPlan> Parts { get; init; }
 
     /// <summary>
-    /// The write to <see cref="StateSlots"/> that follows the frame's fsync; null for most frames, which need none.
+    /// What to write, after the frame's fsync, to the <see cref="StateSlots"/> file, which records how far the WAL is
+    /// durable. Null for most frames, which do not update that file.
     /// </summary>
     public required SyncedWrite? Slot { get; init; }
 
     /// <summary>
-    /// Whether the frame is durable and only the state slot remains to be written. A retry must not write the frame
-    /// again.
+    /// Whether the frame is durable, and only the write to the <c>StateSlots</c> file remains. If that write fails and
+    /// is retried, the frame must not be written again.
     /// </summary>
     public bool IsFrameSynced { get; set; }
 }

@@ -134,12 +134,13 @@ internal static class UserCommand
         }
         catch (QuorateException e) when (role == AuthCommand.Root && e.Reason == QuorateErrorReason.RoleNotFound)
         {
-            // The root role can be granted without having been added.
+            // A user can have the root role even if that role was never created, so this is not an error.
             return [];
         }
     }
 
-    // etcdctl accepts an empty password from a script, and etcd's own tests depend on that.
+    // An empty password causes only a warning, because etcdctl accepts one from a script, and etcd's own tests depend
+    // on that.
     private static void WarnIfEmpty(AuthCall call, string? password)
     {
         if (password is "" && !call.Context.ErrorsAreJson)

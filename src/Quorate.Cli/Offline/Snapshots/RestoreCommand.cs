@@ -112,7 +112,7 @@ internal static class RestoreCommand
             json.WriteNumber("roles", auth.Roles.Count);
             json.WriteBoolean("authenticationEnabled", auth.IsEnabled);
 
-            // Scripts may check this field. A restore always keeps users and roles.
+            // Always false, because a restore keeps users and roles. The field stays because scripts may check it.
             json.WriteBoolean("authenticationDropped", false);
         });
 

@@ -49,7 +49,10 @@ internal sealed class DirectorySalvage
     /// <inheritdoc cref="WalSalvage.HasTornTail"/>
     public bool HasTornTail => _log.HasTornTail;
 
-    /// <summary>Verifies every live value, and returns the state with the smallest loss.</summary>
+    /// <summary>
+    /// Rebuilds the state from each usable starting point, such as a snapshot, and verifies every live value. Returns
+    /// the first state that has lost no data, or else the one that has lost the least.
+    /// </summary>
     /// <param name="upTo">The last entry to apply; by default the last one in the log.</param>
     /// <exception cref="RecoveryRefusedException">A newer version has written an entry.</exception>
     public SalvagedState Load(LogIndex? upTo = null)
@@ -117,7 +120,8 @@ internal sealed class DirectorySalvage
         {
             fill(state);
 
-            // As at startup, a received snapshot replaces a log that disagrees with it.
+            // Ignore the log if it conflicts with the newest snapshot's last entry. Such a snapshot was received from a
+            // leader and replaces the log, as it does at startup.
             var isLogVoid = _log.Entries.Any(entry => entry.Id.Index == _newest.Index
                 ? entry.Id != _newest
                 : entry.Id.Index > _newest.Index && entry.Id.Term < _newest.Term);

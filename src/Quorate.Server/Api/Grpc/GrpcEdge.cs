@@ -54,7 +54,7 @@ internal sealed class GrpcEdge(
             new CountedMessages.Writer<TResponse>(responses, rpc.Stats, GrpcCalls.MemoryOf(context), record), context));
     }
 
-    /// <summary>Looks up the counters and the required access of a method.</summary>
+    /// <summary>Looks up a gRPC method's metrics, and the access level that its callers need.</summary>
     public Rpc RpcOf(IMethod method) => new(metrics.Of(method), RpcAccess.Of(method));
 
     /// <summary>Starts to count and trace a call. End it with <see cref="Succeed"/> or <see cref="Fail"/>.</summary>
@@ -95,7 +95,8 @@ internal sealed class GrpcEdge(
     }
 
     /// <summary>
-    /// Serves a unary call. It first calls Begin and AdmitAsync, unless an already admitted call is passed in.
+    /// Serves a unary call. It first starts tracking the call (<c>Begin</c>) and checks that it may be served
+    /// (<c>AdmitAsync</c>). A caller that has already done both passes the call as <c>admitted</c>.
     /// </summary>
     public async Task<TResponse> AnswerAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, Rpc rpc, TRequest request, ServerCallContext context,
@@ -279,7 +280,7 @@ internal sealed class GrpcEdge(
         return false;
     }
 
-    /// <summary>The counters and the required access of a method.</summary>
+    /// <summary>A gRPC method's metrics, and the access level that its callers need.</summary>
     public sealed record Rpc(MethodStats Stats, Access Access);
 
     /// <summary>A call in progress.</summary>

@@ -8,7 +8,9 @@ namespace Quorate.Server.Api.Grpc;
 /// </summary>
 internal static class GrpcStatusHeaders
 {
-    /// <summary>The header block that ends a call with a status.</summary>
+    /// <summary>
+    /// Encodes a "Trailers-Only" response: one header block with both the response headers and the status.
+    /// </summary>
     public static byte[] Encode(Status status, Metadata trailers) => HeaderEncoder.Encode(
         [new(":status", "200"), new("content-type", "application/grpc"), .. FieldsOf(status, trailers)]);
 
@@ -16,7 +18,10 @@ internal static class GrpcStatusHeaders
     public static byte[] EncodeTrailers(Status status, Metadata trailers) =>
         HeaderEncoder.Encode(FieldsOf(status, trailers));
 
-    /// <summary>Truncates a percent-encoded <c>grpc-message</c>, which may quote the request.</summary>
+    /// <summary>
+    /// Truncates a percent-encoded <c>grpc-message</c> header, which can be long if it quotes the request. Other
+    /// headers are returned unchanged.
+    /// </summary>
     public static HeaderField Bound(HeaderField header) =>
         header.Name == "grpc-message" ? new HeaderField(header.Name, Shorten(header.Value)) : header;
 

@@ -9,7 +9,10 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>The service <c>quorate.v1.Policies</c>.</summary>
 internal sealed class PolicyService(PolicyCalls policies, GrpcCalls calls) : Policies.PoliciesBase
 {
-    /// <summary>The subject and settings of a request; null if it names neither a prefix nor a user.</summary>
+    /// <summary>
+    /// Converts a request to the command that changes the policy of a key prefix or a user. Returns null if the request
+    /// names neither.
+    /// </summary>
     public static PolicyCommand? CommandOf(object request) => request switch
     {
         SetPolicyRequest { Prefix: { } rule } => PolicyCommand.ForPrefix(

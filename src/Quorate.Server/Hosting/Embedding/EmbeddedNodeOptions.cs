@@ -186,7 +186,10 @@ public sealed class EmbeddedNodeOptions
     /// <summary>Whether the advertised peer URLs were derived from the machine's host name.</summary>
     internal bool PeerHostIsAssumed { get; set; }
 
-    /// <summary>Whether a new node bootstraps a cluster of its own even though it has join targets.</summary>
+    /// <summary>
+    /// Whether a new node starts as a cluster of its own even though <c>Join</c> lists nodes to join. By default, such
+    /// a node belongs to no cluster until it has joined.
+    /// </summary>
     internal bool BootstrapsBeforeJoin { get; set; }
 
     internal bool HasDefaultQuota { get; private set; } = true;

@@ -1,6 +1,6 @@
 namespace Quorate.Server;
 
-/// <summary>The types of <c>--auth-token</c> and <c>--bcrypt-cost</c>.</summary>
+/// <summary>Parses the values of <c>--auth-token</c> and <c>--bcrypt-cost</c>.</summary>
 internal static class AuthSettingTypes
 {
     public static readonly SettingType<JwtOptions?> Token =

@@ -33,7 +33,8 @@ internal sealed class FolderListing : IRangeSink
             cursor = scanner.Scan(rest with { Key = end }, listing);
         }
 
-        // If the whole folder fits on this page, sum its entries instead of scanning it again.
+        // If the whole folder fits on this page, add up the key counts on the page instead of scanning the folder
+        // again.
         var count = query.Cursor.Length == 0 && cursor is null
             ? new KeyCount(
                 listing._keys.Count + listing._folders.Sum(static folder => folder.Count.Keys),

@@ -8,7 +8,7 @@ namespace Quorate.Server.Services;
 /// <param name="Limit">The most entries to return.</param>
 internal readonly record struct PageQuery(byte[] Prefix, byte[] Cursor, int Limit)
 {
-    /// <summary>The keys of this page and all later ones.</summary>
+    /// <summary>The key range that remains to be listed: from the cursor to the end of the prefix.</summary>
     public KeySpan Rest => new(
         Cursor.AsSpan().SequenceCompareTo(Prefix) > 0 ? Cursor : Prefix, KeyRange.PrefixEnd(Prefix));
 }
@@ -18,7 +18,7 @@ internal readonly record struct PageQuery(byte[] Prefix, byte[] Cursor, int Limi
 /// <param name="Length">Its whole length.</param>
 internal readonly record struct Excerpt(byte[] Bytes, int Length)
 {
-    /// <summary>Longer keys are truncated.</summary>
+    /// <summary>The maximum length of a key's excerpt. Longer keys are truncated.</summary>
     public const int KeyBytesMax = 4096;
 
     private const int ValueBytesMax = 128;
@@ -76,7 +76,8 @@ internal sealed record HistoryPage(
     bool IsWritable, LeaseFound? Lease);
 
 /// <summary>
-/// A page of changes up to a revision, oldest first. The page is marked incomplete if changes were left out.
+/// The latest changes up to a revision, oldest first. <c>IsComplete</c> is false if some may be missing, for example
+/// because there were too many for one page.
 /// </summary>
 internal sealed record ChangePage(Revision At, IReadOnlyList<KeySummary> Changes, bool IsComplete);
 

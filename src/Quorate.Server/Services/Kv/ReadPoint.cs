@@ -10,7 +10,10 @@ namespace Quorate.Server.Services;
 /// <param name="AgeMs">For a stale read, the time since the last contact with a leader; null if there was none.</param>
 internal readonly record struct ReadPoint(Revision Revision, ulong Index, ReadLevel Level, long? AgeMs)
 {
-    /// <summary>The age of a stale read. Call it before opening the view, so that it is never understated.</summary>
+    /// <summary>
+    /// For a stale read, the milliseconds since the last contact with a leader. Call this before opening the read view,
+    /// so that the age of the data is never understated.
+    /// </summary>
     public static long? AgeOf(IHostedMember member, ReadLevel level) =>
         level == ReadLevel.Stale ? member.Status.MsSinceLeader : null;
 }

@@ -13,9 +13,10 @@ internal sealed class LockQueue(KvCalls kv, TimeSpan timeout, TimeProvider time,
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
-    // The create revisions of the lock keys that this member recently granted. Locking an existing key normally
-    // rewrites it, so that the cleanup of an abandoned call cannot delete it. A granted key is already safe from that
-    // cleanup, so the rewrite is skipped and the store's revision stays unchanged, as in etcd.
+    // The create revisions of the lock keys that this member recently granted. A call that finds its key already in the
+    // queue normally rewrites it. This stops the cleanup of an earlier, abandoned call, which deletes only an
+    // unmodified key. A granted key is already safe from that cleanup, so it is not rewritten. Locking it again then
+    // leaves the store's revision unchanged, as in etcd.
     private readonly long[] _granted = new long[1024];
 
     /// <summary>
@@ -63,7 +64,9 @@ internal sealed class LockQueue(KvCalls kv, TimeSpan timeout, TimeProvider time,
         }
     }
 
-    /// <summary>Records that the call holds the lock. It must not be abandoned afterwards.</summary>
+    /// <summary>
+    /// Records that the call holds the lock. Do not pass its ticket to <c>AbandonAsync</c> afterwards.
+    /// </summary>
     public void Grant(LockTicket ticket) => Volatile.Write(ref SlotOf(ticket.Created), ticket.Created);
 
     /// <summary>Removes the call's key, retrying until the cluster is available or this node stops.</summary>

@@ -49,7 +49,9 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     /// <summary>Whether the watch ended because one revision does not fit in the memory budget.</summary>
     public bool HasOverflowed => _watcher.HasOverflowed;
 
-    /// <summary>Why the watch ended, if its caller may not read the keys or a change is unreadable.</summary>
+    /// <summary>
+    /// The error that ended the watch: a missing read permission, or a change that could not be read. Otherwise null.
+    /// </summary>
     public Failure? Error { get; private set; }
 
     /// <inheritdoc/>
@@ -160,5 +162,5 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
     private long SizeOf(IReadOnlyList<WatchEvent> changes) => changes.Sum(change => change.SizeFor(_watcher));
 }
 
-/// <summary>A watcher's next changes, complete up to a revision.</summary>
+/// <summary>A batch of watch events. With it, the watcher has all its events up to revision <c>UpTo</c>.</summary>
 internal sealed record WatchNews(IReadOnlyList<WatchEvent> Changes, Revision UpTo);

@@ -34,7 +34,7 @@ internal sealed partial class Http2Sender
             _nextExpiry = DateTime.MaxValue;
             ForAllOpen(stream =>
             {
-                // Skip calls that went to the general handler, because the gRPC library enforces their deadlines.
+                // Skip calls that are not on the fast path. The gRPC library serves them, and enforces their deadlines.
                 if (stream.Body is not null)
                 {
                     return;

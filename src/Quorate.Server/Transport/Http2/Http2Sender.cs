@@ -9,7 +9,8 @@ namespace Quorate.Server.Transport.Http2;
 /// </summary>
 internal sealed partial class Http2Sender : IThreadPoolWorkItem
 {
-    // Bodies fill the socket's buffer only up to this size, so that a short response does not wait long behind them.
+    // Response bodies may fill the connection's send buffer only up to this size, so that a short response does not
+    // wait long behind large ones.
     private const int BufferedBytesMax = 128 << 10;
 
     // A stream's writer waits while it has more unsent bytes than this.

@@ -19,7 +19,7 @@ internal sealed class RevocationList
     private readonly HashSet<BigInteger> _serials = [];
     private readonly string? _issuerKeyId;
 
-    // RFC 5280, 5.1. .NET can build a CRL, but cannot list the entries of one.
+    // Parses the CRL's ASN.1 structure (RFC 5280, 5.1) directly, because .NET cannot list the entries of a CRL.
     private RevocationList(byte[] der)
     {
         Der = der;
@@ -104,8 +104,8 @@ internal sealed class RevocationList
             return keyId == _issuerKeyId;
         }
 
-        // Never treat a trusted root as revoked: it often has the same serial number as the first certificate that it
-        // issued.
+        // The serial number matches, but the issuer's name does not. Such a match must not revoke a trusted root,
+        // because a root often has the same serial number as the first certificate that it issued.
         var issuers = trusted.Where(IsFrom).ToList();
         return !trusted.Any(ca => ca.Subject == ca.Issuer && CertificateRules.AreSame(ca, certificate))
             && (issuers.Count == 0 || issuers.Exists(ca => ca.Subject == certificate.Issuer));
