@@ -7,7 +7,7 @@ public sealed class LauncherTests : IDisposable
     private readonly LauncherRoom _room = new();
 
     [FactNeeding(Needs.Unix)]
-    public async Task It_builds_once_and_passes_the_arguments_on()
+    public async Task Launcher_builds_only_once_and_passes_its_arguments_to_the_program()
     {
         var first = await _room.StartAsync("dev", "two words");
         var second = await _room.StartAsync("status");
@@ -18,7 +18,7 @@ public sealed class LauncherTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task It_builds_again_when_a_source_was_changed_added_or_deleted()
+    public async Task Launcher_rebuilds_after_source_changes_unless_a_cached_build_matches()
     {
         await _room.StartAsync();
         _room.Write("src/Quorate.Cli/Program.cs", "// other");
@@ -28,7 +28,7 @@ public sealed class LauncherTests : IDisposable
         File.Delete(Path.Combine(_room.Folder, "src/Quorate.Raft/New.cs"));
         await _room.StartAsync();
 
-        // The sources now match the second build again, which is still cached.
+        // Deleting New.cs restored the sources of the second build, so the fourth launch reused that build.
         Assert.Equal(3, _room.Builds);
     }
 

@@ -23,7 +23,7 @@ public sealed class ScreenTests
     [Theory]
     [InlineData("get", 1, "get", "app/color")]
     [InlineData("get-prefix", 3, "get", "--prefix", "app/")]
-    public async Task Keys_match_their_golden_screen(string file, int count, params string[] words)
+    public async Task Key_listing_matches_its_golden_file(string file, int count, params string[] words)
     {
         // The rows cover a short value, an overlong value, and double-width characters with an escape sequence.
         (string Key, string Value)[] keys =
@@ -53,7 +53,8 @@ public sealed class ScreenTests
     [Theory]
     [InlineData("dev-80x24", 80, 24)]
     [InlineData("dev-120x40", 120, 40)]
-    public void Dev_matches_its_golden_screen(string file, int columns, int rows) => ScreenFile.Demand(
+    public void Terminal_output_of_the_dev_command_matches_its_golden_file(
+        string file, int columns, int rows) => ScreenFile.Demand(
         file,
         ("with colour", Paint(columns, rows, "")),
         ("NO_COLOR=1", Paint(columns, rows, "1")));

@@ -69,7 +69,7 @@ public sealed partial class JsonTests
     [InlineData("{}")]
     [InlineData("""{"base64":"?"}""")]
     [InlineData("""{"base64":"AA==","more":1}""")]
-    public void Json_of_any_other_shape_fails_to_deserialize_as_bytes(string json) =>
+    public void Deserializing_Bytes_from_an_unsupported_json_shape_throws(string json) =>
         Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<Bytes>(json));
 
     private static T RoundTrip<T>(T value, JsonSerializerOptions options) =>

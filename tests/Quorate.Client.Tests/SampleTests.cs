@@ -8,7 +8,7 @@ namespace Quorate.Client.Tests;
 public sealed class SampleTests(OneNode node) : IClassFixture<OneNode>
 {
     [Fact]
-    public async Task Invoices_are_numbered_without_a_gap()
+    public async Task Invoice_sample_gives_consecutive_numbers_to_concurrently_added_invoices()
     {
         var book = new InvoiceBook(node.OverSocket);
 

@@ -18,7 +18,8 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
 
     public async Task InitializeAsync()
     {
-        // Write ids need a feature level that a new cluster reaches after a moment. A put with a TTL waits for it.
+        // A new cluster needs a moment to reach the feature level that supports write ids. A put with a TTL waits for
+        // that level, so write ids work once this put returns.
         await Other.PutAsync(_key, "old", TimeSpan.FromHours(1));
         _client = new(node.Server.CallInvoker.Intercept(_proxy), SecureNode.Patient("unused") with
         {
@@ -45,7 +46,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Retried_write_that_failed_at_apply_fails_again()
+    public async Task Retried_write_returns_its_original_KeyNotFound_error_even_if_the_key_now_exists()
     {
         await Other.DeleteAsync(_key);
         _proxy.AfterFirst = () => Other.PutAsync(_key, "later");
@@ -128,7 +129,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     [InlineData('0', 48)]
     [InlineData('x', 48)]
     [InlineData('1', 47)]
-    public async Task Malformed_id_is_rejected(char digit, int count)
+    public async Task Server_rejects_a_malformed_write_id(char digit, int count)
     {
         var error = await Assert.ThrowsAsync<RpcException>(() => new Protocol.KV.KVClient(node.Server.CallInvoker)
             .PutAsync(KvRequests.Of(_key, "new", null), [new("quorate-write-id", new string(digit, count))])

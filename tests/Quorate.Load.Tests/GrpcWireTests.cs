@@ -95,7 +95,8 @@ public sealed class GrpcWireTests : IAsyncLifetime
     [InlineData(true, 0)]
     public async Task Transactions_stop_conflicting_once_the_client_knows_key_revisions(bool readFirst, int conflicts)
     {
-        // Three passes over the keys. The first 100 exist, and the other 50 are created.
+        // 450 transactions make three passes over 150 keys. The first 100 keys already exist, and the run creates the
+        // other 50.
         var options = Options("txn=100") with { Keys = 150, Outstanding = 1, Count = 450 };
         var run = new LoadRun(options, TextWriter.Null);
         if (readFirst)

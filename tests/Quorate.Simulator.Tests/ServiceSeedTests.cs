@@ -10,7 +10,8 @@ public sealed class ServiceSeedTests
         var faults = new FaultTable();
         static bool IsWanted(FaultKind kind) => kind is >= FaultKind.CallServed and <= FaultKind.CallAtRemoved;
 
-        // Run extra seeds until the rare states have occurred, because any code change alters which seeds reach them.
+        // Run up to 30 seeds, until every situation that IsWanted selects has occurred. Fixed seeds would not do,
+        // because any code change alters which seeds reach the rare situations.
         for (var seed = 1UL; seed <= 3 || (seed <= 30 && faults.NeverFired.Any(IsWanted)); seed++)
         {
             var result = Run(seed % 3 == 0 ? "service-lost-log" : "service", seed);

@@ -40,7 +40,7 @@ public sealed class SimDiskTests
     }
 
     [Fact]
-    public void Strict_disk_loses_an_unsynced_directory_entry()
+    public void Power_failure_in_strict_mode_loses_a_new_file_whose_directory_was_not_synced()
     {
         var disk = NewDisk(seed: 1, strict: true);
         var files = Mount(disk);

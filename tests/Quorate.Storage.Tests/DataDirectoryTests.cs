@@ -45,7 +45,7 @@ public sealed class DataDirectoryTests
     [InlineData("n1", "made", "made", true)]
     [InlineData("n1", "made", "other", false)]
     [InlineData("n1", "", "", false)]
-    public void A_member_matches_both_its_current_and_its_original_name(
+    public void IsNamed_accepts_both_the_current_and_the_original_member_name(
         string name, string alias, string asked, bool expected)
     {
         var identity = new DirectoryIdentity(42, new NodeId(7), 1, name) { Alias = alias };
@@ -175,7 +175,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Directory_without_an_identity_is_not_a_data_directory()
+    public void Directory_without_an_identity_file_cannot_be_opened_as_a_data_directory()
     {
         Assert.False(DataDirectory.Exists(_disk, "data"));
         Assert.Throws<IdentityException>(() => DataDirectory.Open(_disk, "data"));
@@ -210,7 +210,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Create_reports_damage_if_the_identity_file_is_lost_after_a_change_of_cluster()
+    public void Create_reports_damage_if_a_directory_joined_another_cluster_and_then_lost_its_identity_file()
     {
         using (var directory = Create())
         {
@@ -327,7 +327,7 @@ public sealed class DataDirectoryTests
     [InlineData("[1]")]
     [InlineData("{\"n1\":7}")]
     [InlineData("{\"n1\":[7]}")]
-    public void Unreadable_recorded_addresses_are_reported_and_ignored(string text)
+    public void Malformed_address_file_is_reported_as_unreadable_and_ignored(string text)
     {
         using var directory = Create();
         using (var file = _disk.Create($"data/{AddressFile.Name}"))

@@ -24,7 +24,7 @@ public sealed class DirectoryStepTests
     [InlineData(Step.Reset, true)]
     [InlineData(Step.Recover, false)]
     [InlineData(Step.Recover, true)]
-    public void Crash_at_any_call_leaves_the_old_or_the_new_directory_intact(Step step, bool keepsCache)
+    public void Crash_during_an_identity_change_leaves_the_old_or_the_new_directory_intact(Step step, bool keepsCache)
     {
         var (old, done) = (0, 0);
         for (var calls = 0; ; calls++)
@@ -44,8 +44,8 @@ public sealed class DirectoryStepTests
             var isNew = ExpectWhole(disk, step);
             if (!crashed)
             {
-                // Some crashes must have happened after the switch to the new identity. Recovery is exempt: it deletes
-                // no old files, so the switch may be its last disk operation.
+                // Check that the test also covered crashes after the switch to the new identity. Step.Recover is
+                // exempt: it deletes no old files afterwards, so the switch may be its last disk operation.
                 var hasRest = done > 0 || step == Step.Recover;
                 Assert.True(isNew && old > 5 && hasRest, $"{old} before, {done} behind the step");
                 return;
@@ -171,7 +171,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Files_kept_by_a_recovery_are_deleted_once_the_identity_file_backup_is_removed()
+    public void Old_WAL_kept_by_quorum_recovery_is_deleted_once_the_identity_file_backup_is_removed()
     {
         var disk = MakeOld();
         Take(disk, Step.Recover);
@@ -219,7 +219,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Recovery_note_round_trips()
+    public void Note_saved_by_quorum_recovery_is_read_back_when_the_directory_is_opened()
     {
         var disk = MakeOld();
         Take(disk, Step.Recover);
@@ -291,7 +291,7 @@ public sealed class DirectoryStepTests
         }
     }
 
-    // Damages both copies of the log's only frame.
+    // Damages the WAL's only frame. The WAL holds two copies of that frame, so this damages both.
     private static void DamageLog(CrashingFileSystem disk)
     {
         for (var offset = 512; offset < Options.SegmentBytes; offset += 512)
@@ -338,7 +338,8 @@ public sealed class DirectoryStepTests
         Program = "0.1.0",
     };
 
-    // Opens the directory twice, to check that cleanup does not change the result. Returns true for the new identity.
+    // Checks that the directory is intact, and returns whether it has the new identity. Opening a directory cleans up
+    // after a crash, so this checks a second time that the cleanup did not change the result.
     private static bool ExpectWhole(CrashingFileSystem disk, Step step)
     {
         var isNew = Expect(disk, step);

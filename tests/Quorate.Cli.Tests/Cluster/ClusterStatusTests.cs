@@ -226,7 +226,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [InlineData("get", "a")]
     [InlineData("member", "list")]
     [InlineData("endpoint", "health")]
-    public async Task Connection_error_explains_the_two_default_ports(params string[] words)
+    public async Task Connection_error_mentions_the_default_ports_11000_and_2379(params string[] words)
     {
         var run = await TestRun.OfAsync([.. words, "--endpoints", FreePorts.TakeAddress()]);
 

@@ -132,7 +132,7 @@ public sealed class RaftCommandTests
     [InlineData("raft-step-down", "POST /leader/step-down", 503, "no_leader", "no_leader", 6, "not leader")]
     [InlineData(
         "raft-start-election", "POST /election", 409, "conflict", "leads_already", 1, "not follower or candidate")]
-    public async Task Wrong_role_error_matches_Permazen(
+    public async Task Command_sent_to_a_node_in_the_wrong_Raft_role_prints_the_same_error_as_Permazen(
         string command, string request, int status, string code, string refusal, int exitCode, string role)
     {
         await using var node = await FakeCluster.StartAsync(

@@ -28,7 +28,7 @@ public sealed class NodeCountTests : IDisposable
     }
 
     [Fact]
-    public void The_file_may_have_a_byte_order_mark_and_Windows_line_endings()
+    public void The_node_count_file_may_have_a_byte_order_mark_and_Windows_line_endings()
     {
         File.WriteAllText(Path.Combine(_directory, "nodes"), "\uFEFF5\r\n");
 

@@ -101,7 +101,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Inspect_groups_a_backup_and_a_data_directory_by_prefix()
+    public async Task Inspect_reports_sizes_by_key_prefix_for_a_backup_or_a_data_directory()
     {
         string[] lines = ["put /r/pods/x/1 12345", "put /r/pods/x/1 1", "put /r/pods/y 1", "put /r/\u001b/1 1"];
         foreach (var line in lines)
@@ -144,8 +144,8 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
             .RootElement.GetProperty("clusterId").GetString();
     }
 
-    // etcd's restore writes an empty entry to its key bucket at the bumped revision. HashKV is the CRC of that bucket,
-    // so the entry changes the hash.
+    // With --bump-revision, etcd's restore adds an empty entry at the new revision to the bbolt bucket "key". HashKV is
+    // the CRC of that bucket, so the entry changes the hash.
     [Theory]
     [InlineData("by etcd", 1005)]
     [InlineData("here", 1005)]
@@ -172,8 +172,8 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
         BoltEntry marker = new(RevisionKey(revision), default);
         await AssertHashedAsync(version, marker);
 
-        // The empty marker entry from the restore survives writes and compactions, and the next backup has it at the
-        // same position.
+        // Bumping the revision added an empty entry (the marker) to the key bucket. After a put and a compaction, the
+        // hash and a new backup must still include the marker, between the old key and the new one.
         await TestRun.OfAsync(["put", "c", "1", .. at]);
         await TestRun.OfAsync(["compact", $"{revision + 1}", .. at]);
         await TestRun.OfAsync(["snapshot", "save", Saved, .. at]);
@@ -223,7 +223,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Save_that_fails_leaves_the_older_file_and_nothing_else()
+    public async Task Failed_save_keeps_the_existing_backup_and_leaves_no_temporary_file()
     {
         var before = await File.ReadAllBytesAsync(Saved);
 

@@ -19,7 +19,7 @@ public sealed class LargeResponseProcessTests
     {
         var port = FreePorts.Take();
 
-        // The limit is hexadecimal. The native executable ignores a value that starts with 0x.
+        // The heap limit is hexadecimal (384 MiB). With a 0x prefix, the native executable would ignore it.
         using var node = QuorateProcess.StartWith(
             [("DOTNET_GCHeapHardLimit", "18000000")],
             "serve", "--in-memory", $"--listen-peer-urls=http://127.0.0.1:{FreePorts.Take()}",

@@ -14,7 +14,7 @@ public sealed class StartLineProcessTests : IDisposable
     private readonly List<QuorateProcess> _processes = [];
 
     [FactNeeding(Needs.Unix)]
-    public async Task Raftdb_nodes_join_and_come_back_at_other_addresses()
+    public async Task Nodes_started_with_raftdb_flags_form_a_cluster_and_can_restart_at_a_new_address()
     {
         var ports = FreePorts.Take(6);
         var (clients, peers) = (ports[..3], ports[3..]);

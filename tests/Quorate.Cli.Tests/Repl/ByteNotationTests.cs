@@ -22,7 +22,7 @@ public sealed class ByteNotationTests
     [InlineData("1")]
     [InlineData("xy")]
     [InlineData("0102x")]
-    public void Invalid_word_is_rejected_with_the_valid_forms(string word) => Assert.Equal(
+    public void Error_for_invalid_hexadecimal_suggests_quoting_the_word_as_text(string word) => Assert.Equal(
         $"'{word}' is not hexadecimal (such as 01af); to use it as text, quote it: \"{word}\"",
         ByteNotation.Hexadecimal.Read(word, out _));
 

@@ -72,7 +72,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Renewal_keeps_the_hosts_and_public_key_and_does_not_need_the_private_key_file()
+    public async Task Node_certificate_can_be_renewed_without_its_key_file_and_keeps_its_hosts_and_public_key()
     {
         await CertAsync("--node", "n1=10.0.0.1", "--client", "app", "--valid-for", "1h");
         var moved = Path.Combine(_parent, "n1.key");
@@ -101,7 +101,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_new_CA_certificate_for_the_same_key_trusts_the_old_certificates()
+    public async Task Existing_certificates_stay_trusted_after_the_CA_certificate_is_recreated_from_its_key()
     {
         await CertAsync();
         File.Delete(FileOf("ca.crt"));
@@ -134,7 +134,8 @@ public sealed class CertCommandTests : IDisposable
     [InlineData("ca.crt", "ca.key", "is not a PEM certificate")]
     [InlineData("ca.*", null, "exists but its CA does not")]
     [InlineData("node-n1.key", "node-n2.key", "does not match")]
-    public async Task A_damaged_directory_is_left_as_it_is(string damaged, string? replacement, string message)
+    public async Task Missing_or_mismatched_files_fail_the_command_and_leave_the_directory_unchanged(
+        string damaged, string? replacement, string message)
     {
         await CertAsync();
         foreach (var file in Directory.GetFiles(Certs, damaged))

@@ -85,7 +85,7 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
     [InlineData("get app/k --key k.pem", 2, "--key requires --cert")]
     [InlineData("get app/k --cert=", 2, "--cert is empty")]
     [InlineData("--name n1 --password s3cret", 2, "--password=...")]
-    public async Task Errors_name_the_next_step_but_no_secret(string line, int exitCode, string expected)
+    public async Task Errors_suggest_a_fix_and_never_print_a_secret(string line, int exitCode, string expected)
     {
         var run = await RunAsync(line.Replace("{endpoint}", node.Secure));
 

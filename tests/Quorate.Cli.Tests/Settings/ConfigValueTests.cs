@@ -5,7 +5,9 @@ using Quorate.Node;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>Values as etcd's users write them, in config files, variables and flags.</summary>
+/// <summary>
+/// Tests that settings accept the value formats of etcd, in config files, environment variables and flags.
+/// </summary>
 public sealed class ConfigValueTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-values-").FullName;
@@ -35,7 +37,7 @@ public sealed class ConfigValueTests : IDisposable
     }
 
     [Fact]
-    public void Integer_duration_of_50_nanoseconds_is_rounded_up_and_a_note_explains_the_unit()
+    public void Duration_without_a_unit_is_read_as_nanoseconds_and_a_tiny_one_is_rounded_up_with_a_note()
     {
         var (settings, faults) = Read("warning-apply-duration: 50");
 
@@ -80,7 +82,7 @@ public sealed class ConfigValueTests : IDisposable
         });
 
     [Fact]
-    public void Boolean_flag_consumes_a_following_boolean_word_but_not_a_following_digit()
+    public void Boolean_flag_takes_a_following_word_like_no_as_its_value_but_not_a_following_digit()
     {
         var (settings, faults) = StartLineRun.Of("-id a --insecure-admin no -inmem 0");
 
@@ -89,7 +91,7 @@ public sealed class ConfigValueTests : IDisposable
     }
 
     [Fact]
-    public void Aliases_and_merge_keys_are_resolved()
+    public void Yaml_aliases_and_merge_keys_are_resolved()
     {
         var (settings, faults) = Read("""
             x-shared: &shared
@@ -131,7 +133,7 @@ public sealed class ConfigValueTests : IDisposable
         Assert.Contains(expected, Read(text).Fault);
 
     [Fact]
-    public void Aliases_cannot_expand_without_limit()
+    public void Config_file_is_rejected_if_its_yaml_aliases_expand_beyond_the_limit()
     {
         var levels = Enumerable.Range(1, 25).Select(n => $"x-{n}: &a{n} [*a{n - 1}, *a{n - 1}, *a{n - 1}]\n");
 
@@ -163,7 +165,7 @@ public sealed class ConfigValueTests : IDisposable
     [Theory]
     [InlineData("periodic")]
     [InlineData("revision")]
-    public void Empty_retention_keeps_all_history_as_in_etcd(string mode)
+    public void Empty_auto_compaction_retention_keeps_all_history_as_in_etcd(string mode)
     {
         var (settings, faults) = Read($"auto-compaction-mode: {mode}\nauto-compaction-retention: ''");
 
@@ -176,7 +178,7 @@ public sealed class ConfigValueTests : IDisposable
     [InlineData("debug: true\nlog-level: info", "", LogLevel.Debug)]
     [InlineData("debug: true", "--log-level warn", LogLevel.Warning)]
     [InlineData("log-level: warn", "--debug", LogLevel.Debug)]
-    public void Debug_sets_the_log_level(string text, string line, LogLevel expected)
+    public void Debug_setting_changes_the_log_level(string text, string line, LogLevel expected)
     {
         var (settings, faults) = Read(text, line);
 

@@ -55,7 +55,9 @@ internal sealed class MemoryPeer : IPeerTransport, IPeerConnection, IRandomSourc
         return [hello.Written.ToArray(), accept.Written.ToArray()];
     }
 
-    /// <summary>Delivers bytes to the hub in two reads, and lets a tick pass.</summary>
+    /// <summary>
+    /// Delivers bytes to the <c>PeerHub</c> under test in two reads, and then advances time by one tick.
+    /// </summary>
     public void Send(byte[] bytes)
     {
         foreach (var piece in bytes.Chunk((bytes.Length / 2) + 1).TakeWhile(_ => !IsClosed))
@@ -102,7 +104,8 @@ internal sealed class MemoryPeer : IPeerTransport, IPeerConnection, IRandomSourc
         Members = static () => [Self, Other],
     };
 
-    // Checks that the hub sent only valid frames, even where a rejection quotes text from a fuzzed Hello.
+    // Checks that the PeerHub under test sent only valid frames. This includes handshake rejections, which may quote
+    // text from the fuzzed Hello frame.
     private static bool CheckSent(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty && !bytes.SequenceEqual("HTTP"u8))

@@ -6,8 +6,8 @@ using Quorate.Storage;
 namespace Quorate.Fuzz.Peer;
 
 /// <summary>
-/// The peer protocol. Bits 0 and 1 of the first byte are the <see cref="Form"/> of the rest, bit 2 says who dials, and
-/// the upper bits select the state of the receiving member.
+/// Fuzzes the peer protocol. The first input byte sets up the run. Bits 0 and 1 select the <see cref="Form"/> of the
+/// remaining input. Bit 2 selects which side opens the connection. The upper bits select the receiver's state.
 /// </summary>
 internal sealed class PeerTarget : IFuzzTarget
 {
@@ -86,8 +86,8 @@ internal sealed class PeerTarget : IFuzzTarget
     {
         foreach (var body in Fixtures("peer-*").Select(BodyOf).Append(AppendWithRoster()))
         {
-            // Every example must come from the simulated peer, member 2. Only the health report (Vitals) fixture has
-            // another sender, so overwrite it.
+            // Every example frame must name the simulated peer, member 2, as its sender. The health report (Vitals)
+            // fixture is the only one that does not, so overwrite its sender ID.
             if (PeerFrame.KindOf(body) == PeerFrameKind.Vitals)
             {
                 BinaryPrimitives.WriteUInt64LittleEndian(
@@ -142,7 +142,8 @@ internal sealed class PeerTarget : IFuzzTarget
         return body;
     }
 
-    // The format tests keep one example of every frame and command as commented hex.
+    // Loads the fixture files that match the pattern. Each holds an example frame or command from the format tests, as
+    // hex with comments.
     private static IEnumerable<byte[]> Fixtures(string pattern) =>
         from file in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "fixtures"), pattern).Order()
         select Convert.FromHexString(

@@ -41,7 +41,7 @@ public sealed class ReminderTableTests(ProviderFixture node) : IClassFixture<Pro
     }
 
     [Fact]
-    public async Task Range_reads_exclude_their_start_and_can_wrap_around_and_span_pages()
+    public async Task Reads_by_grain_hash_range_exclude_the_start_hash_and_can_wrap_around_and_span_pages()
     {
         var table = Table();
         var grains = Enumerable.Range(0, 1010).Select(i => GrainId.Create("cart", $"{i}")).ToArray();

@@ -92,7 +92,7 @@ public sealed class CommandPolicyTests : IDisposable
     [Theory]
     [InlineData(UserIds.Level - 1, ApplyError.PermissionDenied)]
     [InlineData(UserIds.Level, ApplyError.None)]
-    public void Reusing_another_users_transaction_id_cannot_release_their_keys(uint level, ApplyError expected)
+    public void User_cannot_release_keys_claimed_by_another_users_transaction(uint level, ApplyError expected)
     {
         using var store = NewSecuredStore(level, Allow(KeyAccess.Write, "w", "x"));
         store.Administer(Claim(9, Span("other")));
@@ -107,7 +107,7 @@ public sealed class CommandPolicyTests : IDisposable
     }
 
     [Fact]
-    public void Without_a_principal_only_commands_that_nodes_issue_are_accepted()
+    public void Command_without_a_user_is_accepted_only_if_nodes_issue_that_kind_of_command_themselves()
     {
         Command[] ofClients =
         [
@@ -172,7 +172,7 @@ public sealed class CommandPolicyTests : IDisposable
     }
 
     [Fact]
-    public void Stored_result_is_not_replayed_to_a_denied_caller_and_a_denial_is_not_stored()
+    public void Request_deduplication_neither_caches_a_denial_nor_returns_a_cached_result_to_a_denied_user()
     {
         var alice = new CommandHead("alice", _store.Auth().Revision, Session: 1, Request: 1);
         var root = alice with { Principal = "root" };
@@ -200,7 +200,7 @@ public sealed class CommandPolicyTests : IDisposable
     }
 
     [Fact]
-    public void View_of_uncommitted_entries_omits_a_put_whose_lease_has_a_key_the_user_may_not_write()
+    public void View_of_uncommitted_entries_omits_a_put_that_is_denied_access_to_its_lease()
     {
         using var before = _store.State.OpenView();
         var head = new CommandHead("alice", before.Auth.Revision);

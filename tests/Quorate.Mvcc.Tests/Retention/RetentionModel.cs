@@ -14,8 +14,8 @@ internal sealed class RetentionModel
     private readonly Dictionary<string, long> _policies = [];
 
     /// <summary>
-    /// The revision that each key is compacted to. Purges and policies apply to ranges, so the map also has boundary
-    /// keys that stand for the ranges between the keys that the test writes.
+    /// The revision that each key is compacted to. Purges and policies cover whole ranges, including keys that the test
+    /// never writes. To represent those keys, the map also holds each key's successor and the end of its prefix range.
     /// </summary>
     public Dictionary<string, long> Floors { get; } = CommandMaker.Keys.Concat(Prefixes)
         .SelectMany(static key => new[] { key, key + "\0", Text(KeyRange.PrefixEnd(Bytes(key).Span)) })

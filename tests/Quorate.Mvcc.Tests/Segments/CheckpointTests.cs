@@ -8,8 +8,8 @@ public sealed class CheckpointTests
     private static readonly string Value = new('v', 200);
     private readonly MemoryRecordStore _files = new();
 
-    // Applies the same random commands to both stores. Between commands, the store on disk runs checkpoint steps, and
-    // is sometimes reloaded from a checkpoint.
+    // Applies the same random commands to an in-memory store and an on-disk store. Between commands, the on-disk store
+    // writes part of a checkpoint, and is sometimes reloaded from a checkpoint.
     [Theory]
     [InlineData(1, 0)]
     [InlineData(2, 4096)]
@@ -74,7 +74,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void Loading_reads_no_values()
+    public void Loading_a_checkpoint_reads_no_values_from_disk()
     {
         using var store = Filled(keys: 500);
         var root = Checkpoints.Take(store.State);
@@ -104,7 +104,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void Rewriting_keeps_the_files_within_one_and_a_half_times_the_live_data()
+    public void Reclaiming_space_keeps_segment_files_within_one_and_a_half_times_the_live_data()
     {
         using var store = Filled(keys: 300, segmentBytes: 1 << 12);
         var (live, random) = (store.State.Stats.SegmentBytes, new Random(1));
@@ -125,7 +125,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void Without_rewriting_only_fully_dead_segments_are_deleted()
+    public void A_checkpoint_with_rewrites_disabled_deletes_only_segment_files_without_live_data()
     {
         using var store = Filled(keys: 100);
         store.Delete("key0000", "key0050");
@@ -191,7 +191,7 @@ public sealed class CheckpointTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_damaged_index_is_not_loaded_and_is_rewritten_from_memory(bool isTruncated)
+    public void A_damaged_segment_index_fails_to_load_and_the_next_checkpoint_rewrites_it(bool isTruncated)
     {
         using var store = Filled(keys: 20);
         var (root, file) = (Checkpoints.Take(store.State), _files.Files[1]);
@@ -215,7 +215,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void IsCold_never_waits_for_the_disk_and_caches_values_found_in_the_page_cache()
+    public void IsCold_detects_queries_that_need_the_disk_and_loads_values_only_from_the_OS_page_cache()
     {
         using var store = Filled(keys: 4);
         using var view = store.State.OpenView();

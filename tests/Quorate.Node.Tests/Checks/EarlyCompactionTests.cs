@@ -8,7 +8,7 @@ namespace Quorate.Node.Tests.Checks;
 public sealed class EarlyCompactionTests
 {
     [Fact]
-    public void History_kept_by_a_policy_raises_the_space_alarm_instead_of_repeated_compactions()
+    public void If_history_kept_by_a_policy_fills_memory_the_node_rejects_puts_and_does_not_keep_compacting()
     {
         using var cluster = new TestCluster();
         StartMember[] list = [new("n1", [TestCluster.UrlOf(1)])];

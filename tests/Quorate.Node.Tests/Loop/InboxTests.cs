@@ -74,7 +74,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Forwarded_proposals_are_marked_for_rejection_when_their_separate_queue_is_full()
+    public void Forwarded_proposals_over_their_limit_are_marked_for_rejection_and_do_not_block_other_frames()
     {
         var inbox = new Inbox(new InboxBounds(RequestsMax: 2, RequestBytesMax: 100, PeerBytesMax: 1000));
         var forward = Peer.Samples.Forward;

@@ -22,7 +22,7 @@ public sealed class BootstrapTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
-    public void A_different_token_is_reported_on_both_sides_and_can_be_corrected()
+    public void A_cluster_token_mismatch_is_logged_by_every_member_and_can_be_corrected()
     {
         Start(1);
         Start(2);
@@ -95,7 +95,7 @@ public sealed class BootstrapTests : IDisposable
     }
 
     [Fact]
-    public void A_member_with_a_different_token_is_told_that_the_others_are_already_running()
+    public void A_member_with_the_wrong_token_for_a_running_cluster_logs_which_flags_to_check()
     {
         Start(1, bootstrapQuorum: true);
         Start(2, bootstrapQuorum: true);
@@ -121,7 +121,8 @@ public sealed class BootstrapTests : IDisposable
         _cluster.Until(() => _cluster[4].Leads);
         _cluster.Tick(20);
 
-        // The leader connects to the new member as soon as the change is in its log. Delay the commit past that.
+        // The leader connects to the new member as soon as the membership change is in its log. Pause the followers, so
+        // that the change is still uncommitted when the leader connects.
         var followers = _cluster.Others(leader).Where(node => node.Number != 4).ToList();
         _cluster.Pumped = () => followers.ForEach(node => node.IsPaused = leader.Member.Core.IsChanging);
         var added = leader.Change(new MemberChange.Add("", [_cluster[4].Url], StaysLearner: false));

@@ -72,7 +72,7 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Empty_lone_nodes_that_add_each_other_merge_in_at_most_one_direction()
+    public void If_two_empty_lone_nodes_add_each_other_at_most_one_changes_its_cluster()
     {
         using var cluster = new TestCluster();
         var (one, two) = (Lone(cluster, 1), Lone(cluster, 2));
@@ -115,13 +115,13 @@ public sealed class JoiningTests
     }
 
     [Fact]
-    public void Lone_node_that_gets_data_after_it_was_probed_keeps_the_data()
+    public void Lone_node_that_accepts_a_write_while_being_added_keeps_its_data_and_does_not_join()
     {
         using var cluster = new TestCluster();
         var (ours, lone) = (Lone(cluster, 1), Lone(cluster, 2));
         cluster.Write(ours, "ours");
 
-        // The add commits, but the lone node accepts a write before it is invited to join.
+        // The entry that adds the lone node commits, but that node accepts a write before it is invited to join.
         var told = ours.Change(new MemberChange.Add("n2", [lone.Url], StaysLearner: true));
         var put = default(ToldPut);
         cluster.Pumped = () => put = put is null && ours.Member.Core.IsChanging ? lone.Put("theirs") : put;
@@ -132,7 +132,7 @@ public sealed class JoiningTests
         Assert.Equal(0, lone.Steps);
         AssertApart(ours, lone);
 
-        // The member never joined, and can be removed.
+        // The lone node is in our member list although it never joined. Removing it must still work.
         cluster.MustChange(ours, new MemberChange.Remove(told.Outcome.Member));
         Assert.Single(ours.Member.Status().Members);
     }
@@ -240,7 +240,8 @@ public sealed class JoiningTests
         Assert.Contains(two.Name, told.Words, StringComparison.Ordinal);
     }
 
-    // Returns the number of scheduler steps until the new member became a voter.
+    // Adds a fourth node, stops it at scheduler step stopAt and restarts it. Returns the number of steps that the node
+    // needed to become a voter.
     private static int Join(TestCluster cluster, int stopAt)
     {
         cluster.UntilLed();

@@ -22,7 +22,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Node_keeps_its_name_if_none_is_requested()
+    public void Added_node_keeps_its_own_name_if_the_add_request_has_no_name()
     {
         var plan = Changer().Plan(Add(""), Found(name: "itself"), NewId);
 
@@ -94,11 +94,12 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Member_cannot_take_the_url_of_another_unless_it_is_verified_to_respond_there()
+    public void Update_to_another_members_url_is_rejected_unless_the_updated_member_responds_at_that_url()
     {
         var found = Found(NodeState.Member, Cluster, member: 2, directory: 200);
 
-        // The second URL belongs to member 3. Member 2 responded to the probe, but possibly only at the first URL.
+        // Request two URLs for member 2, of which the second belongs to member 3. Member 2 has responded, but possibly
+        // only at the first URL, so nothing proves that it has taken over the second.
         var both = new MemberChange.Update(new NodeId(2), ["http://127.0.0.1:4", "http://127.0.0.1:3"]);
         Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(both, found, NewId).Refused);
 
@@ -155,7 +156,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Replace_request_reuses_an_unstarted_member_at_the_same_url_as_the_replacement()
+    public void Unstarted_member_becomes_the_replacement_if_a_replace_request_names_its_url()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
         var replace = new MemberChange.Replace(new NodeId(3), "heir", [Url4]);

@@ -27,7 +27,7 @@ public sealed class MemberScenarioTests
             Assert.All(keys, key => Assert.True(node.Holds(key), $"{key} at {node}"));
         }
 
-        // The leader goes first: leadership moves while the cluster shrinks.
+        // Always remove the current leader, so that each removal also forces a change of leader.
         for (var voters = 4; voters >= 1; voters--)
         {
             cluster.MustChange(cluster.Leader, new MemberChange.Remove(cluster.Leader.Member.Self));
@@ -387,7 +387,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void New_member_that_was_removed_before_it_got_entries_logs_how_to_rejoin()
+    public void Adding_back_a_member_that_was_removed_before_it_got_entries_fails_and_suggests_a_reset()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();

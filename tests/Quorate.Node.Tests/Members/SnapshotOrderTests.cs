@@ -1,6 +1,8 @@
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Snapshot notifications between the loops, in the worst possible thread order.</summary>
+/// <summary>
+/// Tests checkpoints while a member's node, apply and background loops are stepped in the least favorable order.
+/// </summary>
 public sealed class SnapshotOrderTests
 {
     [Fact]
@@ -54,7 +56,8 @@ public sealed class SnapshotOrderTests
         Assert.All(told, put => Assert.True(put.Outcome.IsDone));
         Assert.True(node.Member.Core.First > Quorate.Raft.LogIndex.Zero.Next);
 
-        // Simulates a background thread that finishes before the apply thread that woke it continues.
+        // Simulates a race: the apply thread wakes the background thread, which finishes all its work before the apply
+        // thread continues.
         void RunBackground()
         {
             if (applies)

@@ -51,7 +51,10 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>The logger factory to use at the next startup.</summary>
     public ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
 
-    /// <summary>The features that its next process supports. The default is the first feature level.</summary>
+    /// <summary>
+    /// The state machine options to use at the next startup, including the supported feature level. The default
+    /// supports only the first level.
+    /// </summary>
     public StateMachineOptions Build { get; set; } = new();
 
     /// <summary>Whether the node hangs: it gets no ticks and does no work, but its connections stay open.</summary>
@@ -67,14 +70,15 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     public bool Leads => _host?.Raft.Role == RaftRole.Leader;
 
     /// <summary>
-    /// How many identity changes were requested, by an invitation to another cluster or by a call to the host.
+    /// How many times the node was asked to change its identity (its cluster and member IDs), either by a cluster that
+    /// invites it to join or by a call to <c>Host</c>.
     /// </summary>
     public int Steps { get; private set; }
 
     /// <summary>The number of identity changes performed.</summary>
     public int StepsTaken { get; private set; }
 
-    /// <summary>Whether an identity change is pending.</summary>
+    /// <summary>Whether a change of the node's cluster and member IDs is waiting for <c>TakeStep</c>.</summary>
     public bool HasStep => IsRunning && Host.HostHasWork;
 
     /// <summary>Starts the node with the data on its disk.</summary>
@@ -146,7 +150,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         _host = null;
     }
 
-    /// <summary>Requests a membership change. The result receives its outcome.</summary>
+    /// <summary>Requests a membership change. Returns an object that later receives the outcome.</summary>
     public Told Change(MemberChange change, int deadlineTicks = 1000, bool force = false)
     {
         var told = new Told();
@@ -185,7 +189,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>Simulates a failed fsync of the log.</summary>
     public void SyncFails() => _disk!.Fail(new StorageException("wal", "the sync failed", inner: null));
 
-    /// <summary>Options under which a snapshot trims the whole log.</summary>
+    /// <summary>Returns options under which the node keeps none of the log entries that a snapshot covers.</summary>
     public MemberOptions KeepingNoEntries(int snapshotCount, int snapshotsKept = 3) => new()
     {
         Name = Name, DataDirectory = Path, InitialCluster = list, SegmentBytes = 64 * 1024,
@@ -227,7 +231,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     public override string ToString() =>
         _host is null ? $"{Name} down" : $"{Name} {Member.Status().NodeState} {Member.Raft}";
 
-    /// <summary>A disk that holds each write until the test runs the node.</summary>
+    /// <summary>A log disk that leaves each write pending until <c>Run</c> is called.</summary>
     private sealed class HeldDisk(ILogDiskListener listener) : ILogDisk, IDisposable
     {
         private DiskWrite? _next;

@@ -8,7 +8,7 @@ public sealed class WentBackTests
     private readonly LineLogger[] _logs = [new(), new(), new(), new()];
 
     [Fact]
-    public void Rolled_back_member_is_excluded_and_each_member_logs_it_once()
+    public void Member_with_a_rolled_back_disk_is_excluded_from_Raft_and_each_member_logs_that_once()
     {
         using var cluster = ThreeWithLogs();
         var leader = cluster.UntilLed();
@@ -33,7 +33,7 @@ public sealed class WentBackTests
         Assert.Equal(LogIndex.Zero, leader.Member.Raft.Followers.Single(peer => peer.Id == old).Match);
         AssertToldOnce();
 
-        // The exclusion survives a restart.
+        // After a restart, the member still knows that its disk was rolled back.
         back.Stop();
         back.Start();
         cluster.Write(leader, "after");
@@ -62,7 +62,8 @@ public sealed class WentBackTests
         back.Start();
         cluster.UntilSettled();
 
-        // Two of three members hold the entry, and one of those is rolled back.
+        // Pause one follower, so that only the leader and the other follower store the next write. Then roll back the
+        // disk of that other follower.
         behind.IsPaused = true;
         cluster.Write(leader, "acknowledged");
         back.Stop();
@@ -120,13 +121,15 @@ public sealed class WentBackTests
         Array.ForEach(_logs, log => log.Usual.Clear());
         cluster.Tick(1000);
 
-        // Each member has logged exactly one message, about the duplicate process. So none has lost a peer connection.
+        // Each process has logged only the message about the duplicate process. A lost peer connection would have added
+        // another message.
         Assert.All(_logs, log => Assert.Single(log.Usual));
         Assert.Contains("another process, at ", _logs[original.Number - 1].Usual[0]);
         Assert.Contains("two processes are running as", _logs[3].Usual[0]);
         Assert.Equal(NodeState.Member, original.Member.Status().NodeState);
 
-        // The original has acknowledged nothing that the copy lacks, so the copy may replace it once it stops.
+        // Once the original process stops, the process on the copied directory may take its place. That is safe because
+        // the copy has every entry that the original acknowledged.
         original.Stop();
         cluster.Tick(300);
         cluster.Write(leader, "after");

@@ -53,7 +53,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void Old_members_are_rejected_and_a_reset_one_comes_back_as_a_new_member()
+    public void Old_member_can_join_the_recovered_cluster_only_as_a_new_member_after_a_reset()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -123,7 +123,7 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
-    public void Removed_member_can_be_recovered_too()
+    public void Cluster_can_be_recovered_from_the_directory_of_a_removed_member()
     {
         var files = new MemoryFileSystem();
         var left = new LeftDirectory(1).Puts(2).Config(2, LeftDirectory.ConfigOf([2, 3], [], removed: [1])).On(files);
@@ -171,7 +171,7 @@ public sealed class QuorumRecoveryTests
         Recover(files, left.Path);
         using (var directory = DataDirectory.Open(files, left.Path))
         {
-            // A second voter joined, and is lost too.
+            // Add a second voter to the configuration, as if it had joined after the recovery and then been lost.
             var own = DirectorySurvey.Read(directory);
             var config = new ClusterConfig(
                 [own.Identity.Member, new NodeId(2)],

@@ -26,7 +26,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Local_directory_is_accepted_if_another_has_an_equal_log()
+    public void Local_directory_is_chosen_if_another_directory_has_an_equal_log()
     {
         Assert.Equal("n2", Judge(new LeftDirectory(2).Puts(2), new LeftDirectory(1).Puts(2)).Name);
     }
@@ -121,7 +121,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Plan_has_a_majority_if_two_of_three_voters_are_surveyed()
+    public void Plan_has_a_majority_if_it_reads_the_directories_of_two_of_three_voters()
     {
         var plan = Judge(new LeftDirectory(1) { Commit = 2 }.Puts(2), new LeftDirectory(3).Puts(2));
 
@@ -130,7 +130,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Both_majorities_of_a_joint_configuration_are_required()
+    public void Plan_for_a_joint_configuration_has_a_majority_only_with_most_old_and_most_new_voters()
     {
         var roster = Roster.Of(LeftDirectory.Voters(1, 2, 3, 4, 5));
         var joint = new ClusterConfig(
@@ -143,7 +143,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Wiped_directory_with_the_old_ids_does_not_count_toward_a_majority()
+    public void Wiped_directory_does_not_count_toward_a_majority_despite_matching_cluster_and_member_ids()
     {
         var own = new LeftDirectory(1)
         {
@@ -187,7 +187,7 @@ public sealed class RecoveryPlanTests
     [InlineData(2, 3, false)]
     [InlineData(3, 0, false)]
     [InlineData(2, 2, true)]
-    public void Member_that_lost_its_log_counts_toward_a_majority_only_if_the_chosen_log_is_not_behind_the_lost_one(
+    public void Member_that_lost_its_log_counts_toward_a_majority_only_if_the_chosen_log_reaches_its_last_entry(
         ulong term, ulong index, bool counts)
     {
         var damaged = new LeftDirectory(2) { LastHeld = new EntryId(new Term(term), new LogIndex(index)) };
@@ -209,7 +209,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Sole_voter_of_an_outdated_configuration_is_not_advised_to_start_normally()
+    public void Recovery_does_not_treat_a_member_as_the_sole_voter_if_its_configuration_is_outdated()
     {
         var alone = LeftDirectory.Voters(1);
         var own = new LeftDirectory(1) { LastHeld = new EntryId(new Term(5), LogIndex.Zero) }.Config(2, alone);

@@ -64,7 +64,7 @@ public sealed partial class UsualLogTests
     }
 
     [Fact]
-    public void Core_messages_are_logged_with_member_names()
+    public void Raft_events_are_logged_with_member_names_instead_of_ids()
     {
         var log = new LineLogger();
         var one = new MemberInfo(new NodeId(0x8e9e05c5), "n1", ["http://127.0.0.1:2380"]);
@@ -143,7 +143,8 @@ public sealed partial class UsualLogTests
         return cluster;
     }
 
-    // Masks ids, and sorts the "Link" lines among themselves, because peers connect in any order.
+    // Replaces ids with "ID", and sorts the log lines about peer connections, because peers connect in any order. All
+    // other lines keep their positions.
     private static IEnumerable<string> Sorted(IEnumerable<string> lines)
     {
         var plain = lines.Select(line => Id().Replace(line, "ID")).ToArray();

@@ -5,7 +5,8 @@ internal sealed partial class FuzzRun
 {
     private readonly bool _hasSpares;
 
-    // Propose any change, valid or not. The core validates it.
+    // Proposes a random membership change, which may be invalid: the Raft core must validate it. Sometimes transfers
+    // leadership or forces an election instead.
     private void ChangeSome(TestMember asked)
     {
         if (_random.Chance(20))

@@ -13,7 +13,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
         _node = RunningNode.Lone(_temp.Path, Compat.None, "n1")[0];
         _node.Backup = new BackupOptions { Directory = Backups, Interval = TimeSpan.FromSeconds(1), Keep = 2 };
 
-        // The tests list the files after a shutdown, which waits only this long for a backup in progress.
+        // Give a backup in progress time to finish during shutdown, because the tests then list the backup files.
         _node.DrainTimeout = TimeSpan.FromMinutes(1);
     }
 
@@ -61,7 +61,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Failures_are_counted_and_retried_while_the_node_keeps_serving()
+    public async Task Failed_backups_are_counted_in_metrics_and_retried_while_the_node_keeps_serving()
     {
         await _node.StartAsync();
         Directory.Move(Backups, Backups + ".away");
@@ -79,7 +79,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     [Theory]
     [InlineData("n1/backups", "must be outside the data directory")]
     [InlineData("file/backups", "cannot write to --backup-dir")]
-    public async Task Unusable_directory_fails_the_startup(string path, string message)
+    public async Task Startup_fails_if_the_backup_directory_is_unusable(string path, string message)
     {
         await File.WriteAllTextAsync(Path.Combine(_temp.Path, "file"), "");
         _node.Backup = new BackupOptions { Directory = Path.Combine(_temp.Path, path) };

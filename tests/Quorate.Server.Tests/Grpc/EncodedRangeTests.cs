@@ -13,7 +13,7 @@ public sealed class EncodedRangeTests
     private static readonly int[] Lengths = [0, 1, 127, 128, 16_384, 100_000];
 
     [Fact]
-    public void Encoded_range_parses_as_the_equivalent_message()
+    public void Bytes_written_by_EncodedRange_parse_as_the_expected_RangeResponse()
     {
         var wanted = new RangeResponse { Header = new ResponseHeader { Revision = 5 }, Count = 9, More = true };
         var (whole, streamed, asked) = (Begin(wanted), Begin(wanted), Begin(wanted));

@@ -200,7 +200,7 @@ public sealed class RangeTests
 
         await api.Api.HandleAsync(http);
 
-        // Only one view is opened, so the handler never started to read the keys.
+        // Reading the keys would have opened another read view of the store.
         Assert.Equal(1, views);
     }
 
@@ -251,7 +251,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Range_without_a_majority_is_refused()
+    public async Task Range_read_returns_503_if_there_is_no_leader()
     {
         await using var api = await StartAsync("a");
         api.Member.ReadIndex = static () => new ReadOutcome(false, RefusalReason.NoLeader, LogIndex.Zero);
@@ -348,7 +348,7 @@ public sealed class RangeTests
     [InlineData("all=true&prefix=a", "all=true cannot be combined")]
     [InlineData("prefix=a&limit=1", "unknown query parameter 'limit'")]
     [InlineData("prefix=a&prev_kv", "prev_kv requires encoding=base64")]
-    public async Task Delete_without_a_selection_is_rejected(string query, string message)
+    public async Task Delete_that_does_not_specify_which_keys_is_rejected(string query, string message)
     {
         await using var api = await ApiUnderTest.StartAsync();
 

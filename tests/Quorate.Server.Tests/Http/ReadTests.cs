@@ -11,7 +11,7 @@ public sealed class ReadTests
     private static readonly byte[] Odd = [0xff, 0x00, 0x2f];
 
     [Fact]
-    public async Task Value_is_returned_under_its_key()
+    public async Task Read_returns_a_json_object_that_maps_the_key_to_its_value()
     {
         await using var api = await StartAsync("a/b", "1 \"é\""u8.ToArray());
 

@@ -196,7 +196,7 @@ public sealed class WriteTests
     [InlineData(RefusalReason.NotLeader)]
     [InlineData(RefusalReason.Transferring)]
     [InlineData(null)]
-    public async Task Write_with_wait_survives_the_loss_of_the_leader(RefusalReason? refused)
+    public async Task Write_with_the_wait_parameter_is_retried_after_the_leader_is_lost(RefusalReason? refused)
     {
         await using var api = await ApiUnderTest.StartAsync();
         var (refusals, done) = (2, api.Member.Propose);
@@ -208,7 +208,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Member_with_a_full_disk_reports_it_or_redirects_to_the_leader()
+    public async Task Member_with_a_full_disk_returns_an_error_as_leader_and_redirects_as_follower()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => ProposeOutcome.NotDone(RefusalReason.NoSpace);
@@ -259,7 +259,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Redirect_request_returns_503_if_the_leader_or_its_address_is_unknown()
+    public async Task Write_that_asks_for_a_redirect_gets_503_if_the_leader_or_its_address_is_unknown()
     {
         await using var api = await ApiUnderTest.StartAsync();
 
@@ -308,7 +308,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Post_may_hold_more_keys_than_a_txn_has_operations()
+    public async Task Post_of_ten_thousand_keys_is_accepted_as_one_transaction()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var pairs = string.Join(',', Enumerable.Range(0, 10_000).Select(i => $"\"k{i}\":\"v\""));
@@ -320,7 +320,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Too_many_keys_are_refused()
+    public async Task Post_with_more_keys_than_the_limit_is_rejected_as_too_large()
     {
         await using var api = await ApiUnderTest.StartAsync(
             new ServerOptions { ListenClientUrls = ["http://127.0.0.1:0"], KeysMax = 2 });
@@ -358,7 +358,7 @@ public sealed class WriteTests
     [Theory]
     [InlineData("", null)]
     [InlineData("{\"revision\":12}", 12L)]
-    public async Task Compact_takes_a_revision_or_the_current_one(string body, long? revision)
+    public async Task Compaction_uses_the_given_revision_and_defaults_to_the_current_one(string body, long? revision)
     {
         await using var api = await ApiUnderTest.StartAsync();
 

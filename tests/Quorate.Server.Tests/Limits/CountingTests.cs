@@ -63,8 +63,8 @@ public sealed class CountingTests
                 var (isApplied, isUnknown) = (random.Next(4) > 0, random.Next(4) == 0);
                 if (isUnknown)
                 {
-                    // Simulates a lease grant whose call ends with an unknown outcome. If the grant is applied at all,
-                    // that happens below, after SweepAll has already run.
+                    // Simulate a lease grant whose caller gets an unknown outcome. The lease may still be created
+                    // below, after SweepAll has looked for it in the lease table and not found it.
                     counts.SweepAll();
                     counts.End(user, id, TimeSpan.FromMilliseconds(5));
                     _clock.Ms++;
@@ -78,7 +78,7 @@ public sealed class CountingTests
     }
 
     [Fact]
-    public void Ended_leases_do_not_accumulate_in_the_count_of_a_user_without_a_lease_limit()
+    public void Lease_count_drops_ended_leases_even_for_a_user_without_a_lease_limit()
     {
         var counts = new LeaseCounts(() => LeaseTable.Empty, _clock);
 
@@ -134,7 +134,7 @@ public sealed class CountingTests
     }
 
     [Fact]
-    public void Load_tracker_reports_a_steady_rate_and_drops_it_after_an_idle_period()
+    public void Load_tracker_reports_steady_load_and_forgets_callers_that_become_idle()
     {
         var (tracker, caller) = (new LoadTracker(_clock), CallerOf("k"));
 
@@ -161,7 +161,8 @@ public sealed class CountingTests
             return GC.GetAllocatedBytesForCurrentThread() > before;
         });
 
-        // The first request on each processor creates its shard, and the runtime initializes comparers on first use.
+        // A few calls do allocate: the tracker creates a shard for each CPU on first use, and the runtime initializes
+        // comparers on first use.
         Assert.InRange(allocating, 1, 32);
     }
 

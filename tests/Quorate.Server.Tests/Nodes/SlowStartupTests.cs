@@ -98,7 +98,7 @@ public sealed class SlowStartupTests : IDisposable
         _directory.Dispose();
     }
 
-    // Returns once the loader is blocked.
+    // Starts a server, waits until HeldLoader has blocked its startup, and returns the unfinished startup task.
     private async Task<Task<QuorateServer>> StartAsync()
     {
         var (own, peerUrl) = (_ca.Node(), $"http://127.0.0.1:{_ports[3]}");
@@ -120,7 +120,10 @@ public sealed class SlowStartupTests : IDisposable
         return starting;
     }
 
-    /// <summary>Blocks the member where it asks for its logger, just before it opens the data directory.</summary>
+    /// <summary>
+    /// Simulates a slow startup by blocking in <c>CreateLogger</c>, which the member calls just before it opens the
+    /// data directory.
+    /// </summary>
     private sealed class HeldLoader : ILoggerFactory
     {
         public TaskCompletionSource Entered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -15,8 +15,8 @@ internal static class OddMessages
 
     public static IMessage Draw(MessageDescriptor type, OddValues values)
     {
-        // Pick the probability that a field is set for each request, so that some requests are almost empty and others
-        // almost full.
+        // Each request gets its own random probability of setting a field, so that some requests are almost empty and
+        // others almost full.
         return Draw(type, values, present: values.Pick(0.3, 0.6, 0.6, 0.9), depth: 0);
     }
 

@@ -14,7 +14,8 @@ public sealed class ForwardedCallerTests
     [InlineData("Bearer token.1", "token.1", null)]
     [InlineData("Basic YTpi", null, "YTpi")]
     [InlineData(null, null, null)]
-    public void Forwarded_credentials_exclude_the_member_certificate(string? sent, string? token, string? basic)
+    public void Forwarded_request_keeps_the_callers_credentials_and_ignores_the_forwarders_certificate(
+        string? sent, string? token, string? basic)
     {
         var arrived = Forward(Credentials.Of(IPAddress.Loopback, certificate: null, sent), Member);
 

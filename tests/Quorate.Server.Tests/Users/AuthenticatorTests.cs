@@ -89,7 +89,7 @@ public sealed class AuthenticatorTests : IDisposable
             }
         }
 
-        // This member has applied none of the renewals yet.
+        // The member under test has not yet applied the token renewals that the other member committed.
         _member.Status = _member.Status with { Raft = _member.Raft with { Applied = new LogIndex(5) } };
         _clock.Seconds += 300;
         Assert.Equal("root", (await CheckAsync(token)).User);
@@ -128,7 +128,7 @@ public sealed class AuthenticatorTests : IDisposable
     }
 
     [Fact]
-    public async Task Member_that_cannot_catch_up_asks_for_a_retry()
+    public async Task Unknown_token_gets_a_retryable_error_if_the_member_cannot_catch_up_with_the_leader()
     {
         EnableAuth();
         var (token, catchUp) = (CommitLogin(), _member.ReadIndex);
@@ -171,7 +171,8 @@ public sealed class AuthenticatorTests : IDisposable
     [InlineData("alice", "wrong", null)]
     [InlineData(AuthTable.System, null, null)]
     [InlineData("", null, null)]
-    public async Task Certificate_names_the_user_unless_there_is_a_token(string name, string? token, string? user)
+    public async Task User_is_taken_from_the_client_certificate_unless_the_request_has_a_token(
+        string name, string? token, string? user)
     {
         EnableAuth();
         var credentials = Credentials.Of(IPAddress.Loopback, new VerifiedCertificate(name, IsPeer: false), token);
@@ -235,7 +236,7 @@ public sealed class AuthenticatorTests : IDisposable
     }
 
     [Fact]
-    public async Task Jwt_with_a_future_auth_revision_makes_the_member_catch_up_only_once()
+    public async Task Repeated_use_of_a_jwt_with_a_future_auth_revision_makes_the_member_catch_up_only_once()
     {
         UseJwts();
         var token = await _jwt.IssueAsync("root", 1_000_000);

@@ -29,7 +29,8 @@ internal sealed partial class SimNode
     /// <summary>Whether the node is running and belongs to no cluster.</summary>
     public bool IsFree => IsUp && Member!.NodeState == NodeState.Unconfigured;
 
-    // Null if the machine is in a separate cluster or runs on an old copy of its disk. The checkers ignore it then.
+    // The checker that observes this machine. Null while the machine is exempt from checks, because it is in a separate
+    // cluster or runs on an old copy of its disk.
     private ClusterChecker? Watched => IsForeign || IsBack ? null : _cluster.Checker;
 
     // The machine's original disk, kept while it runs on an older copy.
@@ -40,7 +41,7 @@ internal sealed partial class SimNode
 
     private bool _hasBegunRepair;
 
-    // The number of writes that this machine's separate cluster has acknowledged.
+    // The number of WriteOwn writes acknowledged by the single-node cluster that this machine formed.
     private int _ownWrites;
 
     /// <summary>Stops the process and resets its data directory, like <c>quorate reset</c>.</summary>
@@ -203,7 +204,8 @@ internal sealed partial class SimNode
         }
     }
 
-    // Checks that the outcome is reported once, and that a successful change has taken effect.
+    // Receives the outcome of a request to form a single-node cluster or to become unconfigured. Checks that the
+    // outcome is reported only once, and that a successful request has taken effect.
     private sealed class StepWaiter(SimNode node, bool isAlone) : IChangeWaiter
     {
         private bool _isTold;

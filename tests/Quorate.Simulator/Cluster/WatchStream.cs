@@ -74,8 +74,8 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
 
     private void CallHub(Action<WatchHub> call) => node.Enter(_life, () =>
     {
-        // A member that has found corruption has closed its watch hub, so skip the call. The stream ends when that
-        // member is replaced.
+        // Skip the call if the member has detected corruption, because it has then closed its WatchHub, which serves
+        // all its watches. This stream ends when that member is replaced.
         if (node.Member!.Watches == _hub && node.Member.Corruption is null)
         {
             call(_hub);

@@ -22,7 +22,7 @@ internal sealed class SimInode
 
     public bool HasUnsynced => _unsynced.Count > 0;
 
-    /// <summary>Whether <see cref="Rot"/> has changed it.</summary>
+    /// <summary>Whether <see cref="Rot"/> or <c>MakeUnreadable</c> has damaged the file.</summary>
     public bool IsRotted { get; private set; }
 
     /// <summary>What a reader sees.</summary>
@@ -31,7 +31,7 @@ internal sealed class SimInode
     /// <summary>What surely survives a power failure.</summary>
     public ReadOnlySpan<byte> Durable => _durable.AsSpan(0, _durableLength);
 
-    /// <summary>Whether a part of the file would survive a power failure as it is.</summary>
+    /// <summary>Whether the given byte range would survive a power failure unchanged.</summary>
     public bool IsDurable(long offset, long length)
     {
         var end = Math.Min(offset + length, Math.Max(_cachedLength, _durableLength));
@@ -151,7 +151,8 @@ internal sealed class SimInode
         }
     }
 
-    // An interrupted write on a device with 4 KiB sectors destroys their old content.
+    // Overwrites every 4 KiB sector that the byte range touches with garbage. An interrupted write can destroy the old
+    // content of whole sectors.
     private void SpoilPages(int offset, int length)
     {
         var from = Math.Min(offset / PageBytes * PageBytes, _durableLength);

@@ -1,9 +1,9 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Matches committed lease renewals to client requests. The log does not identify the client, because renewals of one
-/// lease have equal bytes and may share an entry. A successful renewal reports its log index, and every other committed
-/// renewal must match a request with an unknown outcome.
+/// Checks that a client requested each committed lease renewal. The log does not identify the client, because renewals
+/// of one lease have equal bytes and may share an entry. A request that succeeded is matched by the log index in its
+/// response. Each committed renewal that is left over must match a request with an unknown outcome.
 /// </summary>
 internal sealed class RenewalBook
 {
@@ -24,7 +24,7 @@ internal sealed class RenewalBook
     public void NoteUnknown(Operation renewal) =>
         _unknown[renewal.Lease] = _unknown.GetValueOrDefault(renewal.Lease) + 1;
 
-    /// <summary>The first renewal that no client can have asked for; null when there is none.</summary>
+    /// <summary>Returns the first committed renewal that matches no client request, or null if all match.</summary>
     public (ulong Index, long Lease)? FindUnasked()
     {
         var left = new Dictionary<long, int>(_unknown);

@@ -19,8 +19,8 @@ internal sealed class LockCall(
     private int DeadlineTicks => 4 * cluster.Plan.ElectionTicks;
 
     /// <summary>
-    /// Proposes a command on a running member. The callback gets the result, or null unless the command is known to
-    /// have been applied.
+    /// Proposes a command on a running member. The callback gets the result, or null if the command was not applied or
+    /// its outcome is unknown.
     /// </summary>
     public static void Propose(SimNode node, Command command, int deadlineTicks, Action<ApplyResult?> then) =>
         node.Member!.Propose(CommandCodec.ToBytes(command), deadlineTicks, new Waiter(node, outcome => then(outcome)));

@@ -62,8 +62,8 @@ internal sealed class SimExecutor(SimNode node, SimRandom random) : Synchronizat
             SetSynchronizationContext(outer);
         }
 
-        // Rethrow failures here. The exception of a simulated crash during a disk read would otherwise stay in a task
-        // that is never awaited.
+        // Rethrow any exception from an asynchronous call, such as a simulated crash during a disk read. It would
+        // otherwise be lost in a task that is never awaited.
         _fault?.Throw();
         if (!_process.IsAlive)
         {

@@ -1,8 +1,9 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A virtual clock that stops while no machine is running. Such a pause adds at most <c>toldAfterSuspendUs</c> to the
-/// clock, which is the elapsed time that a node's timer reports after a suspension.
+/// A virtual clock that stops while no machine is running. When a machine runs again, the clock advances by the length
+/// of the pause, but by at most <c>toldAfterSuspendUs</c>. That limit is the elapsed time that a node's timer reports
+/// after a suspension.
 /// </summary>
 internal sealed class AwakeClock(EventQueue events, long toldAfterSuspendUs)
 {
@@ -11,7 +12,7 @@ internal sealed class AwakeClock(EventQueue events, long toldAfterSuspendUs)
 
     public long Now => (_suspendedSince < 0 ? events.Now : _suspendedSince) - _sleptUs;
 
-    /// <summary>Called when machines are suspended, stopped or started.</summary>
+    /// <summary>Stops or resumes the clock. Called when machines are suspended, stopped or started.</summary>
     public void Note(bool doesAnyRun)
     {
         if (!doesAnyRun && _suspendedSince < 0)

@@ -19,7 +19,7 @@ public sealed class OpenFileTests : IDisposable
     }
 
     [Fact]
-    public void Reader_keeps_a_file_that_is_renamed_and_deleted()
+    public void Open_file_stays_readable_after_it_is_renamed_and_deleted()
     {
         AtomicFile.Write(_files, _folder, "file", "old"u8);
         using (var reader = _files.Open(Path.Join(_folder, "file"), writable: false))

@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Storage.Tests;
 
 /// <summary>
-/// Long random runs with crashes on a log of two or three groups. Each group is compared with a model that applies its
-/// writes one at a time.
+/// Runs random writes and crashes on a WAL that two or three Raft groups share. Each group's log is compared with a
+/// model that applies the group's writes one at a time.
 /// </summary>
 public sealed class SharedLogRandomTests
 {
@@ -55,7 +55,7 @@ public sealed class SharedLogRandomTests
 
         private GroupId AnyGroup() => _log.Groups[_random.Next(_log.Groups.Count)];
 
-        // One to four writes from random groups. Writes of the same group are merged.
+        // Adds one to four writes to the WAL, each for a random Raft group. Writes of the same group are merged.
         private void HandOver()
         {
             for (var count = _random.Next(1, 5); count > 0; count--)

@@ -3,8 +3,9 @@ namespace Quorate.Storage.Tests;
 /// <summary>The WAL on a copy-on-write file system, where any write or sync can fail with ENOSPC.</summary>
 public sealed class WalFullDiskTests
 {
-    // Each case fills the disk at a different call of recovery. Recovery syncs the directory, and then writes and syncs
-    // the last frame's second copy, its first copy and the hard state slot.
+    // In each case, the disk becomes full at a different file system call during WAL recovery. Recovery first syncs the
+    // directory. It then writes and syncs, in order: the second copy of the last frame, the first copy of that frame,
+    // and the hard state slot.
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
