@@ -64,7 +64,7 @@ public sealed class DependencyArrowsTests
     [Fact]
     public void Internals_are_visible_only_to_product_projects_their_tests_the_simulator_the_fuzzer_and_benchmarks()
     {
-        // The assembly of Quorate.Cli is named after its command.
+        // "quorate" is the assembly name of Quorate.Cli.
         string[] always =
         [
             .. Arrows.Select(arrow => arrow.Project), "quorate",

@@ -8,7 +8,7 @@ namespace Quorate.Architecture.Tests;
 /// </summary>
 internal static partial class FolderLayers
 {
-    /// <summary>The key for files that are directly in the project's folder.</summary>
+    /// <summary>The folder name used for files that are directly in the project's folder.</summary>
     public const string Root = ".";
 
     private const string Keywords = "new|return|is|as|in|out|ref|case|or|and|not|when|await|throw|else|params|this";
@@ -70,15 +70,16 @@ internal static partial class FolderLayers
         RegexOptions.Multiline)]
     private static partial Regex TopLevelType();
 
-    // A name that follows a type: a property, field, method, record parameter or nested type.
+    // Matches the name in the declaration of a property, field, method, record parameter or nested type.
     [GeneratedRegex($@"(\w(?<!\b({Keywords}))|[\w>\])][>\]?)]) (?<name>[A-Z]\w*)(?=\s*[{{(,);=:<])")]
     private static partial Regex MemberDeclaration();
 
     [GeneratedRegex(@"(?<=\benum \w+[^{]*)\{[^}]*\}")]
     private static partial Regex EnumBody();
 
-    // Matches a capitalized name, unless it follows a member access or precedes "=" or ":". The group "certain" matches
-    // if the name follows "new" or precedes a variable name: it is then a type even if a member has the same name.
+    // Matches a possible type reference: a capitalized name that neither follows a member access nor precedes "=" or
+    // ":". The group "certain" matches if the name follows "new" or precedes a variable name. Such a name is a type
+    // even if a member has the same name.
     [GeneratedRegex(
         @"(?<certain>\bnew )?(?<!\w|(?<!\.|\bQuorate(\.\w+)+)\.)(?<name>[A-Z]\w*)\b(?!:| = | =\r?\n)"
         + @"(?<certain>(?=(\?|\[\]|>)* (?!(is|as|and|or|switch|with|when)\b)[A-Za-z_]))?")]

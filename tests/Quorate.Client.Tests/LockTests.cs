@@ -78,7 +78,7 @@ public abstract class LockTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Unlocking_gives_up_the_lock_and_not_the_lease_that_it_shares()
+    public async Task Unlocking_releases_the_lock_but_keeps_a_lease_that_the_caller_supplied()
     {
         await using var lease = await client.Lease.KeepNewAsync(TimeSpan.FromMinutes(1));
         var held = await client.Lock.AcquireAsync("given back", new HoldOptions { Lease = lease });

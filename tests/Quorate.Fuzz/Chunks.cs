@@ -8,7 +8,7 @@ internal static class Chunks
 {
     private static readonly byte[] Separator = [0xfe, 0xd3, 0xa7];
 
-    /// <summary>Packs the chunks.</summary>
+    /// <summary>Joins the chunks into one fuzzer input, with a separator between them.</summary>
     public static byte[] Join(params IEnumerable<byte[]> chunks) =>
         [.. chunks.SelectMany(static chunk => Separator.Concat(chunk)).Skip(Separator.Length)];
 

@@ -2,7 +2,7 @@ using Quorate.Compare;
 
 namespace Quorate.Load.Tests;
 
-/// <summary>How bench/compare reads the costs of a workload.</summary>
+/// <summary>Tests how bench/compare parses resource usage, such as allocated bytes and system calls.</summary>
 public sealed class UsageTests
 {
     [Theory]
@@ -16,7 +16,7 @@ public sealed class UsageTests
     [InlineData("a warning\n5120,,raw_syscalls:sys_enter,901234,100.00,,\n", 5120L)]
     [InlineData("<not counted>,,raw_syscalls:sys_enter,0,100.00,,\n", null)]
     [InlineData("event syntax error: 'raw_syscalls:sys_enter'\n", null)]
-    public void System_calls_are_read_only_if_perf_counted_them(string output, long? expected) =>
+    public void System_call_count_is_parsed_from_perf_output_or_is_null_if_missing(string output, long? expected) =>
         Assert.Equal(expected, SyscallCounter.Parse(output));
 
     [Fact]

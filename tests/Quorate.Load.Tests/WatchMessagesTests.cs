@@ -2,7 +2,7 @@ namespace Quorate.Load.Tests;
 
 public sealed class WatchMessagesTests
 {
-    // Two messages. The first has a two-byte field 1 and two events; the second has only one event.
+    // Two gRPC watch responses. The first has a two-byte header field and two events; the second has only one event.
     private static readonly byte[] Stream =
         [0, 0, 0, 0, 9, 0x0A, 2, 7, 7, 0x5A, 1, 0x5A, 0x5A, 0, 0, 0, 0, 0, 3, 0x5A, 1, 9];
 

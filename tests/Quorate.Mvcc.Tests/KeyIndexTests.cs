@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Compares the tree with a sorted dictionary. Freed memory is poisoned.</summary>
+/// <summary>
+/// Compares the key index tree with a sorted dictionary. Freed memory is overwritten to detect use after free.
+/// </summary>
 public sealed unsafe class KeyIndexTests
 {
     public static TheoryData<string, int> Shapes => new()

@@ -2,7 +2,10 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Command results whose values are read after apply, from a view that is kept open for them.</summary>
+/// <summary>
+/// Tests results whose values are not copied while the command is applied. The values are read later, from a read view
+/// that stays open until then.
+/// </summary>
 public sealed class PendingResultTests
 {
     [Theory]

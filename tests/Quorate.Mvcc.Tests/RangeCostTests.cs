@@ -71,7 +71,8 @@ public sealed unsafe class RangeCostTests : IDisposable
     [InlineData(513, 0, true)]
     [InlineData(300, 212, false)]
     [InlineData(300, 213, true)]
-    public void Ranges_are_expensive_if_together_they_visit_more_than_512_keys(int first, int second, bool isHigh)
+    public void Range_reads_are_classified_as_expensive_if_together_they_visit_more_than_512_keys(
+        int first, int second, bool isHigh)
     {
         using var view = _store.State.OpenView();
 

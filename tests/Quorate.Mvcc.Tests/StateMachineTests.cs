@@ -188,7 +188,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Results_are_reported_only_on_request_and_never_affect_the_hash()
+    public void Command_results_are_returned_only_on_request_and_requesting_them_does_not_change_the_state_hash()
     {
         using var waited = new StoreDriver();
         using var silent = new StoreDriver();

@@ -37,7 +37,7 @@ public class TermGateTests
 
     [Theory]
     [MemberData(nameof(LeaderMessagesOfALowerTerm))]
-    public void A_leader_of_a_lower_term_gets_our_term_in_response(Message message)
+    public void Message_from_a_leader_of_a_lower_term_gets_a_response_with_the_current_term(Message message)
     {
         var solo = new Solo(term: 5).Step(message).Persist();
 
@@ -45,8 +45,8 @@ public class TermGateTests
         Assert.Equal(NodeId.None, solo.Status.Leader);
     }
 
-    // By the time the response arrives, the snapshot's sender may have become leader of the current term. It would then
-    // accept an acknowledgement in the response as valid.
+    // The follower ignores a snapshot from an old term, and responds with the current term. The sender may have become
+    // leader of that term by the time the response arrives, and would then trust any index that it acknowledges.
     [Fact]
     public void The_response_to_a_stale_snapshot_offer_acknowledges_no_entries()
     {

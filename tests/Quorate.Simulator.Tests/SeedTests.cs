@@ -22,7 +22,8 @@ public sealed class SeedTests
         static bool IsWanted(FaultKind kind) =>
             kind is >= FaultKind.MachineUpgraded and <= FaultKind.EarlyCommandRefused;
 
-        // Run extra seeds until the rare cases have occurred, because any code change alters which seeds reach them.
+        // Run extra seeds until every wanted fault has occurred. A fixed list is not enough, because any code change
+        // alters which seeds reach the rare faults.
         for (var seed = 1UL; seed <= 12 || (seed <= 100 && faults.NeverFired.Any(IsWanted)); seed++)
         {
             var result = SeedResult.Of(seed, new RunOptions { Workload = scenario });

@@ -38,10 +38,10 @@ public sealed class BoltTests
         Assert.InRange(read, 1, 1000);
     }
 
-    // bbolt panics when it deletes a key under a branch page that has a single child. A branch page holds 170 of this
-    // test's keys.
+    // bbolt panics when it deletes a key under a branch page that has a single child. With these keys, a branch page
+    // holds 170 children, so the test tries sizes near a multiple of 170.
     [Fact]
-    public void No_branch_has_a_single_child()
+    public void Writer_never_creates_a_branch_page_with_a_single_child()
     {
         var children = Enumerable.Range(338, 8)
             .SelectMany(static count => new BoltWriter([new("b", Entries(count, 2000))]).Write())
@@ -78,7 +78,7 @@ public sealed class BoltTests
     [Fact]
     public void Damaged_structure_neither_crashes_nor_hangs_the_reader()
     {
-        // The file has three leaf pages, their branch on page 6, and the root.
+        // The file has three leaf pages, their parent branch page (page 6), and the root page.
         using var file = FileOf(new BoltWriter([new("b", Entries(9, 1000))]));
         var (was, complaints) = (new byte[1], new HashSet<string>());
 

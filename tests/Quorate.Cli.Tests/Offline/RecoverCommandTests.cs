@@ -9,7 +9,7 @@ public sealed class RecoverCommandTests : IDisposable
     private readonly MadeDirectory _made = new();
 
     [Fact]
-    public async Task Prints_the_plan_and_recovers_when_the_name_is_typed()
+    public async Task Recover_prints_its_plan_and_proceeds_when_the_member_name_is_typed_to_confirm()
     {
         var own = _made.Make(1, commit: 3, 2, 2, 3);
         var other = _made.Make(2, commit: 2, 2, 2);
@@ -187,7 +187,7 @@ public sealed class RecoverCommandTests : IDisposable
 
         Assert.Equal($"error: {own} is given twice: list each directory once\n", twice.Error);
 
-        // Both directories can be opened, so the failed commands have released their directory locks.
+        // Open both directories to check that the failed commands have released their directory locks.
         MadeDirectory.IdentityOf(own);
         MadeDirectory.IdentityOf(other);
     }

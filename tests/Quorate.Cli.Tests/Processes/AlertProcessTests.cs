@@ -54,7 +54,7 @@ public sealed class AlertProcessTests : IDisposable
         var writers = new Writers(cluster, connections: 4, "load/");
         writers.Start();
 
-        // The second call waits for several seconds, which must not count as a slow request.
+        // The second lock call blocks for several seconds. That wait must not trigger a slow-request alert.
         await LockAsync(lease: 1);
         var waiting = LockAsync(lease: 2);
         await AwaitScrapesAsync(10);
@@ -165,7 +165,8 @@ public sealed class AlertProcessTests : IDisposable
         Regex.Matches(Read("alerts.yaml"), @"\b(etcd|quorate|grpc_server)_\w+").Select(match => match.Value)
             .Except(["etcd_debugging_server_alarms", "quorate_tls_certificate_expiry_timestamp_seconds"]);
 
-    // Writes a few percent of the limit per scrape until the alert fires, and then until puts are rejected.
+    // Fills the node toward the named limit, a few percent per Prometheus scrape, until its NearlyFull alert fires.
+    // Then keeps writing until puts are rejected.
     private async Task FillAsync(PrometheusProcess prometheus, string node, string limit, int keyBytes, int valueBytes)
     {
         var (instance, puts) = ($"instance=\"{node}\"", 0);

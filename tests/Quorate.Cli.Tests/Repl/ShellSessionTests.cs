@@ -82,7 +82,7 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     }
 
     [Fact]
-    public async Task Retry_includes_commands_typed_after_the_transaction_failed()
+    public async Task Retry_command_also_replays_commands_typed_after_the_transaction_failed()
     {
         await using var shell = await LiveShell.StartAsync(node, "NO_COLOR");
         await shell.EnterAsync($"{Begin}; put a 1");

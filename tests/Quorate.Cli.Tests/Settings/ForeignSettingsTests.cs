@@ -108,7 +108,7 @@ public sealed class ForeignSettingsTests : IDisposable
     [InlineData("peer-transport-security: {client-cert-auth: 7}", "peer-transport-security.client-cert-auth '7' is")]
     [InlineData("peer-transport-security: [a]", ":1: 'peer-transport-security' is a section")]
     [InlineData("peer-transport-security:\n  key-fiel: k", "did you mean 'peer-transport-security.key-file'?")]
-    public void Sections_of_a_config_file_are_validated_too(string text, string expected) =>
+    public void Invalid_setting_in_a_config_file_section_is_rejected(string text, string expected) =>
         Assert.Contains(expected, StartLineRun.Of($"--config-file {Write(text)}").Fault, StringComparison.Ordinal);
 
     [Theory]
@@ -118,14 +118,14 @@ public sealed class ForeignSettingsTests : IDisposable
         Assert.StartsWith(expected, StartLineRun.Of("", (variable, "x")).Fault, StringComparison.Ordinal);
 
     [Fact]
-    public void Variables_that_are_not_meant_for_the_node_are_left_alone()
+    public void Environment_variables_that_are_not_node_settings_are_ignored_silently()
     {
         var (settings, faults) = StartLineRun.Of(
             "",
             ("QUORATE_ENDPOINTS", "127.0.0.1:2379"), ("QUORATE_CALLED_AS", "./quorate"), ("QUORATE_UNKNOWN", ""),
             ("ETCDCTL_API", "3"),
 
-            // Kubernetes sets these in every container if a service has that name.
+            // Kubernetes sets these in every container if there are services named "quorate" and "etcd-client".
             ("QUORATE_SERVICE_HOST", "10.0.0.1"), ("QUORATE_SERVICE_PORT", "2379"), ("QUORATE_SERVICE_PORT_X", "2379"),
             ("QUORATE_PORT", "tcp://10.0.0.1:2379"), ("QUORATE_PORT_2379_TCP", "tcp://10.0.0.1:2379"),
             ("QUORATE_PORT_2379_TCP_ADDR", "10.0.0.1"), ("ETCD_CLIENT_PORT_2379_TCP_PROTO", "tcp"));

@@ -47,7 +47,7 @@ public sealed class SrvStartTests
     [InlineData(Peers, "--initial-advertise-peer-urls must be exactly one of them")]
     [InlineData("_etcd-server-ssl._tcp.example.test", "list https://localhost:1: --initial-advertise-peer-urls must")]
     [InlineData("other.test", $"DNS has no SRV record {Peers}")]
-    public void Node_without_a_record_does_not_bootstrap_its_own_cluster(string known, string expected)
+    public void Node_without_an_SRV_record_fails_instead_of_bootstrapping_its_own_cluster(string known, string expected)
     {
         using var dns = new NameServer(known, ("localhost", 1));
 
@@ -78,7 +78,7 @@ public sealed class SrvStartTests
         expected.Split(' '), ResolvConf.Parse(["search x y", $"options ndots:{dots}"]).Candidates(name));
 
     [Fact]
-    public void Name_servers_are_read_in_order() => Assert.Equal(
+    public void Name_servers_are_read_from_resolv_conf_in_order() => Assert.Equal(
         ["127.0.0.53", "::1"],
         ResolvConf.Parse(["nameserver 127.0.0.53", "# nameserver 127.0.0.2", "nameserver bad", "nameserver\t::1"])
             .NameServers.Select(static address => address.ToString()));

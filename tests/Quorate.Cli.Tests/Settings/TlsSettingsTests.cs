@@ -87,7 +87,7 @@ public sealed class TlsSettingsTests : IDisposable
         Assert.Contains(expected, Assert.Single(ServerOf(StartLineRun.Of(line)).Validate()), StringComparison.Ordinal);
 
     [Fact]
-    public void A_joining_node_keeps_its_scheme_and_reads_the_password_from_a_file_or_a_variable()
+    public void A_joining_node_advertises_its_https_peer_url_and_reads_the_password_from_a_file_or_a_variable()
     {
         const string Line = "--join=https://n1:2379 --join-user=root --listen-peer-urls=https://127.0.0.1:2380";
         File.WriteAllText(_file, " pass:word\r\n");

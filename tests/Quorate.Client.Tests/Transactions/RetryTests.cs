@@ -43,7 +43,7 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
     }
 
     [Fact]
-    public async Task Outcome_stays_unknown_if_every_retry_is_rejected()
+    public async Task Commit_with_a_lost_response_has_an_unknown_outcome_if_every_retry_is_rejected()
     {
         _line.Faults = new([AnswerLost, .. Enumerable.Repeat(NoLeader, 5)]);
 
@@ -114,7 +114,8 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
 
     private async Task<long> CountAsync() => Counter.Decode((await _client.Kv.GetAsync(_key)).First);
 
-    // Fails the next commits, by a rejection before delivery or a broken connection after it.
+    // Injects the queued faults into commit requests. A fault either rejects the request before it reaches the server,
+    // or simulates a connection that breaks afterwards.
     private sealed class FaultyLine : Interceptor
     {
         public Queue<Status> Faults { get; set; } = [];

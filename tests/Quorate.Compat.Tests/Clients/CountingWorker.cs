@@ -18,7 +18,7 @@ internal sealed class CountingWorker(EtcdClient client, string name) : IDisposab
     public const int Rounds = 5;
     private const long LeaseSeconds = 10;
 
-    /// <summary>The latest sum that the watch has delivered.</summary>
+    /// <summary>The latest value of the shared counter that this worker's watch has delivered.</summary>
     public volatile string? Heard;
 
     public async Task RunAsync()

@@ -5,7 +5,7 @@ using Quorate.Protocol;
 
 namespace Quorate.Compat.Tests.Etcdctl;
 
-/// <summary>One of the two clusters as etcdctl sees it.</summary>
+/// <summary>Runs etcdctl against one of the two clusters being compared: etcd or Quorate.</summary>
 internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string form) : IDisposable
 {
     // Fragments of transient error messages. They occur during a leader change, or when etcd rejects a membership

@@ -46,7 +46,7 @@ internal sealed class MemoryConnection
     /// <param name="client">Yields the bytes of each read that follows the preface.</param>
     public byte[] Serve(Func<Http2Connection, IEnumerable<byte[]>> client)
     {
-        // Tasks that nobody awaits would hide their exceptions, so exceptions are checked where they are thrown.
+        // Inspect every exception as it is thrown. Otherwise one in a task that is never awaited would go unnoticed.
         AppDomain.CurrentDomain.FirstChanceException += OnThrown;
         try
         {

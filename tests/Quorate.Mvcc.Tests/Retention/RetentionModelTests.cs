@@ -4,8 +4,9 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 namespace Quorate.Mvcc.Tests;
 
 /// <summary>
-/// Compares three stores with a model: one that reclaims, checkpoints and reloads at random, one that never reclaims,
-/// and one without policies. Freed memory is poisoned.
+/// Compares three stores with a model. The first reclaims compacted history, checkpoints and reloads at random. The
+/// second never reclaims, and the third has no retention policies. Freed memory is overwritten to detect use after
+/// free.
 /// </summary>
 public sealed class RetentionModelTests : IDisposable
 {
@@ -96,7 +97,8 @@ public sealed class RetentionModelTests : IDisposable
         }
     }
 
-    // Everything that HashKV, a backup's keys and a watch with previous values can show.
+    // Describes what etcd clients can see: the HashKV result, the key versions in a backup, and watch events with their
+    // previous values.
     private static List<string> DescribeForEtcd(StateMachine state)
     {
         using var view = state.OpenView();

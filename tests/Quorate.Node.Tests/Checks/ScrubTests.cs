@@ -4,7 +4,9 @@ using Quorate.Node.Tests.Store;
 
 namespace Quorate.Node.Tests.Checks;
 
-/// <summary>A scrub pass, which takes 1,000 ticks here, completes despite interruptions.</summary>
+/// <summary>
+/// A scrub (the background scan for damaged values) completes despite interruptions. One pass takes 1,000 ticks here.
+/// </summary>
 public sealed class ScrubTests : IDisposable
 {
     private const int Keys = 100, Bytes = 500;

@@ -38,9 +38,9 @@ public sealed class LeaseExpiryTests
     [InlineData(false, 0)]
     [InlineData(true, 0)]
     [InlineData(false, 1)]
-    public void Quorum_outage_longer_than_the_ttl_expires_nothing(bool leaderStays, int oldMembers)
+    public void Lease_survives_a_loss_of_quorum_that_lasts_longer_than_its_ttl(bool leaderStays, int oldMembers)
     {
-        // With the long election timeout the leader never steps down.
+        // A 10-second election timeout outlasts the 8-second outage below, so the leader does not step down.
         using var cluster = new LeaseCluster(electionSeconds: leaderStays ? 10 : 1, oldMembers: oldMembers);
         cluster.Grant(1, seconds: 5);
         cluster.Run(1.7);
@@ -92,7 +92,7 @@ public sealed class LeaseExpiryTests
     }
 
     [Fact]
-    public void Lease_renewed_after_a_process_pause_gets_its_full_ttl_despite_queued_ticks()
+    public void Timer_ticks_queued_during_a_process_pause_do_not_shorten_a_lease_renewed_after_the_pause()
     {
         using var cluster = new LeaseCluster(count: 1, electionSeconds: 10);
         cluster.Grant(1, seconds: 15);

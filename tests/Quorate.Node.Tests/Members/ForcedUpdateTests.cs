@@ -6,7 +6,7 @@ public sealed class ForcedUpdateTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Forced_address_is_kept_if_the_member_restarts_there_and_reverted_otherwise(bool isRestarted)
+    public void Forced_peer_url_update_is_reverted_unless_the_member_restarts_at_the_new_url(bool isRestarted)
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilSettled();

@@ -32,7 +32,7 @@ public sealed class MemberListTests
     }
 
     [Fact]
-    public void Bootstrap_ends_when_all_members_have_been_contacted()
+    public void Bootstrap_waits_until_all_members_have_been_contacted()
     {
         var (_, members) = MemberList.FromStartList("token", List);
         var meeting = new BootstrapBarrier(members.Skip(1), missingAllowed: 0);
@@ -47,7 +47,7 @@ public sealed class MemberListTests
     }
 
     [Fact]
-    public void Bootstrap_ends_with_a_majority_if_a_member_is_allowed_to_be_missing()
+    public void Bootstrap_waits_for_only_two_of_three_members_if_one_is_allowed_to_be_missing()
     {
         var (_, members) = MemberList.FromStartList("token", List);
         var meeting = new BootstrapBarrier(members.Skip(1), missingAllowed: 1);

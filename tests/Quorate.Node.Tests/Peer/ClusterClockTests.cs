@@ -62,7 +62,7 @@ public sealed class ClusterClockTests
     }
 
     [Fact]
-    public void Cluster_time_follows_when_a_majority_of_clocks_is_corrected()
+    public void Cluster_time_becomes_correct_once_a_majority_of_clocks_is_corrected()
     {
         Start(Day, Day, Day);
         Assert.Equal(RealMs + Day, _machines[2].Clock.NowMs);
@@ -87,7 +87,7 @@ public sealed class ClusterClockTests
     }
 
     [Fact]
-    public void Isolated_member_keeps_the_last_agreed_time()
+    public void Isolated_member_continues_from_the_agreed_cluster_time_although_its_own_clock_is_wrong()
     {
         Start(Day, 0, 0);
 
@@ -101,7 +101,7 @@ public sealed class ClusterClockTests
     [Theory]
     [InlineData(1, 60_000)]
     [InlineData(5, 100)]
-    public void Delayed_reports_do_not_move_a_correct_clock(int reports, long delayMs)
+    public void Delayed_clock_reports_from_peers_do_not_shift_the_cluster_time(int reports, long delayMs)
     {
         Start(0, 0, 0);
 
@@ -114,7 +114,7 @@ public sealed class ClusterClockTests
     }
 
     [Fact]
-    public void Clock_report_is_not_parsed_as_a_probe_and_is_ignored_if_truncated_or_out_of_range()
+    public void Clock_report_is_not_mistaken_for_a_round_trip_probe_and_is_ignored_if_truncated_or_out_of_range()
     {
         static byte[] BodyOf(long wallMs) => new ClockReport(wallMs, 2).ToFrame()[8..].ToArray();
         var body = BodyOf(1);

@@ -2,7 +2,10 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>How links report peers' feature levels, and what happens to them when the active level rises.</summary>
+/// <summary>
+/// Tests how a member learns its peers' feature levels, and that it disconnects a peer that does not support the
+/// cluster's level.
+/// </summary>
 public sealed class FeatureLevelLinkTests
 {
     private readonly MemoryNetwork _network = new();
@@ -40,7 +43,7 @@ public sealed class FeatureLevelLinkTests
     }
 
     [Fact]
-    public void Link_to_an_older_peer_closes_when_the_level_rises_and_its_next_handshake_is_rejected()
+    public void Peer_is_disconnected_and_cannot_reconnect_once_the_cluster_feature_level_exceeds_its_own()
     {
         var level = 1u;
         var one = new HubMember(_network, 1, options => Knowing(options, 2, () => level));

@@ -80,7 +80,7 @@ public sealed class PeerHubRejectionTests
     }
 
     [Fact]
-    public void Rejection_is_logged_again_after_the_member_has_connected_in_between()
+    public void Repeated_rejection_of_a_peer_is_logged_again_only_after_a_successful_connection()
     {
         var one = new HubMember(_network, 1);
         var foreign = new HubMember(_network, 2, static options => Stranger(options, "cluster"));
@@ -140,7 +140,7 @@ public sealed class PeerHubRejectionTests
     }
 
     [Fact]
-    public void Http_client_gets_a_response_and_is_logged_once_a_minute()
+    public void Http_requests_to_the_peer_port_get_a_response_and_are_logged_once_a_minute()
     {
         var one = new HubMember(_network, 1, static options => new PeerHubOptions
         {

@@ -47,7 +47,7 @@ public sealed class PendingReadsTests
     }
 
     [Fact]
-    public void Rejected_reads_get_the_reason()
+    public void Rejected_read_completes_with_the_reason_for_the_rejection()
     {
         var waiter = new Waiter();
 
@@ -58,7 +58,7 @@ public sealed class PendingReadsTests
     }
 
     [Fact]
-    public void Pending_reads_are_limited()
+    public void New_reads_do_not_start_while_too_many_are_pending()
     {
         ReadRequest[] two = [new ReadRequest(5, new Waiter()), new ReadRequest(50, new Waiter())];
         Begin(two);
@@ -88,7 +88,7 @@ public sealed class PendingReadsTests
     }
 
     [Fact]
-    public void A_read_that_times_out_waiting_for_apply_is_unconfirmed_and_reports_its_read_index()
+    public void A_read_that_times_out_before_its_read_index_is_applied_fails_and_reports_that_index()
     {
         var waiter = new Waiter();
         _reads.Confirmed(Begin([new ReadRequest(100, waiter)]), new LogIndex(7), _completions);

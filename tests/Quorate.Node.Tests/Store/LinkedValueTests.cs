@@ -7,8 +7,9 @@ using static Quorate.Node.Tests.Store.StoreSteps;
 namespace Quorate.Node.Tests.Store;
 
 /// <summary>
-/// A checkpoint hard-links the WAL files that hold large values instead of copying those values. These tests use real
-/// files and hard links.
+/// A checkpoint does not copy large values from the WAL into a store segment (<c>.seg</c>). It hard-links the WAL file
+/// that holds them (<c>.val</c>), and records their positions in a <c>.map</c> file. These tests use real files and
+/// hard links.
 /// </summary>
 public sealed class LinkedValueTests : IDisposable
 {
@@ -40,7 +41,7 @@ public sealed class LinkedValueTests : IDisposable
     }
 
     [Fact]
-    public void Most_large_values_are_not_written_to_segment_files()
+    public void Checkpoints_leave_most_large_values_in_WAL_files_instead_of_copying_them()
     {
         var before = SizeOf("*.seg");
 
@@ -54,7 +55,7 @@ public sealed class LinkedValueTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Linked_files_are_not_overwritten_when_the_WAL_recycles_its_files_again(bool restarts)
+    public void WAL_file_recycling_never_overwrites_a_file_that_a_checkpoint_has_hard_linked(bool restarts)
     {
         var linked = Files("*.val").ToDictionary(static path => path, File.ReadAllBytes);
         Assert.NotEmpty(linked);
@@ -63,7 +64,8 @@ public sealed class LinkedValueTests : IDisposable
             Restart();
         }
 
-        // Pause after each half file of writes, so that every checkpoint is too small to hard-link a WAL file.
+        // Pause whenever half a WAL file has been written. Each checkpoint then has too little data to hard-link a WAL
+        // file, so the new WAL files can be recycled.
         for (var round = 0; round < 12; round++)
         {
             PutLarge(KeysPerFile / 2);
@@ -75,7 +77,7 @@ public sealed class LinkedValueTests : IDisposable
     }
 
     [Fact]
-    public void Value_that_is_damaged_in_the_WAL_is_written_from_memory_instead()
+    public void Checkpoint_saves_a_value_from_memory_if_its_copy_in_the_WAL_is_damaged()
     {
         PutLarge(KeysPerFile / 2);
         var marker = Encoding.ASCII.GetBytes($"<{_keys - 1}>");
@@ -88,7 +90,7 @@ public sealed class LinkedValueTests : IDisposable
     }
 
     [Fact]
-    public void Compaction_deletes_the_linked_files_of_deleted_values()
+    public void Hard_linked_WAL_files_are_deleted_once_their_values_are_overwritten_and_compacted()
     {
         Assert.NotEmpty(Files("*.val"));
         for (var key = 0; key < _keys; key++)
@@ -102,7 +104,7 @@ public sealed class LinkedValueTests : IDisposable
     }
 
     [Fact]
-    public void Purge_erases_a_value_that_only_a_linked_WAL_file_still_holds()
+    public void Purging_a_key_erases_its_old_value_from_disk_even_if_it_is_in_a_hard_linked_WAL_file()
     {
         byte[] key = [.. "password"u8];
         PutLarge(KeysPerFile / 2);
@@ -122,7 +124,7 @@ public sealed class LinkedValueTests : IDisposable
     [Theory]
     [InlineData("*.val")]
     [InlineData("*.map")]
-    public void Running_node_rewrites_a_segment_after_one_of_its_files_is_deleted(string pattern)
+    public void Running_node_loses_no_values_if_a_hard_linked_WAL_file_or_its_map_file_is_deleted(string pattern)
     {
         var path = Files(pattern)[0];
 
@@ -136,7 +138,7 @@ public sealed class LinkedValueTests : IDisposable
     [Theory]
     [InlineData(30)]
     [InlineData(4096 + 30)]
-    public void Node_starts_with_one_damaged_copy_of_a_value_map_and_replaces_the_file(int offset)
+    public void Node_starts_and_replaces_a_map_file_if_one_of_the_two_copies_in_that_file_is_damaged(int offset)
     {
         PutLarge(4 * KeysPerFile);
         var path = Files("*.map")[0];
@@ -154,7 +156,8 @@ public sealed class LinkedValueTests : IDisposable
     [InlineData(".val")]
     [InlineData(".map")]
     [InlineData(".val", ".map")]
-    public void Salvage_lists_the_values_of_a_missing_file_and_keeps_all_others(params string[] extensions)
+    public void Salvage_reports_as_lost_only_the_values_whose_hard_linked_WAL_file_or_map_file_is_missing(
+        params string[] extensions)
     {
         PutLarge(8 * KeysPerFile);
         _node.Stop();
@@ -169,7 +172,7 @@ public sealed class LinkedValueTests : IDisposable
     }
 
     [Fact]
-    public void Damaged_linked_value_is_never_returned_and_is_the_only_one_that_salvage_loses()
+    public void Damaged_value_in_a_hard_linked_WAL_file_fails_to_read_and_salvage_recovers_all_other_values()
     {
         const int key = (6 * KeysPerFile) + 5;
         PutLarge(8 * KeysPerFile);

@@ -30,7 +30,7 @@ internal static class StoreSteps
     public static PutCommand PutOf(int key, int bytes = 500) =>
         new(Encoding.ASCII.GetBytes($"key{key}"), Encoding.ASCII.GetBytes(ValueOf(key, bytes)));
 
-    // These two commands are internal to the store; see docs/format/commands.md.
+    // The next two commands are internal to the store, so they are built from bytes; see docs/format/commands.md.
     public static Command PurgeOf(byte[] key) => Decode([2, 32, 0, (byte)key.Length, 0, 0, 0, .. key, 0, 0, 0, 0]);
 
     public static Command KeepAllHistory(byte seconds) => Decode([2, 31, 0, 0, seconds, .. new byte[25]]);

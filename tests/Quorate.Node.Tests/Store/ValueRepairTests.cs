@@ -32,7 +32,7 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
-    public void Apply_can_wait_for_a_repair_in_the_middle_of_a_batch_and_of_a_transaction()
+    public void Transaction_that_needs_a_damaged_value_blocks_later_entries_until_the_value_is_repaired()
     {
         using var cluster = Filled(3);
         var (leader, victim) = (cluster.Leader, cluster.Follower);
@@ -56,7 +56,8 @@ public sealed class ValueRepairTests
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
-    public void A_leader_with_a_bad_block_repairs_it_and_sends_its_snapshot(int block)
+    public void Leader_with_an_unreadable_disk_block_repairs_its_data_and_sends_a_snapshot_to_a_lagging_member(
+        int block)
     {
         var disk = new FullDisk();
         using var cluster = Start(3, snapshotCount: 20);
@@ -230,8 +231,8 @@ public sealed class ValueRepairTests
         Fill(cluster, keys: 120);
         cluster.Tick(300);
 
-        // Restart the other members, so that the lagging member's entries stay unapplied: a new leader does not know
-        // that member's match index, so its heartbeats do not advance that member's commit index.
+        // The lagging member must not apply the put, so restart the other members to force an election. A new leader
+        // does not know the lagging member's match index, so its heartbeats do not advance that member's commit index.
         Array.ForEach([.. cluster.Running], node => Damage(Restart(node), key: 200));
 
         laggard.PutDisk(crashed);

@@ -214,7 +214,7 @@ public sealed class WatchHubTests : IDisposable
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Random_histories_are_delivered_completely(int seed)
+    public void Watchers_receive_every_event_although_their_streams_block_at_random(int seed)
     {
         var random = new Random(seed);
         var owners = new List<Owner>();

@@ -206,8 +206,8 @@ internal sealed partial class FuzzRun
 
     private void PersistOne(TestMember member)
     {
-        // Syncing and notifying the core are separate steps. The real log thread sends the messages that waited for a
-        // sync first, and the core may learn of the sync much later.
+        // Syncing and notifying the Raft core are separate steps. After a sync, the real log thread first sends the
+        // messages that were waiting for it. The core may learn of the sync much later.
         if (member.Disk.PendingCount > 0 && _random.Chance(60))
         {
             Trace($"sync {member.Id}");

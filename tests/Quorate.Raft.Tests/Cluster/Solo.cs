@@ -44,7 +44,7 @@ internal sealed class Solo
     /// <summary>The messages sent. The test may clear the list.</summary>
     public List<Message> Sent => _member.Outbox;
 
-    /// <summary>Messages that wait for the disk.</summary>
+    /// <summary>Outgoing messages that are held back until a pending write is durable.</summary>
     public IReadOnlyList<Message> Held => [.. Disk.Held];
 
     public static EntryId Id(ulong index, ulong term) => new(new Term(term), new LogIndex(index));
@@ -125,7 +125,9 @@ internal sealed class Solo
         return this;
     }
 
-    /// <summary>Wins the next term with the vote of n2; its no-op is not durable yet.</summary>
+    /// <summary>
+    /// Makes n1 win the next term with the vote of n2. The new leader's no-op entry is not durable yet.
+    /// </summary>
     public Solo Lead()
     {
         Tick(10);

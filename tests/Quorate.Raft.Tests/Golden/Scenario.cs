@@ -31,7 +31,7 @@ internal sealed class Scenario
     private TestMember[] _members = [];
     private ulong _reads;
 
-    /// <summary>The event types reported so far, including muted ones.</summary>
+    /// <summary>The event types reported so far, even by commands whose output was suppressed.</summary>
     public SortedSet<string> Marks { get; } = new(StringComparer.Ordinal);
 
     public IEnumerable<string> Execute(string line)
@@ -359,7 +359,8 @@ internal sealed class Scenario
 
     private void Move(string verb, string[] words)
     {
-        // A plain "deliver" repeats until no messages are left. Any other command handles only those queued now.
+        // "deliver" without a filter repeats until no messages are left. Any other command handles only the messages
+        // that are already queued.
         var isWhole = words.Length == 0 && verb == "deliver";
         do
         {

@@ -41,7 +41,7 @@ public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture
     }
 
     [Fact]
-    public async Task Cold_get_reserves_memory_for_its_value()
+    public async Task Get_that_reads_from_disk_reserves_memory_for_its_value()
     {
         using var memory = new MemoryReservation(new MemoryAccount(new MemoryBudget(1 << 30)));
         var options = new CallOptions(Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1)), Caller.Node);

@@ -114,7 +114,7 @@ public sealed class MappingTests
         await Task.WhenAll(a.WaitForClientUrlsAsync(), b.WaitForClientUrlsAsync());
         var (expected, actual) = ("", "");
 
-        // The leader may change on a busy machine.
+        // Retry until a request is redirected, because on a busy machine the follower may become the leader.
         await Eventually.HoldsAsync(async () =>
         {
             var (leader, follower) = a.Node.Running!.Services.Cluster.LeadsHere ? (a, b) : (b, a);

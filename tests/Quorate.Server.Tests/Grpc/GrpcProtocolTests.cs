@@ -142,7 +142,7 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Metrics_list_every_status_code_of_an_unused_method_as_zero()
+    public async Task Method_that_was_never_called_has_a_zero_counter_for_every_status_code()
     {
         var page = (await node.Node.GetAsync("/metrics")).Text.Split('\n');
 

@@ -63,7 +63,7 @@ public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<Secure
     }
 
     [Fact]
-    public async Task Reader_sees_history_until_an_administrator_purges_it()
+    public async Task User_with_read_permission_sees_history_until_an_administrator_purges_it()
     {
         var carol = await node.AddUserAsync("carol", Permission.Types.Type.Read);
         var (first, second) = (await WriteAsync("carol/k"), await WriteAsync("carol/k"));

@@ -61,6 +61,6 @@ public sealed class KeyQueryTests
     [InlineData("key=a/b", "key must be base64url (letters, digits, '-' and '_')")]
     [InlineData("key=a", "key must be base64url (letters, digits, '-' and '_')")]
     [InlineData("level=%zz", "the query parameter 'level' is not percent-encoded ASCII")]
-    public void Invalid_parameters_are_reported(
+    public void Invalid_query_parameter_gives_an_error_message(
         string text, string fault) => Assert.Equal(fault, KeyQuery.Parse(text, Max, out _));
 }

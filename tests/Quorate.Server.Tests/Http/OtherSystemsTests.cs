@@ -110,7 +110,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Shutdown_stops_the_others_first_and_reports_those_that_were_down()
+    public async Task Cluster_shutdown_stops_all_members_and_reports_an_already_stopped_member_as_gone()
     {
         // Use a reserved port. After this node stops, another test's node could take over an ephemeral port and receive
         // the second shutdown request.
@@ -221,7 +221,7 @@ public sealed class OtherSystemsTests
     [InlineData("""["1"]""", """["h:1"]""", """["h:2"]""", "duplicate id \"1\"")]
     [InlineData("""["2","3"]""", """["h:1","h:2"]""", """["h:3","h:3"]""", "duplicate Raft address http://h:3")]
     [InlineData("""[]""", """[]""", """[]""", "send the setup request to the intended leader")]
-    public async Task Setup_is_validated_before_anything_changes(
+    public async Task Invalid_setup_request_gets_400_and_changes_nothing(
         string ids, string clients, string peers, string words)
     {
         await using var api = await ApiUnderTest.StartAsync();

@@ -182,7 +182,8 @@ public sealed class ConnectionTests : IDisposable
         Assert.Equal((201, Http2Error.RefusedStream), await NextResetAsync(wire));
     }
 
-    // A client retries streams above the id in GOAWAY, so none of them may have started.
+    // A client retries every stream whose id is above the last stream id in GOAWAY, so the server must not handle those
+    // streams.
     [Fact]
     public async Task Draining_connection_finishes_accepted_streams_and_rejects_new_ones()
     {
@@ -263,7 +264,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Damaged_input_throws_nothing_and_leaves_no_handler_behind()
+    public async Task Connection_and_its_handlers_finish_without_an_exception_on_corrupted_input()
     {
         byte[] good =
         [

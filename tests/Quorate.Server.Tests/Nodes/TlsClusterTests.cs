@@ -41,7 +41,8 @@ public sealed class TlsClusterTests : IAsyncLifetime
             {
                 await UpdateAsync(member, url);
 
-                // Until it restarts, the member is still configured with its old peer URL. It must not undo the update.
+                // Until it restarts, the member is still configured with its old peer URL. It must not write that URL
+                // back to the cluster's member list.
                 await member.Log.AwaitAsync($"The cluster has the peer URL {url} for this member");
             }
 
@@ -83,7 +84,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
     [Theory]
     [InlineData("https", "http", "this peer port requires TLS", "it sent plaintext to a TLS port")]
     [InlineData("http", "https", "TLS handshake with peer", "it sent a TLS handshake, but this port is plaintext")]
-    public async Task A_wrong_scheme_is_logged_on_both_sides(
+    public async Task Mismatch_of_http_and_https_between_peers_is_logged_by_both(
         string listened, string dialed, string atDialer, string atListener)
     {
         var (one, two) = (_members[0], _members[1]);

@@ -120,8 +120,8 @@ public sealed class UndialableAddressTests : IDisposable
         await node.StartAsync();
         var cluster = new Cluster.ClusterClient(node.Server.CallInvoker);
 
-        // The node dials all members in each round. So when the second connection arrives here, the node has tried
-        // every bad URL.
+        // The node dials all members in each round of connection attempts. A second connection to this listener shows
+        // that one round is complete, so the node has tried every bad URL.
         (await last.AcceptSocketAsync().WaitAsync(TcpParts.Patience)).Dispose();
         (await last.AcceptSocketAsync().WaitAsync(TcpParts.Patience)).Dispose();
         Assert.False(node.Server.Stopped.IsCompleted, $"{node.Server.Stopped.Exception}");

@@ -43,7 +43,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void Lost_log_entry_marks_keys_as_uncertain_if_written_before_it_or_conditionally_after_it()
+    public void Keys_are_uncertain_if_last_written_before_a_lost_log_entry_or_by_a_conditional_txn_after_it()
     {
         _node.Write(
             Put("a", "old"), Put("a", "precious"), Put("b", "1"), Put("c", "1"),

@@ -26,7 +26,7 @@ public sealed class AttemptsTests
         public override long GetTimestamp() => Seconds * TimestampFrequency;
     }
 
-    // Each attempt takes a second.
+    // A request that is always rejected because of the feature level. Each attempt advances the clock by a second.
     private readonly struct Rejected(Clock clock) : IAttempt<long>
     {
         public ValueTask<long> OnceAsync(IHostedMember member, TimeSpan timeout) => new(++clock.Seconds);

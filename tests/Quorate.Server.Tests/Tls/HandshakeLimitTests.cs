@@ -4,7 +4,7 @@ using Quorate.Raft;
 
 namespace Quorate.Server.Tests.Tls;
 
-/// <summary>Where handshakes run, and what happens to those that stall.</summary>
+/// <summary>Tests which threads run TLS handshakes, and that stalled handshakes time out or are evicted.</summary>
 public sealed class HandshakeLimitTests : IDisposable
 {
     // The first bytes of a TLS ClientHello. The rest is never sent, so the handshake stalls.
@@ -35,7 +35,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public async Task Stalled_handshake_is_evicted_for_a_new_one_at_the_limit()
+    public async Task New_handshake_evicts_a_stalled_one_when_the_limit_on_concurrent_handshakes_is_reached()
     {
         var end = new TlsEnd(TlsEnd.Options(_ca.Node()), TlsEnd.Patient with { StartedMax = 1 });
         var (server, client) = await TlsEnd.PairAsync();
@@ -99,7 +99,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public async Task Health_probe_that_sends_nothing_is_neither_logged_nor_counted()
+    public async Task Health_probe_that_sends_nothing_is_not_logged_or_counted_as_a_failed_handshake()
     {
         var end = new TlsEnd(TlsEnd.Options(_ca.Node()));
 
@@ -126,7 +126,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public async Task CheckNotInline_throws_during_inline_request_handling_and_outside_the_thread_pool()
+    public async Task Handshake_thread_check_throws_during_inline_request_handling_or_on_a_non_pool_thread()
     {
         await Assert.ThrowsAsync<InvariantViolationException>(static () => Task.Run(static () =>
         {

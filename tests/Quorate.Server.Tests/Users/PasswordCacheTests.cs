@@ -8,7 +8,7 @@ public sealed class PasswordCacheTests
     private readonly ManualClock _clock = new();
 
     [Fact]
-    public async Task Cancelled_wrong_guess_briefly_disables_the_cache_for_its_source_address()
+    public async Task Wrong_password_briefly_forces_bcrypt_checks_for_that_client_even_if_it_cancels_the_login()
     {
         var checker = new PasswordChecker(cost: 4, TimeSpan.FromMinutes(10), _clock);
         var hash = (await checker.HashAsync(source: null, "u", "right", default)).Value;
@@ -28,7 +28,7 @@ public sealed class PasswordCacheTests
     }
 
     [Fact]
-    public void Guesses_from_many_sources_suspend_the_cache_for_that_user_only()
+    public void Wrong_passwords_from_many_addresses_disable_the_password_cache_only_for_the_targeted_user()
     {
         var cache = new PasswordCache(_clock);
         cache.Add("a", "right", [1]);

@@ -69,7 +69,8 @@ internal sealed partial class ClusterChecker
         _ => throw new SimulatorException($"nobody says what {message} claims"),
     };
 
-    // Only the leader of a term treats a response as an acknowledgement. Any other node learns just the term.
+    // Whether the node is the leader of this term. Only that leader treats a response in the term as an
+    // acknowledgement. Any other recipient learns just the term from the response.
     private bool Leads(NodeId id, Term term) =>
         _leaders.TryGetValue(term.Value, out var leader) && _idOf[leader.Node] == id;
 
@@ -85,8 +86,8 @@ internal sealed partial class ClusterChecker
             return false;
         }
 
-        // A deferred response may be sent after a later leader has replaced the entry, but never before the entry or
-        // its replacement is durable.
+        // The acknowledged entry must be durable. However, a later leader may replace the entry while the response
+        // waits for the disk. In that case, the replacement must be durable.
         return disk.Holds(new EntryId(new Term(leader.Log.TermAt((int)answer.Index.Value)), answer.Index))
             || (disk.HardState.Term > answer.Term && !disk.IsPrefixOf(leader.Log));
     }

@@ -6,8 +6,8 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Checks that a state loaded from a snapshot equals the live state that was saved, including derived indexes.
-/// Comparing rolling hashes is not enough: the hash is copied through the snapshot, so it would diverge only once a
-/// later entry depends on the data that the snapshot lost.
+/// Comparing the states' rolling hashes is not enough, because a snapshot stores the hash and loading copies it back.
+/// If the snapshot lost data, the hashes would still match until a later entry depended on that data.
 /// </summary>
 internal sealed class RebuildChecker(SimCluster cluster, SimRandom random)
 {

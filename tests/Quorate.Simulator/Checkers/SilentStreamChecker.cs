@@ -10,8 +10,8 @@ namespace Quorate.Simulator;
 /// </summary>
 internal sealed class SilentStreamChecker : IWatchOwner
 {
-    // How long a stream may stay open without a leader, without peer traffic, or without progress, in election
-    // timeouts. Each is the documented limit plus an allowance for simulated scheduling delays.
+    // How many election timeouts a stream may stay open without a leader, without peer traffic, and without watch
+    // progress, respectively. Each is the documented limit plus an allowance for simulated scheduling delays.
     private const int LeaderlessMax = 3 + 2;
     private const int IsolatedMax = 2 + 3 + 4;
     private const int UnservedMax = 8;
@@ -96,7 +96,8 @@ internal sealed class SilentStreamChecker : IWatchOwner
         Demand(!isGone || HasEnded(_stream), "is no active member and keeps a stream open");
         if (HasEnded(_stream))
         {
-            // Open a new stream. If the member stays inactive, the next call verifies that this one has ended too.
+            // Replace the ended stream. If the member is still inactive at the next check, the new stream must have
+            // ended too.
             _stream = _monitor.Open(StreamNeeds.Membership);
             Demand(isGone || !HasEnded(_stream), "is an active member and rejects streams");
             _watcher = member == _member ? _watcher : null;

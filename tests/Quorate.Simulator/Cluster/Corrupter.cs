@@ -5,10 +5,10 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Corrupts one member at a time, in ways that clients cannot observe, so that the other checkers need no exemptions.
-/// The member must recover within a minute. It may discard its log only if a corruption alarm names it and a quorum of
-/// the others holds that log. In every run, reporting any other member as corrupt is a failure, unless that member has
-/// found a damaged segment of its own. Its repair must follow the same rules.
+/// Corrupts one member at a time, and checks that it recovers within a minute. Clients cannot observe this corruption,
+/// so the other checkers need no exemptions. Two more rules are checked in every run. No other member may report itself
+/// as corrupt, unless it has found one of its own segment files damaged. A member may discard its log only if a quorum
+/// of other members holds that log and has applied a corruption alarm for the member.
 /// </summary>
 internal sealed class Corrupter(SimCluster cluster, SimRandom random)
 {
@@ -80,8 +80,8 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
             $"node {node.Number} gives up a log that ends at {last}; {holders} others name it and hold as much");
         if (node != _victim)
         {
-            // Leave _isDamageFound set, so that Pumped records the active alarms again after they are cleared here. A
-            // crash may undo this repair, and the retry then relies on the same alarm.
+            // Leave _isDamageFound set, so that Pumped refills _named with the alarms that are still active. If a crash
+            // undoes this repair, the node repairs itself again, and the check above needs the same alarm.
             cluster.Table.Count(FaultKind.DamageRepaired);
             _named.Clear();
         }

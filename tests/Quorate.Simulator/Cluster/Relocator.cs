@@ -6,11 +6,12 @@ namespace Quorate.Simulator;
 /// </summary>
 internal sealed class Relocator(SimCluster cluster, SimRandom random)
 {
-    // Long enough for the members to record their new addresses, unless a fault intervenes.
+    // No move starts in this final part of the fault phase. That gives the members time to record their new addresses,
+    // unless another fault intervenes.
     private const long RestUs = 10_000_000;
     private int _moves;
 
-    /// <summary>Starts the scenario, if the seed enables it.</summary>
+    /// <summary>Starts moving the machines at random times, if the seed enables this fault.</summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.ClusterMoved))
@@ -42,7 +43,7 @@ internal sealed class Relocator(SimCluster cluster, SimRandom random)
         var taken = cluster.Nodes.ConvertAll(static node => node.Url);
         var changesPlaces = random.Chance(0.5);
 
-        // Moves in two steps, so that two machines never share an address.
+        // Move every machine to an unused address first, so that no two share an address while they swap places.
         foreach (var node in cluster.Nodes)
         {
             node.Move($"http://n{node.Number + 1}-{_moves}:2380");

@@ -1,8 +1,9 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Corrupts synced sectors. It skips files in which damage looks like an unacknowledged write: the segment with the
-/// newest frame, and the previous one while that frame is being written (docs/format/wal.md, "Undetected damage").
+/// Corrupts synced sectors. It skips the WAL segment with the newest frame, and also the previous WAL segment while
+/// that frame is being written. Recovery would mistake damage in those files for an unacknowledged write
+/// (docs/format/wal.md, "Undetected damage").
 /// </summary>
 internal static class SectorRot
 {

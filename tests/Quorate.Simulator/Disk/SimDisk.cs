@@ -15,7 +15,7 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
     private SortedDictionary<string, SimInode?> _names = new(StringComparer.Ordinal) { ["/"] = null };
     private readonly SortedDictionary<string, SimInode?> _durableNames = new(StringComparer.Ordinal) { ["/"] = null };
 
-    /// <summary>The size of all its files.</summary>
+    /// <summary>The total size of the files on this disk.</summary>
     public long UsedBytes => _names.Values.Distinct().Sum(static inode => (long)(inode?.Length ?? 0));
 
     public bool Exists(string path) => _names.ContainsKey(path);
@@ -129,7 +129,7 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
         }
     }
 
-    /// <summary>The files below a path that hold writes which no sync has covered.</summary>
+    /// <summary>The files under the given path that have unsynced writes.</summary>
     public IEnumerable<string> UnsyncedFiles(string below)
     {
         foreach (var (name, inode) in _names)
@@ -152,8 +152,10 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
         return _locks[path] = new FileLock(process);
     }
 
-    /// <summary>The paths of the files that have bit rot.</summary>
-    /// <remarks>Bit rot in a segment's <c>.val</c> or <c>.map</c> file also lists its <c>.seg</c> file.</remarks>
+    /// <summary>
+    /// The paths of the files that have bit rot. For a damaged <c>.val</c> or <c>.map</c> file, the result also
+    /// includes the <c>.seg</c> file of the same store segment.
+    /// </summary>
     public IEnumerable<string> RottedFiles() => _names.Where(static file => file.Value is { IsRotted: true })
         .SelectMany(static file => Path.GetExtension(file.Key) is ".val" or ".map"
             ? new[] { file.Key, Path.ChangeExtension(file.Key, ".seg") }

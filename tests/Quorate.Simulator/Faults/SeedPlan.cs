@@ -70,10 +70,10 @@ internal sealed class SeedPlan
 
     public int WatchStepBytes { get; }
 
-    /// <summary>The retention for automatic compaction; 0 if clients compact.</summary>
+    /// <summary>How many seconds of history automatic compaction keeps; 0 if clients compact instead.</summary>
     public int HistorySeconds { get; }
 
-    /// <summary>The pause between scrubs.</summary>
+    /// <summary>The pause between scrubs, the background scans that look for damaged values.</summary>
     public int ScrubSeconds { get; }
 
     public int ElectionTicks { get; }
@@ -86,7 +86,7 @@ internal sealed class SeedPlan
 
     public int SegmentBytes { get; }
 
-    /// <summary>The size of the store's segment files. <see cref="SegmentBytes"/> is that of the log's.</summary>
+    /// <summary>The size of a store segment file. For WAL segments, see <see cref="SegmentBytes"/>.</summary>
     public int StoreSegmentBytes { get; }
 
     /// <inheritdoc cref="Workload.DiskBytes"/>
@@ -100,7 +100,10 @@ internal sealed class SeedPlan
     /// </summary>
     public bool LinksAllValues { get; }
 
-    /// <summary>Whether a member drops its keys before it loads a snapshot, as one with a large state does.</summary>
+    /// <summary>
+    /// Whether a member frees its in-memory keys before it loads a snapshot. In production, members do this when their
+    /// state is large.
+    /// </summary>
     public bool UnloadsBeforeInstall { get; }
 
     public int SnapshotSendBytesPerSecond { get; }
@@ -125,7 +128,7 @@ internal sealed class SeedPlan
     /// <summary>Whether a power failure drops every directory entry that was not synced.</summary>
     public bool IsDiskStrict { get; }
 
-    /// <summary>Whether the cluster may elect its first leader before faults begin.</summary>
+    /// <summary>Whether faults are delayed to give the cluster time to elect its first leader.</summary>
     public bool IsWarmedUp { get; }
 
     /// <summary>Whether freed store memory is overwritten, to detect use after free.</summary>

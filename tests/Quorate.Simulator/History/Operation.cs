@@ -72,17 +72,15 @@ internal sealed record Operation
     public string High { get; init; } = "";
 
     /// <summary>
-    /// Compact: the revision. Reads: the revision asked for, 0 for the newest. Txn: the revision of a read in it, 0 for
-    /// no read.
+    /// For a compaction, the revision to compact to. For a read, the revision to read at, or 0 for the newest. For a
+    /// transaction, the revision at which it reads, or 0 if it contains no read.
     /// </summary>
     public long AtRevision { get; init; }
 
     /// <summary>Put and MultiPut: the lease to attach, or 0. Lease operations: the lease ID.</summary>
     public long Lease { get; init; }
 
-    /// <summary>
-    /// For a lease renewal decoded from the log, its command if that is a batch of renewals; otherwise null.
-    /// </summary>
+    /// <summary>The batch command in the log that this lease renewal was decoded from; otherwise null.</summary>
     public LeaseRenewBatchCommand? Batch { get; init; }
 
     /// <summary>LeaseGrant: the TTL in seconds.</summary>
@@ -120,7 +118,9 @@ internal sealed record Operation
     /// <summary>Reads: the error, if any.</summary>
     public ReadError ReadError { get; set; }
 
-    /// <summary>Whether the state machine rejected it, as with compaction at a future or compacted revision.</summary>
+    /// <summary>
+    /// Whether the state machine rejected the request, such as a compaction at a future or compacted revision.
+    /// </summary>
     public bool IsRejected { get; set; }
 
     /// <summary>The highest log index returned to any client before this operation began.</summary>

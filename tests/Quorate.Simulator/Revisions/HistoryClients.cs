@@ -175,7 +175,8 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
     {
         var timeout = TimeSpan.FromMicroseconds(random.Between(2, 6) * cluster.Plan.ElectionTimeoutUs);
 
-        // Use a loopback address. For any other address, the admin guard would resolve the members' host names.
+        // Use a loopback address. For any other address, the check for admin access would resolve the members' host
+        // names.
         var caller = new Caller(new Credentials(IPAddress.Parse($"127.0.0.{random.Between(1, 3)}"))) { User = user };
         return new CallOptions(Deadline.After(server.Executor.Time, timeout), caller) { Wait = timeout };
     }

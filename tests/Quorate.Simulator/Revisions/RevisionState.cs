@@ -34,7 +34,7 @@ internal readonly record struct FloorBounds(long Min, long Max, long PurgedAt);
 /// </summary>
 internal sealed record RevisionState
 {
-    /// <summary>The prefixes that clients use. The first contains the next two.</summary>
+    /// <summary>The key prefixes that clients use, including two that are nested under <c>a/</c>.</summary>
     public static readonly string[] Prefixes = ["a/", "a/x/", "a/y/", "b/", "c/"];
 
     /// <summary>The keys that clients use, in order.</summary>

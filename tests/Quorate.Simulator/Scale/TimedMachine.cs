@@ -75,7 +75,8 @@ internal sealed class TimedMachine : ISimHost, ILogDisk
         _events.After(TickUs, Tick);
     }
 
-    // Returns the action that wakes the thread. The thread stays busy in proportion to the entries that it applies.
+    // Starts a simulated thread, and returns the action that wakes it. The thread stays busy for a time proportional to
+    // the number of entries that it applies.
     private Action StartThread(Func<int, int> pump)
     {
         var (isDue, freeAtUs) = (false, 0L);

@@ -5,7 +5,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Simulator;
 
-/// <summary>A watcher in a watch session that calls a callback synchronously whenever it receives events.</summary>
+/// <summary>Adds a watcher to a watch session, and runs a callback synchronously when events arrive.</summary>
 internal sealed class WatchProbe : IWatchConsumer, IDisposable
 {
     private readonly WatchSession _session;

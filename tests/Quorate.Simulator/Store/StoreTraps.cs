@@ -6,7 +6,7 @@ namespace Quorate.Simulator;
 /// </summary>
 internal sealed class StoreTraps(SimCluster cluster, SimRandom random, Workload workload)
 {
-    // Indexed by phase, and then by effect.
+    // One row for each StorePhase. The columns are the faults: kill, power failure and full disk.
     private static readonly FaultKind[][] Kinds =
     [
         [FaultKind.KillInCheckpoint, FaultKind.PowerFailureInCheckpoint, FaultKind.NoSpaceInCheckpoint],
@@ -66,8 +66,8 @@ internal sealed class StoreTraps(SimCluster cluster, SimRandom random, Workload 
 
     private void Arm(StorePhase phase)
     {
-        // The pause before the trap is set again, in units of the workload's time between faults. Rarer phases get
-        // shorter pauses.
+        // The mean pause before this phase can get another fault, as a multiple of the workload's time between faults.
+        // Rarer phases get shorter pauses.
         var rest = phase switch { StorePhase.Migration => 0, StorePhase.Receive or StorePhase.Install => 5, _ => 25 };
         var restUs = random.Exponential(rest * workload.FaultEvery * cluster.Plan.ElectionTimeoutUs);
         _traps[(int)phase] = (cluster.Events.Now + restUs, random.Below(2 << random.Below(6)));
@@ -79,7 +79,7 @@ internal enum StorePhase
 {
     Checkpoint,
 
-    /// <summary>A checkpoint that replaces sparse segments.</summary>
+    /// <summary>A checkpoint that replaces segment files in which much of the data is no longer needed.</summary>
     Rewrite,
 
     /// <summary>Deleting old checkpoints and unused segments.</summary>

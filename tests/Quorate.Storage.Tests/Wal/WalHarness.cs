@@ -89,7 +89,7 @@ public sealed class WalHarness
         return this;
     }
 
-    /// <summary>Builds the frame of the batch, preparing segments as needed; it is not written.</summary>
+    /// <summary>Encodes the batch as a WAL frame without writing it. Prepares WAL segments as needed.</summary>
     public DiskWrite Frame()
     {
         DiskWrite? write;
