@@ -30,7 +30,8 @@ public sealed class BannedSymbolsTests
             .Where(line => line.Length > 2 && line[1] == ':')
             .Select(line => line[2..].Split(';')[0].Trim());
 
-        // An entry may ban the symbol itself, something inside it, or its enclosing type or namespace.
+        // The symbol counts as banned if BannedSymbols.txt lists it, one of its members, or its enclosing type or
+        // namespace.
         Assert.Contains(banned, name => name == symbol
             || name.StartsWith(symbol + ".", StringComparison.Ordinal)
             || name.StartsWith(symbol + "`", StringComparison.Ordinal)

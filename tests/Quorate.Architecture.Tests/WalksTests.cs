@@ -45,7 +45,7 @@ public sealed partial class WalksTests
     [Fact]
     public void Names_in_the_glossary_are_in_the_sources()
     {
-        // A name that ends with three dots is a prefix.
+        // A glossary name that ends with an ellipsis only has to match the start of an identifier.
         Finding.AssertNone(
             from line in Repository.Lines("docs/glossary.md").Index()
             let cells = line.Item.Split('|')
@@ -68,7 +68,7 @@ public sealed partial class WalksTests
     }
 
     [Fact]
-    public void A_missing_thread_and_a_wrong_step_number_are_reported()
+    public void Walkthrough_check_reports_a_step_with_no_thread_name_or_a_wrong_number()
     {
         var walk = Walk("| 1 | pool | `src/A.cs` | in |", "| 2 | `src/B.cs` | on |", "| 4 | I/O | `src/A.cs` | out |");
 

@@ -57,7 +57,8 @@ public sealed class CommandsPageTests
             .Where(group => group.Options.All(shared => command.Options.Any(own => own.Name == shared.Name))).ToList();
         var links = accepted.Select(group => group.Name.ToLowerInvariant()).Select(name => $"[{name}](#{name}-flags)");
 
-        // A shared flag is repeated only if this command changes its default or description.
+        // Flags that several commands share are documented in their own sections. List one under this command too only
+        // if its default or description differs here.
         var sharedRows = accepted.SelectMany(group => group.Options).Select(Row).ToList();
         string[][] rows =
         [
@@ -94,7 +95,8 @@ public sealed class CommandsPageTests
             option.Description + (option.Required ? " Required." : ""));
     }
 
-    // A default of false is omitted, because the parser reports false even for switches that are on by default.
+    // Builds the table row for a flag or argument. A default value of false is not shown, because the command-line
+    // parser reports false even for switches that are on by default.
     private static string[] Row(string usage, object? fallback, string? help)
     {
         const string described = @" \[default: (.*?)\]";

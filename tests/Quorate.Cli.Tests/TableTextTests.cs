@@ -22,7 +22,7 @@ public sealed class TableTextTests
     [InlineData(30, "name address state")]
     [InlineData(29, "name address")]
     [InlineData(1, "name address")]
-    public void Columns_are_dropped_in_rank_order(int width, string titles)
+    public void Narrow_table_drops_its_least_important_columns_first(int width, string titles)
     {
         var lines = TableText.Lay(Columns, Rows, width);
 

@@ -52,8 +52,8 @@ public sealed class CallFaultTests
         Assert.Equal((reason, isNotDone, mayPass), (fault.Reason, fault.IsNotDone, fault.MayPass));
     }
 
-    // etcd may have proposed a write before it reports a shutdown. Quorate reports one only for writes that it has not
-    // proposed, and adds its own message in a trailer so that the client can tell the two apart.
+    // When etcd returns "server stopped", it may already have proposed the write. Quorate returns that error only for
+    // writes that it has not proposed. The client recognizes Quorate by the quorate-message-bin trailer.
     [Fact]
     public void Shutdown_error_from_Quorate_means_not_applied()
     {
@@ -66,9 +66,10 @@ public sealed class CallFaultTests
         Assert.Equal(("this node is stopping", "etcdserver: server stopped"), (fault.Message, fault.ServerMessage));
     }
 
-    // A node resets a stream with ENHANCE_YOUR_CALM to drop an unread response. The client sees the status below.
+    // To discard a response that the client has not read, a node resets the HTTP/2 stream with ENHANCE_YOUR_CALM. The
+    // gRPC client reports that reset as ResourceExhausted.
     [Fact]
-    public void Stream_reset_for_lack_of_memory_leaves_the_outcome_unknown()
+    public void Write_outcome_is_unknown_if_the_server_resets_the_stream_to_free_memory()
     {
         var fault = CallFault.Of(new RpcException(new Status(StatusCode.ResourceExhausted, "x", Broken)));
 

@@ -20,7 +20,7 @@ public sealed class HistoryPointTests
     [InlineData("2026-03-01 14:30:07 +05:30", "2026-03-01T09:00:07.000Z")]
     [InlineData("2026-03-01T23:59:59.999999999-01:00", "2026-03-02T00:59:59.999Z")]
     [InlineData("20260301T143007Z", "2026-03-01T14:30:07.000Z")]
-    public void Valid_text_is_parsed(string text, string expected) =>
+    public void Valid_text_is_parsed_as_a_HistoryPoint(string text, string expected) =>
         Assert.Equal(expected, $"{HistoryPoint.Parse(text)}");
 
     [Theory]
@@ -39,7 +39,7 @@ public sealed class HistoryPointTests
         Assert.StartsWith($"'{text}' is not", Assert.Throws<FormatException>(() => HistoryPoint.Parse(text)).Message);
 
     [Fact]
-    public void Points_survive_a_round_trip_through_text_and_json()
+    public void HistoryPoint_survives_a_round_trip_through_text_and_json()
     {
         var random = new Random(1);
         for (var i = 0; i < 1_000; i++)

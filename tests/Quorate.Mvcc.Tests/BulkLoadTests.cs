@@ -34,7 +34,7 @@ public sealed unsafe class BulkLoadTests
     [InlineData("a")]
     [InlineData("prefix")]
     [InlineData("z")]
-    public void A_key_without_the_common_prefix_of_the_others_is_sorted_correctly(string outlier)
+    public void One_key_that_lacks_the_prefix_shared_by_all_other_keys_is_sorted_correctly(string outlier)
     {
         using var log = new RevisionLog(new MemoryRecordChunks(1 << 16, poison: false), 1 << 16);
         var keys = Enumerable.Range(0, 1_000).Select(i => i == 1 ? outlier : $"prefix/{i}").ToArray();

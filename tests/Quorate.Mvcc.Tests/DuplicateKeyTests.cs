@@ -26,7 +26,7 @@ public sealed class DuplicateKeyTests
     [Theory]
     [InlineData(1)]
     [InlineData(100)]
-    public void Key_comparisons_grow_as_n_log_n(int depth)
+    public void Duplicate_key_check_needs_on_the_order_of_n_log_n_key_comparisons(int depth)
     {
         const int count = 4096;
         var reads = new int[1];
@@ -67,8 +67,8 @@ public sealed class DuplicateKeyTests
 
     private static bool HasDuplicate(TxnCommand txn) => HasDuplicate(txn.Success) || HasDuplicate(txn.Failure);
 
-    // etcd checks the deletes of a list first, then its nested transactions, then its puts. A put conflicts with the
-    // writes before it.
+    // Follows the order in which etcd checks a transaction branch: deletes, then nested transactions, then puts. A put
+    // is a duplicate if an operation earlier in that order writes or deletes its key.
     private static bool HasDuplicate(IReadOnlyList<TxnOperation> list)
     {
         var ordered = list.OrderBy(op => op is TxnOperation.DeleteRange ? 0 : op is TxnOperation.Txn ? 1 : 2).ToList();

@@ -128,7 +128,7 @@ public sealed class FixtureTests
     }
 
     [Fact]
-    public void Write_ids_keep_their_format_in_a_store_that_was_upgraded_from_level_4()
+    public void Write_id_encoding_matches_the_fixture_after_an_upgrade_from_feature_level_4()
     {
         using var store = new StoreDriver(Load(HexFile.Read("state-level-4")));
         var (head, delete) = (WriteSlotsTests.Id(slot: 9, sequence: 4), new DeleteRangeCommand(Bytes("k")));

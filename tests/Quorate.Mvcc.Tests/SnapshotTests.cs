@@ -3,7 +3,10 @@ using System.Text;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>The format of docs/format/state.md, saved during concurrent writes and loaded in pieces.</summary>
+/// <summary>
+/// Tests the snapshot format in docs/format/state.md, including saving a snapshot during writes and loading one in
+/// pieces.
+/// </summary>
 public sealed class SnapshotTests
 {
     [Fact]
@@ -123,7 +126,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void An_inspector_rejects_exactly_what_a_loader_rejects()
+    public void Inspecting_and_loading_a_corrupt_snapshot_report_the_same_error()
     {
         using var store = Filled(3);
         var bytes = StoreDriver.SnapshotOf(store.State);
@@ -165,7 +168,8 @@ public sealed class SnapshotTests
     [InlineData("\u0002kv\u0001", "\u0002xy\u0003", "table 'xy' (version 3), which this version does not support")]
     [InlineData("\u0006\0\0\0\u0005\0", "\u0006\0\0\0\u0009\0", "field 9 of table 'meta'")]
     [InlineData("\u0002kv\u0001", "\u0004meta\u0001", "'meta' is out of order")]
-    public void Unknown_content_is_named_in_the_error(string text, string other, string expected)
+    public void Snapshot_load_error_names_the_unexpected_version_table_or_field(
+        string text, string other, string expected)
     {
         using var store = Filled(1);
         var bytes = Encoding.Latin1.GetString(StoreDriver.SnapshotOf(store.State)).Replace(text, other);
@@ -189,7 +193,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_loader_can_be_completed_only_once()
+    public void Completing_a_snapshot_loader_a_second_time_throws()
     {
         using var store = Filled(1);
         using var loader = new StateLoader(StoreDriver.Tiny);

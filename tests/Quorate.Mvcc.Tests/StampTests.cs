@@ -81,7 +81,7 @@ public sealed class StampTests : IDisposable
     }
 
     [Fact]
-    public void Delayed_writes_and_outdated_clock_corrections_do_not_change_existing_timestamps()
+    public void Timestamps_never_decrease_on_a_late_write_or_on_a_clock_correction_older_than_the_last_write()
     {
         Array.ForEach([0, Hour, 10, Hour + 1], PutAt);
 

@@ -10,7 +10,7 @@ public sealed class SerializabilityTests
         Assert.Contains("at its turn", Judge(FoundEmpty("b", puts: "a", first), FoundEmpty("a", puts: "b", second)));
 
     [Fact]
-    public void Write_skew_is_accepted_if_one_transaction_fails() =>
+    public void Checker_accepts_attempted_write_skew_if_one_transaction_fails_with_a_conflict() =>
         Assert.Null(Judge(FoundEmpty("b", puts: "a", 2), FoundEmpty("a", puts: "b", 2, TxnEnd.Conflict)));
 
     [Fact]
@@ -18,11 +18,11 @@ public sealed class SerializabilityTests
         Assert.Contains("at its turn", Judge(FoundEmpty("r/", puts: "r/1", 2), FoundEmpty("r/", puts: "r/2", 3)));
 
     [Fact]
-    public void Reported_conflict_is_rejected_if_nothing_that_the_transaction_read_has_changed() => Assert.Contains(
+    public void Checker_rejects_a_conflict_error_if_nothing_the_transaction_read_has_changed() => Assert.Contains(
         "changed nothing", Judge(FoundEmpty("a", puts: "a", 2), FoundEmpty("b", puts: "b", 2, TxnEnd.Conflict)));
 
     [Fact]
-    public void Revision_that_no_client_committed_is_rejected() =>
+    public void Checker_rejects_a_revision_that_no_committed_transaction_produced() =>
         Assert.Contains("lead to revision 1", Judge(FoundEmpty("a", puts: "a", 3)));
 
     [Fact]

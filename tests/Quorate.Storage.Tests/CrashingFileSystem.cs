@@ -6,8 +6,9 @@ namespace Quorate.Storage.Tests;
 public sealed class CrashException : Exception;
 
 /// <summary>
-/// An in-memory disk that tracks syncs. A crash keeps synced data and the parts of unsynced writes that the test
-/// chooses. The product's <see cref="MemoryFileSystem"/> needs none of this, because it loses everything on exit.
+/// An in-memory disk that simulates crashes. Synced data always survives a crash. The test chooses which parts of the
+/// unsynced writes survive. The product's <see cref="MemoryFileSystem"/> does not track syncs, because it loses
+/// everything on exit.
 /// </summary>
 public sealed class CrashingFileSystem : IFileSystem
 {

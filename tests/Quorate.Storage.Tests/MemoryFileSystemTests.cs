@@ -70,7 +70,7 @@ public sealed class MemoryFileSystemTests
     }
 
     [Fact]
-    public void Zeros_take_no_memory()
+    public void File_regions_that_contain_only_zeros_use_no_memory()
     {
         _files.CreateDirectory("d");
         using var file = _files.Create("d/f");

@@ -35,7 +35,7 @@ public sealed class OverlayFileSystemTests
     }
 
     [Fact]
-    public void Directory_in_use_is_locked_for_the_overlay_too()
+    public void Data_directory_cannot_be_open_directly_and_through_the_overlay_at_the_same_time()
     {
         MakeDirectory();
         _below.Create("data/lock").Dispose();

@@ -124,7 +124,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public async Task Member_that_was_removed_meanwhile_is_an_error()
+    public async Task Member_add_fails_if_the_new_member_is_removed_while_it_catches_up()
     {
         await using var node = await NodeAsync(FakeCluster.List(FakeCluster.N1));
 
@@ -153,7 +153,8 @@ public sealed class CatchUpTests
         TestRun.OfAsync(
             ["member", "add", "n3", "--peer-urls", Url, "--endpoints", node.Endpoint, .. more], terminal: terminal);
 
-    // Returns the member lists in order and repeats the last. An empty one simulates a node without a leader.
+    // Starts a fake node that returns the given member lists, one per request, and then repeats the last. An empty
+    // string produces a 503, as from a node without a leader.
     private static Task<FakeNode> NodeAsync(params string[] lists)
     {
         var asked = 0;

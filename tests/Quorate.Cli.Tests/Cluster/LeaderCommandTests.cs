@@ -117,7 +117,7 @@ public sealed class LeaderCommandTests
     }
 
     [Fact]
-    public async Task Redirect_from_a_follower_is_followed_with_the_body()
+    public async Task Transfer_request_is_resent_to_the_leader_with_its_body_after_a_redirect()
     {
         await using var leader = await FakeCluster.StartAsync(
             ("POST /leader", 200, FakeCluster.Leader(FakeCluster.N2)));

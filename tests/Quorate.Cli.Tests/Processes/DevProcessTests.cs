@@ -120,7 +120,7 @@ public sealed partial class DevProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Linux)]
-    public async Task Ports_in_use_are_named_with_their_owner()
+    public async Task Error_for_a_port_in_use_names_the_port_and_the_process_that_holds_it()
     {
         using var listener = new System.Net.Sockets.TcpListener(IPAddress.Loopback, _base + 10);
         listener.Start();

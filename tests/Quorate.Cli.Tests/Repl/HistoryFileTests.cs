@@ -24,7 +24,7 @@ public sealed class HistoryFileTests : IDisposable
     }
 
     [Fact]
-    public void Only_the_newest_lines_stay()
+    public void Loading_an_oversized_history_file_trims_it_to_the_newest_lines()
     {
         File.WriteAllLines(Path, Enumerable.Range(0, HistoryFile.LinesMax + 5).Select(i => $"line {i}"));
 
@@ -34,7 +34,7 @@ public sealed class HistoryFileTests : IDisposable
     }
 
     [Fact]
-    public void A_line_with_control_characters_is_skipped()
+    public void Loading_the_history_file_skips_lines_with_control_characters()
     {
         File.WriteAllLines(Path, ["\u001b[2J", "", "kvget 01"]);
 

@@ -10,7 +10,7 @@ public sealed class CertRevokeTests : IDisposable
     public void Dispose() => Directory.Delete(_certs, recursive: true);
 
     [Fact]
-    public async Task Revoking_a_certificate_also_revokes_its_earlier_versions_and_its_key_is_not_reused()
+    public async Task Revoking_a_renewed_certificate_revokes_its_predecessors_and_a_reissue_gets_a_new_key()
     {
         await CertAsync("--client", "app,other", "--node", "n1");
         List<X509Certificate2> revoked = [Load("client-app")];
@@ -34,7 +34,7 @@ public sealed class CertRevokeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_revoked_certificate_that_is_put_back_is_not_renewed()
+    public async Task Renew_rejects_a_revoked_certificate_even_if_its_file_is_restored()
     {
         await CertAsync("--client", "app");
         await CertAsync("revoke", "--client", "app");

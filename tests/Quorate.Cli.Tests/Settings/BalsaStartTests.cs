@@ -49,7 +49,7 @@ public sealed class BalsaStartTests
     }
 
     [Fact]
-    public void Incomplete_variables_are_rejected()
+    public void Setting_only_some_of_the_four_balsa_variables_is_an_error()
     {
         Assert.Equal(
             "HTTP_SERVER_PORT is set, but RAFT_NODE_ID, RAFT_VOLUME_DIR are not: set all four variables, or none",

@@ -19,7 +19,7 @@ public sealed class StoredDataTests
 
     [Theory]
     [MemberData(nameof(Clusters))]
-    public async Task Cluster_starts_with_all_its_content_accepts_writes_and_restarts(string name)
+    public async Task Cluster_from_an_earlier_release_starts_with_all_its_data_accepts_writes_and_restarts(string name)
     {
         await using var nodes = new StoredNodes(name);
         string[] members = [.. nodes.Fixture.Directories.Keys];
@@ -67,7 +67,7 @@ public sealed class StoredDataTests
     [InlineData("restart")]
     [InlineData("recover")]
     [InlineData("restore")]
-    public async Task Authentication_stays_enabled_with_its_passwords_and_permissions(string way)
+    public async Task Auth_state_from_an_earlier_release_survives_a_restart_a_recovery_or_a_restore(string way)
     {
         await using var nodes = new StoredNodes(WithUsers);
         if (way == "restore")
@@ -109,8 +109,8 @@ public sealed class StoredDataTests
         await using var nodes = new StoredNodes(WithHistory);
         using var expected = JsonDocument.Parse(await File.ReadAllTextAsync(nodes.PathOf("changes.json")));
 
-        // Start the clocks a day after the fixture's timestamp. With an earlier clock, the leader would move the stored
-        // timestamps back.
+        // Start the nodes' clocks a day after the time recorded in the fixture. If the fixture's revision timestamps
+        // were in the future, the leader would treat them as a clock error and lower them.
         nodes.StartTime = expected.RootElement[0].GetProperty("time").GetDateTimeOffset().AddDays(1);
         if (way == "restore")
         {

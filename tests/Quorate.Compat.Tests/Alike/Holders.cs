@@ -6,8 +6,9 @@ using Cluster = Quorate.Eng.Cluster;
 namespace Quorate.Compat.Tests.Alike;
 
 /// <summary>
-/// Tracks Lock and Campaign calls, which block until they succeed. The waiters' keys in the store show which call is
-/// first in its queue, and both servers must respond to that call.
+/// Compares how etcd and Quorate handle Lock and Campaign calls, which block until they succeed. Each waiting call has
+/// a key in the store. This class reads those keys to find the call that is first in line, and expects both servers to
+/// complete that call.
 /// </summary>
 internal sealed class Holders(Side etcd, Side quorate, Seen seen, Findings findings)
 {
@@ -75,7 +76,8 @@ internal sealed class Holders(Side etcd, Side quorate, Seen seen, Findings findi
     private static async Task<string> PatientlyAsync(Task<string> answer) =>
         await Task.WhenAny(answer, Task.Delay(Patience)) == answer ? await answer : "still waits";
 
-    // Waits for the call's key and returns its create revision, or 0 if the call ended without a key.
+    // Waits until a Lock or Campaign call has created its key, and returns the key's create revision. Returns 0 if the
+    // call has ended and the key does not exist.
     private static async Task<long> FindOwnAsync(Side side, ByteString key, Task<string> answer)
     {
         var created = 0L;

@@ -16,7 +16,7 @@ internal sealed class RandomTxns(Random random, Seen seen)
 
     private bool _mayKeep = true;
 
-    /// <summary>A revision for historical reads.</summary>
+    /// <summary>A random revision from six before the store's newest revision to two after it.</summary>
     public long Near() => seen.Revision + random.Next(-6, 3);
 
     // Only twelve keys: with more, etcd orders sort ties unpredictably.
@@ -78,8 +78,8 @@ internal sealed class RandomTxns(Random random, Seen seen)
     /// <summary>Half of the transactions are nested. A few exceed the operation limit.</summary>
     public TxnRequest Txn()
     {
-        // etcd 3.4 panics if a transaction deletes a key and then puts it with ignore_lease, so each generated
-        // transaction may use only one of the two.
+        // etcd 3.4 panics if a transaction deletes a key and then puts it with ignore_lease. So a generated transaction
+        // may contain deletes or ignore_lease puts, but never both.
         _mayKeep = Chance(2);
         var txn = Txn(depth: Chance(2) ? 0 : DepthMax);
         if (Chance(100))

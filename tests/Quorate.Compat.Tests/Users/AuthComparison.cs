@@ -25,7 +25,10 @@ internal sealed partial class AuthComparison(Side etcd, Side quorate, Findings f
     private bool _isEnabled;
     private int _calls;
 
-    /// <summary>Starts and ends without users and roles, and with authentication off.</summary>
+    /// <summary>
+    /// Sends random calls to etcd and Quorate and compares the responses. Before and after the run, both servers have
+    /// authentication off and no users or roles.
+    /// </summary>
     public async Task RunAsync(int calls)
     {
         await Task.WhenAll(etcd.ClearAsync(), quorate.ClearAsync());
@@ -111,8 +114,8 @@ internal sealed partial class AuthComparison(Side etcd, Side quorate, Findings f
 
     private async Task<Session?> LogInAsync(string user, string password)
     {
-        // A client that logs in again often still sends its old token. Send one only to Quorate, which must ignore it
-        // as newer etcd versions do. etcd 3.4.23 does not ignore it.
+        // Real clients often attach their old token to a new login request. Quorate must ignore that token, as newer
+        // etcd versions do. etcd 3.4.23 does not ignore it, so the request to etcd has no token.
         var (request, old) = (new AuthenticateRequest { Name = user, Password = password }, _random.OneOf(_sessions));
         var theirs = SplitToken(await etcd.AskAsync(request));
         var ours = SplitToken(await quorate.AskAsync(request, HeadersOf(old.Quorate)));
@@ -199,6 +202,6 @@ internal sealed partial class AuthComparison(Side etcd, Side quorate, Findings f
         }
     }
 
-    /// <summary>One login, with the token of each server.</summary>
+    /// <summary>A logged-in user, with the tokens that etcd and Quorate issued for that login.</summary>
     private sealed record Session(string User, string? Etcd, string? Quorate);
 }

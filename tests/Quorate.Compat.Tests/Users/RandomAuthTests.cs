@@ -69,7 +69,8 @@ public sealed class RandomAuthTests(ITestOutputHelper output)
             output.WriteLine($"{count,8}  {outcome}");
         }
 
-        // A run of 20 or more seeds must produce each expected error and trigger each permission rule in LaterChecks.
+        // Check the coverage of the random calls. With 20 or more seeds, they must produce every error in Errors and
+        // trigger every permission check in LaterChecks.Rules.
         string[] expected = seeds < 20
             ? [LaterChecks.Denied]
             : [.. Errors, .. LaterChecks.Rules, .. tokens == "jwt" ? LaterChecks.JwtOutcomes : []];

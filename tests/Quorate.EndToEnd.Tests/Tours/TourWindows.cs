@@ -3,16 +3,18 @@ using System.Text;
 namespace Quorate.EndToEnd.Tests.Tours;
 
 /// <summary>
-/// The script functions that drive interactive windows. A window is a pseudo-terminal created by <c>script</c>, or a
-/// pipe to standard input. A pipe has no prompt to mark the end of the output, so each line is followed by a command
-/// with known output.
+/// Shell functions that type into the interactive programs that a documentation page starts. Each program runs in a
+/// "window": a pseudo-terminal created by <c>script</c>, or a pipe to its standard input. With a pipe, no prompt shows
+/// where a command's output ends. So a second command with known output is sent as an end marker.
 /// </summary>
 internal static class TourWindows
 {
     /// <summary>The variable that says whether windows are terminals: <c>yes</c> or <c>no</c>.</summary>
     public const string AreTerminals = "TOUR_TERMINALS";
 
-    /// <summary>The variable that names the folder for each window's captured output.</summary>
+    /// <summary>
+    /// The environment variable that names the folder where the output of interactive programs is captured.
+    /// </summary>
     public const string Room = "TOUR_WINDOWS";
 
     /// <summary>Functions: <c>open_window NAME PROGRAM</c>, <c>type_at NAME LINE</c>, <c>end_windows</c>.</summary>
@@ -94,7 +96,7 @@ internal static class TourWindows
 
         """;
 
-    /// <summary>Types one command and checks its output.</summary>
+    /// <summary>Returns the shell code that types one command into its window and checks the output.</summary>
     public static string Of(TourCommand command)
     {
         var (does, line) = (command.OpensWindow ? "open_window" : "type_at", command.Line);

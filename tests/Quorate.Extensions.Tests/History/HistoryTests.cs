@@ -31,8 +31,8 @@ public sealed class HistoryTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
     [MemberData(nameof(Seeds))]
     public async Task History_is_linearizable_and_lock_holders_never_overlap(int seed)
     {
-        // Write ids need a feature level that a new cluster reaches only shortly after startup. Grant a lease on each
-        // node first, because that call blocks until the level is reached.
+        // Retried writes are deduplicated only from a certain feature level, which a new cluster reaches shortly after
+        // startup. A lease grant blocks until then, so grant one on each node before starting the applications.
         await Task.WhenAll(nodes.Cluster.Nodes.Select(static node => node.CreateClient().Lease.GrantAsync(Wait.Limit)));
 
         var released = await Task.WhenAll(

@@ -6,7 +6,10 @@ using Quorate.DistributedLock;
 
 namespace Quorate.Extensions.Tests.Integrations;
 
-/// <summary>Calls to a member that never responds. Only the limit under test can end them in time.</summary>
+/// <summary>
+/// Tests calls to a member that never responds. Only the timeout or cancellation under test can end a call before the
+/// test stops waiting for it.
+/// </summary>
 public sealed class TimeLimitTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private static readonly TimeSpan Brief = TimeSpan.FromMilliseconds(200);

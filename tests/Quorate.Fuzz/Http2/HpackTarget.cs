@@ -56,8 +56,8 @@ internal sealed class HpackTarget : IFuzzTarget
             FindingException.ThrowUnless(
                 fields.Sum(static field => field.Size) <= HeaderDecoder.ListBytesMax, "The header list is too large.");
 
-            // A block that did not change the decoder must give the same fields again, because the connection skips
-            // decoding such a block when it is repeated.
+            // If a header block left the decoder's state unchanged, decoding it again must give the same fields. The
+            // server relies on this: it skips decoding when a client repeats such a block.
             if (!decoder.HasChanged)
             {
                 decoder.Decode(block, again);

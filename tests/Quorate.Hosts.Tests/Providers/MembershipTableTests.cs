@@ -72,7 +72,7 @@ public sealed class MembershipTableTests(ProviderFixture node) : IClassFixture<P
     }
 
     [Fact]
-    public async Task Deleting_a_cluster_leaves_the_others()
+    public async Task Deleting_the_entries_of_one_Orleans_cluster_keeps_those_of_other_clusters()
     {
         var (first, second) = (Table("delete"), Table("delete", "c/silos"));
         await InsertAsync(first, Entry(1));

@@ -193,7 +193,7 @@ public sealed class AuthTableTests : IDisposable
     }
 
     [Fact]
-    public void Operator_can_log_in_while_alarms_stop_writes()
+    public void Root_can_change_its_password_and_log_in_during_corruption_and_space_alarms()
     {
         _store.Administer(
             new AlarmCommand(new Alarm(1, AlarmKind.Corrupt), IsRaised: true),
@@ -204,7 +204,7 @@ public sealed class AuthTableTests : IDisposable
     }
 
     [Fact]
-    public void Cluster_below_level_5_allows_no_auth_command_and_writes_no_auth_table()
+    public void Cluster_below_feature_level_5_rejects_auth_commands_and_has_no_auth_table_in_its_snapshot()
     {
         using var older = new StoreDriver();
         older.Apply(new FeatureLevelCommand(4));

@@ -35,7 +35,7 @@ public sealed class UserIdsTests : IDisposable
     }
 
     [Fact]
-    public void Write_that_is_retried_across_the_upgrade_is_applied_once()
+    public void Write_is_applied_once_if_retried_after_the_upgrade_to_per_user_request_ids()
     {
         Write("alice", "a");
         Assert.Equal((ApplyError.RequestIdReused, false), Write("bob", "b"));

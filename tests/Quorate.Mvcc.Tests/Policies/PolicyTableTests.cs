@@ -54,7 +54,7 @@ public sealed class PolicyTableTests : IDisposable
     [Theory]
     [InlineData(false, PolicyTable.PrefixesMax)]
     [InlineData(true, PolicyTable.UsersMax)]
-    public void Full_table_accepts_changes_but_no_new_policy(bool isForUser, int max)
+    public void Full_policy_table_allows_updating_a_policy_but_rejects_a_new_one(bool isForUser, int max)
     {
         PolicyCommand Numbered(int number) => OneKey with { IsForUser = isForUser, Name = Bytes($"{number}") };
         _store.Administer(Enumerable.Range(0, max).Select(Numbered));
@@ -64,7 +64,7 @@ public sealed class PolicyTableTests : IDisposable
     }
 
     [Fact]
-    public void View_with_an_uncommitted_policy_counts_existing_keys_toward_its_key_limit()
+    public void View_of_uncommitted_entries_skips_a_put_that_exceeds_an_uncommitted_key_limit()
     {
         _store.Put("/a/1", "v");
         using var view = _store.State.OpenView();

@@ -1,6 +1,8 @@
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>A reference implementation of range queries that works on all keys of the range.</summary>
+/// <summary>
+/// A simple reference implementation of range queries. It filters, sorts and limits a list of all keys in the range.
+/// </summary>
 internal static class TwinQuery
 {
     /// <summary>The keys in order, and whether the limit truncated them.</summary>
@@ -11,7 +13,8 @@ internal static class TwinQuery
         var hasFilters = query.MinModRevision + query.MaxModRevision
             + query.MinCreateRevision + query.MaxCreateRevision > 0;
 
-        // As in etcd: without a sort order, take limit + 1 keys, sort them, and then truncate.
+        // As in etcd, a query with no revision filters and SortOrder.None considers only the first limit + 1 keys. Any
+        // sorting happens after that cut.
         var gathered = !hasFilters && query.Order == SortOrder.None ? kept.Take(limit + 1) : kept;
         var shown = Sorted(query, gathered)
             .Take(limit)

@@ -53,7 +53,7 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [Fact]
-    public void Rejected_puts_do_not_use_up_the_log_of_a_full_disk()
+    public void Many_rejected_puts_on_a_full_disk_still_leave_enough_WAL_space_to_delete_keys()
     {
         Start(members: 1);
         _cluster.PutValues(keys: 160, Bytes);
@@ -70,7 +70,7 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [Fact]
-    public void Member_recovers_from_a_full_disk_without_a_ballast_file()
+    public void Member_recovers_from_a_full_disk_even_if_no_ballast_file_had_reserved_space()
     {
         Start(members: 1);
         _disks[0].TotalBytes = 1L << 40;

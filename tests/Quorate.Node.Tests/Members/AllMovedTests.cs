@@ -39,7 +39,7 @@ public sealed class AllMovedTests
     }
 
     [Fact]
-    public void Members_that_moved_before_first_contact_find_each_other()
+    public void Members_that_changed_address_before_ever_connecting_still_form_a_cluster()
     {
         using var cluster = new TestCluster();
         for (var at = 1; at <= 3; at++)
@@ -62,7 +62,7 @@ public sealed class AllMovedTests
     }
 
     [Fact]
-    public void Members_find_each_other_by_addresses_recorded_while_they_were_stopped()
+    public void Moved_members_find_each_other_through_address_files_written_while_they_were_stopped()
     {
         using var cluster = WithData();
         foreach (var node in cluster.Running)
@@ -107,7 +107,8 @@ public sealed class AllMovedTests
         var listed = OldUrls.ToArray();
         listed[gone.Number - 1] = stranger.Url;
 
-        // A surviving member's initial cluster lists the missing member at the foreign node's address.
+        // Restart the leader with an initial cluster list that wrongly gives the stranger's address for the stopped
+        // member.
         leader.Stop();
         leader.Options = OptionsOf(leader, leader.Url, listed);
         leader.Start();

@@ -64,7 +64,8 @@ public sealed class MemberChangeTests
         var asked = cluster.Follower;
         var leaving = cluster.Others(asked).First(node => !node.Leads);
 
-        // All are in flight together. The leader queues the change separately from the puts.
+        // The member removal and both puts are in flight at the same time. The leader keeps membership changes and puts
+        // in separate queues.
         var put = asked.Put("a");
         asked.Member.PumpNode(1);
         var told = asked.Change(new MemberChange.Remove(leaving.Member.Self));
@@ -86,7 +87,8 @@ public sealed class MemberChangeTests
         var asIs = new MemberChange.Update(self.Id, self.PeerUrls);
         Assert.Equal(self.Id, cluster.Change(leader, asIs).Member);
 
-        // An isolated leader cannot know whether the others have changed the configuration.
+        // Isolate the leader by pausing its followers. It can then no longer confirm that its configuration is current,
+        // so it cannot tell that the update would change nothing.
         foreach (var other in cluster.Others(leader))
         {
             other.IsPaused = true;

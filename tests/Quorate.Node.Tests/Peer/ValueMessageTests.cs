@@ -1,6 +1,6 @@
 namespace Quorate.Node.Tests.Peer;
 
-/// <summary>The frames that carry copies of damaged values.</summary>
+/// <summary>Tests the peer messages that a member uses to fetch intact copies of its damaged values.</summary>
 public sealed class ValueMessageTests
 {
     internal static byte[] Request => Frame(PeerFrameKind.ValueRequest, lengths: [3, 500], []);

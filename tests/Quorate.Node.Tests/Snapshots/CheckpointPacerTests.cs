@@ -30,7 +30,7 @@ public sealed class CheckpointPacerTests
     }
 
     [Fact]
-    public void A_checkpoint_is_not_throttled_once_two_segments_are_waiting()
+    public void Checkpoint_throttling_stops_once_the_unsaved_values_would_fill_two_segment_files()
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "data", InitialCluster = [] };
         var pacer = new CheckpointPacer(options, 16 * MiB);

@@ -7,7 +7,7 @@ using Shared;
 
 namespace Quorate.Node.Tests.Snapshots;
 
-/// <summary>A snapshot is validated as it arrives, before other components are notified.</summary>
+/// <summary>Tests that a follower validates an incoming snapshot before passing it to the Raft core.</summary>
 public sealed class SnapshotReceiverTests
 {
     private static readonly EntryId Last = new(new Term(2), new LogIndex(2));
@@ -30,7 +30,7 @@ public sealed class SnapshotReceiverTests
     }
 
     [Fact]
-    public void Snapshot_of_a_supported_level_is_accepted()
+    public void Snapshot_of_a_supported_feature_level_is_accepted()
     {
         using var directory = NewDirectory(new MemoryFileSystem());
         var receiver = NewReceiver(directory);

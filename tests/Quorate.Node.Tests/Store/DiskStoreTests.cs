@@ -82,7 +82,8 @@ public sealed class DiskStoreTests
             cluster.Tick();
         }
 
-        // With no checkpoint running, the node stops applying after 16 puts: four segments' worth of unsaved values.
+        // Checkpoints are paused, so no values are saved. The node stops applying entries once the unsaved values would
+        // fill four segment files, which takes 16 puts.
         Assert.Equal(16, puts.Count(put => put.IsTold));
         node.IsBackgroundPaused = false;
         cluster.Until(() => puts.TrueForAll(put => put.IsTold));

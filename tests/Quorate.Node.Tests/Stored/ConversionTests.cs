@@ -12,7 +12,7 @@ public sealed class ConversionTests
 {
     private const string Folder = "/snapshots";
 
-    // Small enough for several segments.
+    // The segment size is so small that converting a fixture's snapshot produces several segment files.
     private static readonly StateMachineOptions Options = new() { SegmentBytes = 600, ChunkBytes = 4096 };
 
     [Theory]
@@ -97,7 +97,8 @@ public sealed class ConversionTests
 
     private static bool IsSegment(string path) => path.EndsWith(".seg", StringComparison.Ordinal);
 
-    // The WAL takes no part in the conversion, and copying it for each crash would be slow.
+    // Copies only the fixture's snapshot files to a new disk. Converting snapshots does not use the WAL, and copying
+    // the WAL for each simulated crash would be slow.
     private static (CrashingFileSystem Disk, LogIdentity Identity) LoadSnapshots(string fixture, string name)
     {
         var (files, disk) = (StoredContent.Load(new MemoryFileSystem(), fixture, name), new CrashingFileSystem());

@@ -3,7 +3,10 @@ using Quorate.Node.Tests.Members;
 
 namespace Quorate.Node.Tests;
 
-/// <summary>Watchers at a follower that applies writes and their compaction in one go.</summary>
+/// <summary>
+/// Tests watchers on a follower that catches up after a pause. The follower applies a series of writes together with
+/// the compaction that discards their history.
+/// </summary>
 public sealed class WatchCompactionTests : IDisposable
 {
     private const int Writes = 40;
@@ -39,7 +42,7 @@ public sealed class WatchCompactionTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void Up_to_date_watcher_receives_everything_with_its_previous_values(int compactions)
+    public void Up_to_date_watcher_receives_every_event_and_previous_value_despite_compactions(int compactions)
     {
         for (var i = 0; i < compactions; i++)
         {
@@ -69,7 +72,7 @@ public sealed class WatchCompactionTests : IDisposable
     }
 
     [Fact]
-    public void Stalled_watcher_holds_compacted_history_for_a_few_seconds_only()
+    public void Stalled_watcher_delays_the_freeing_of_compacted_history_by_only_a_few_seconds()
     {
         _owner.Credit = 0;
         WriteAndCompactDuringPause();
@@ -120,8 +123,8 @@ public sealed class WatchCompactionTests : IDisposable
             Assert.Equal(change.Kv.ModRevision.Value - 1, change.Before?.ModRevision.Value));
     }
 
-    // Counts the follower's memory chunks that are waiting to be freed. It first writes twice: one write frees the
-    // chunks that no read view holds, and the next updates the statistics.
+    // Counts the follower's memory chunks that are waiting to be freed. Two writes are needed to get a current count:
+    // the first frees the chunks that no reader still uses, and the second updates the statistics.
     private long RetiredChunks()
     {
         for (var i = 0; i < 2; i++)

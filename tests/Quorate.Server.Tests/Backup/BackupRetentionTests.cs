@@ -31,8 +31,8 @@ public sealed class BackupRetentionTests : IAsyncLifetime
 
     public Task DisposeAsync() => Task.CompletedTask;
 
-    // The test tracks which writes each backup holds. Its restores keep the same member and cluster ids, as happens
-    // when an operator runs the same restore command several times.
+    // The test tracks which writes each backup holds. Every simulated restore produces the same member and cluster ids,
+    // as happens when an operator repeats the same restore command.
     [Fact]
     public void No_backed_up_write_is_lost_through_elections_failures_restores_and_rollbacks()
     {
@@ -177,7 +177,8 @@ public sealed class BackupRetentionTests : IAsyncLifetime
             return [.. Files.Select(static file => new StoredFile(file.Key, file.Value, default))];
         }
 
-        // A failed save still leaves its file behind. The test treats that file as holding no writes.
+        // The backup file is created even if this call then fails. The test does not count such a file as a valid
+        // backup of any write.
         public long Save(string name, Action<Stream> write, CancellationToken cancellationToken)
         {
             write(Stream.Null);

@@ -80,7 +80,8 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
         var config = new ClusterConfig([new NodeId(FakeMember.Other)], learners: [new NodeId(FakeMember.Self)]);
         _api.Member.Status = status with { Raft = status.Raft with { Config = config } };
 
-        // A member that was added as a voter and is still catching up is not reported as a learner to etcd clients.
+        // Without StaysLearner, the member is a Raft learner only until it catches up. etcd's restrictions on learners
+        // do not apply to it, so this read succeeds.
         await Kv.RangeAsync(new RangeRequest { Key = Bytes("a") });
         _api.Member.Status = _api.Member.Status with
         {
@@ -221,7 +222,8 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     [InlineData(RefusalReason.FeatureLevel, StatusCode.FailedPrecondition, "etcdserver: not capable")]
     [InlineData(RefusalReason.NotLeader, StatusCode.Unavailable, "etcdserver: leader changed")]
     [InlineData(RefusalReason.ShuttingDown, StatusCode.Unavailable, "etcdserver: server stopped")]
-    public void Member_rejections_map_to_etcd_errors(RefusalReason reason, StatusCode code, string text) =>
+    public void Each_reason_for_rejecting_a_request_maps_to_an_etcd_error(
+        RefusalReason reason, StatusCode code, string text) =>
         Assert.Equal(new Status(code, text), GrpcErrors.Of(Failures.Of(reason)).Status);
 
     private void SetBacklog(ulong entries)

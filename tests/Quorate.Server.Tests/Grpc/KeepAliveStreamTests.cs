@@ -55,7 +55,7 @@ public sealed class KeepAliveStreamTests(GrpcNode node) : IClassFixture<GrpcNode
     [InlineData("0000000001ff", StatusCode.Internal)]
     [InlineData("0100000000", StatusCode.Internal)]
     [InlineData("00ffffffff", StatusCode.ResourceExhausted)]
-    public async Task Broken_message_ends_the_stream_with_a_status(string hex, StatusCode expected)
+    public async Task Malformed_renewal_message_ends_the_stream_with_an_error_status(string hex, StatusCode expected)
     {
         using var wire = await ConnectAsync(node.Node.ClientUrl);
         await wire.SendAsync(Frame(Headers, EndHeaders, 1, HeadersOf(KeepAlive)), Frame(Data, 0, 1, Message([])));

@@ -71,7 +71,7 @@ public sealed class LeaderRelayTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Leader_authorizes_the_original_caller()
+    public async Task Relayed_put_succeeds_on_the_leader_with_the_credentials_of_the_original_caller()
     {
         var hash = System.Text.Encoding.ASCII.GetBytes(BCrypt.Net.BCrypt.HashPassword("secret", workFactor: 4));
         foreach (var member in new[] { _leader.Member, _full.Member })
@@ -88,7 +88,7 @@ public sealed class LeaderRelayTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Follower_returns_its_own_error_if_the_leader_url_cannot_be_dialed()
+    public async Task Follower_with_a_full_disk_returns_ResourceExhausted_if_the_leader_url_is_invalid()
     {
         _full.Member.Status = _full.Member.Status with
         {

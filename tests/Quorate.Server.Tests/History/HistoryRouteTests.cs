@@ -7,8 +7,8 @@ using Quorate.Raft;
 namespace Quorate.Server.Tests.Http;
 
 /// <summary>
-/// Tests the history routes on a real store. Other commands can be applied after an edit is planned and before it is
-/// applied.
+/// Tests the HTTP history routes on a real store. To simulate a race, a test can apply other commands after the server
+/// has prepared a move or revert, and before that edit is applied.
 /// </summary>
 public sealed class HistoryRouteTests : IAsyncLifetime
 {

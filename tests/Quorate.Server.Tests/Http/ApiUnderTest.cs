@@ -57,7 +57,7 @@ internal sealed class ApiUnderTest : INodeControl, IAsyncDisposable
 
     public HttpClient Client { get; }
 
-    /// <summary>Who asked the node to stop.</summary>
+    /// <summary>The requester of each shutdown, as the API passed it to <c>BeginStop</c>.</summary>
     public List<string> StopsAskedBy { get; } = [];
 
     /// <summary>The response to the node's join request.</summary>

@@ -30,8 +30,9 @@ internal sealed class OddRoutes(OddValues values)
         let weight = method is "HEAD" or "OPTIONS" ? 1 : route.Name is "txn" or "range" ? 5 * Weight : Weight
         select new OddTarget($"{method} {route.Path}", weight, values => new OddRoutes(values).Draw(route, method));
 
-    // A 500 is a bug unless its body reports a corruption alarm, which Maintenance.Alarm can raise. A response to HEAD
-    // has no body, so its 500 is accepted here; if an exception caused it, the node's log shows that.
+    // Status 500 is a bug, with two exceptions. The body may report a corruption alarm, because a fuzzed
+    // Maintenance.Alarm call can raise one. Or the body may be empty, as for HEAD, so that the cause is unknown here.
+    // An exception behind an empty 500 still shows up in the node's log.
     private static OddResult ResultOf(HttpStatusCode status, string body) => new(
         Succeeded: status < HttpStatusCode.MultipleChoices,
         status == HttpStatusCode.InternalServerError && body.Length > 0 && !body.Contains("\"code\":\"corrupt\"")
@@ -110,7 +111,7 @@ internal sealed class OddRoutes(OddValues values)
         "/join" => (Most("nodeId", "raftPort", "host"), null),
         "/setup" => (Some(OfCluster), Json(Plan())),
 
-        // These bodies always name another node, because a request for this node would correctly stop it.
+        // The /shutdown and /kill bodies never name the node under test, because a valid request would stop it.
         "/shutdown" => (Some(OfCluster), Plan(leader: $"other{values.Text()}").ToJsonString()),
         "/kill" => (Some(OfCluster), new JsonObject
         {

@@ -12,7 +12,7 @@ using Quorate.Server.Api.Grpc.Gateway;
 namespace Quorate.Server.Tests.OddRequests;
 
 /// <summary>
-/// Generates odd requests for every RPC. They are sent over a socket, in process, or as JSON through the gateway.
+/// Generates fuzzed requests for every RPC. They are sent over a socket, in process, or as JSON through the gateway.
 /// </summary>
 internal static class OddRpcs
 {

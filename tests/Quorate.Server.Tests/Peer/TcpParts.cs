@@ -17,7 +17,9 @@ internal sealed class Recorder : IPeerConnectionHandler
 
     private readonly Channel<byte[]> _received = Channel.CreateUnbounded<byte[]>();
 
-    /// <summary>How many of the offered bytes to consume, or null for all.</summary>
+    /// <summary>
+    /// Given the number of bytes received, returns how many to consume. If null, all bytes are consumed.
+    /// </summary>
     public Func<int, int>? Uses { get; init; }
 
     public Task<IPeerConnection> WhenConnected => _connected.Task.WaitAsync(TcpParts.Patience);
@@ -53,7 +55,7 @@ internal sealed class Recorder : IPeerConnectionHandler
     }
 }
 
-/// <summary>What the TCP tests share.</summary>
+/// <summary>Shared helpers for the tests of the TCP peer transport.</summary>
 internal static class TcpParts
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

@@ -16,7 +16,10 @@ public sealed class EveryBlockTests
 
     private readonly MemoryFileSystem _files = new();
 
-    /// <summary>Odd seeds keep an older checkpoint. <c>QUORATE_SALVAGE_SEEDS</c> sets the number of seeds.</summary>
+    /// <summary>
+    /// The random seeds; <c>QUORATE_SALVAGE_SEEDS</c> sets how many. With an odd seed, the data directory also keeps an
+    /// older checkpoint.
+    /// </summary>
     public static TheoryData<int> Seeds => new(Enumerable.Range(
         1, int.TryParse(Environment.GetEnvironmentVariable("QUORATE_SALVAGE_SEEDS"), out var count) ? count : 2));
 
@@ -79,8 +82,8 @@ public sealed class EveryBlockTests
             }
             else
             {
-                // The report may omit the names of lost keys only if a segment index, a checkpoint's .snap file or log
-                // entries were lost.
+                // Salvage could not name every lost key. That is acceptable only if the damage hit a segment file's
+                // index, a checkpoint's .snap file or WAL entries.
                 Assert.Contains(Path.GetExtension(one.block.Path), (string[])[".seg", ".snap", ".wal"]);
                 Assert.True(
                     one.fault is not ("zeros" or "noise")
@@ -97,7 +100,7 @@ public sealed class EveryBlockTests
         .Where(static version => !version.IsDelete)
         .Select(static one => $"{Name(one)} {one.Kv.CreateRevision} {one.Kv.Version} {Text(one.Kv.Value)}");
 
-    // The layouts are those of docs/format.
+    // Splits a file of the data directory into named byte ranges, following the file layouts in docs/format.
     private static IEnumerable<(string Kind, int Start, int End)> BlocksOf(string name, byte[] bytes)
     {
         return (Path.GetExtension(name), name) switch

@@ -12,7 +12,8 @@ public sealed class ChainTests : IDisposable
 {
     private readonly TestCertificates _files = new();
 
-    // Some platforms cache intermediates by name for the whole process.
+    // Each test gives its intermediate CA a unique name, because some platforms cache intermediate certificates by name
+    // for the whole process.
     private readonly string _middle = $"CN={Guid.NewGuid():N}";
     private readonly CustomCertificate _root = Create("CN=root, E=ops@example.test", null, Ca, serial: [1]);
 
@@ -132,7 +133,8 @@ public sealed class ChainTests : IDisposable
     [Theory]
     [InlineData("CN=root", "revoked", 1)]
     [InlineData("CN=other", null, 0)]
-    public void CRL_is_enforced_unless_a_different_trusted_CA_issued_it(string issuer, string? reason, int warnings)
+    public void Revocation_list_applies_to_a_certificate_unless_the_list_is_from_another_trusted_CA(
+        string issuer, string? reason, int warnings)
     {
         var list = new CertificateRevocationListBuilder();
         list.AddEntry([1]);

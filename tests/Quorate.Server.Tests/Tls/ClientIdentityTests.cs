@@ -46,7 +46,7 @@ public sealed class ClientIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Client_certificate_from_a_shared_CA_is_not_treated_as_a_peer()
+    public async Task Client_certificate_is_not_treated_as_a_peer_even_if_clients_and_peers_share_a_CA()
     {
         var shared = ClientPort;
         Task<string> Identify(TestCertificate certificate) => IdentifyAsync(shared, shared, certificate);
@@ -60,7 +60,7 @@ public sealed class ClientIdentityTests : IDisposable
     }
 
     [Fact]
-    public async Task Port_without_required_certificates_still_recognizes_peers()
+    public async Task Client_port_recognizes_a_peer_certificate_even_if_certificates_are_optional()
     {
         var open = TlsEnd.Options(_clients.Node());
 

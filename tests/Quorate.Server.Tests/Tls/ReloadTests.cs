@@ -38,7 +38,7 @@ public sealed class ReloadTests : IDisposable
     [FactNeeding(Needs.Unix)]
     public async Task Swapped_symbolic_link_reloads_the_CA_bundle()
     {
-        // Creating symbolic links needs a privilege on Windows.
+        // This test runs only on Unix, because creating symbolic links needs a privilege on Windows.
         using var other = new TestCertificates("Other CA");
         var (data, bundle) = (Path.Join(_ca.Directory, "..data"), Path.Join(_ca.Directory, "ca.crt"));
         Mount("v1", _ca.CaFile);
@@ -62,7 +62,7 @@ public sealed class ReloadTests : IDisposable
     }
 
     [Fact]
-    public async Task Revocation_stays_in_force_while_the_list_is_unreadable()
+    public async Task Revoked_certificate_stays_rejected_while_the_CRL_file_is_unreadable()
     {
         var (certificate, list) = (_ca.Client(), _ca.Revoke());
         var server = new TlsEnd(TlsEnd.Options(_ca.Node(), _ca) with { CrlFile = list });

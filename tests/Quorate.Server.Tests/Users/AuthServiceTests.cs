@@ -17,8 +17,8 @@ public sealed class AuthServiceTests(GrpcNode node) : IClassFixture<GrpcNode>, I
     private readonly Auth.AuthClient _auth = new(node.Channel);
     private Metadata _root = [];
 
-    // Enables authentication once, and logs in as root. Nothing is retried, so the first run also checks that a new
-    // cluster accepts auth calls immediately.
+    // Logs in as root before each test. The first test to run also enables authentication. These calls are not retried,
+    // so they also check that a new cluster accepts auth calls immediately.
     public async Task InitializeAsync()
     {
         if (!(await _auth.AuthStatusAsync(new())).Enabled)

@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The abstract model's only configuration change: from three voters to the third alone. A majority of the three need
-/// not include that node, so the change needs joint consensus. Each node uses the latest configuration in its log.
+/// The abstract Raft model's only membership change: the voters go from {1, 2, 3} to {3}. The old majority {1, 2} does
+/// not overlap the new one, so the change needs joint consensus. Each node uses the latest configuration in its log.
 /// </summary>
 internal static class AbstractConfig
 {
@@ -45,8 +45,9 @@ internal static class AbstractConfig
     }
 
     /// <summary>
-    /// Whether a quorum holds the committed log. During a membership change a quorum of the new configuration is
-    /// enough, because that quorum alone may have committed the last entries.
+    /// Whether the nodes in the bit set <c>holders</c>, which store the committed entries, form a quorum. During a
+    /// membership change, a quorum of the new voters is enough, because they may have committed the last entries
+    /// without the old voters.
     /// </summary>
     public static bool IsKept(AbstractBounds bounds, AbstractLog committed, int holders) =>
         IsQuorum(bounds, committed, holders) || (Changes(committed) > 0 && IsNewQuorum(holders));

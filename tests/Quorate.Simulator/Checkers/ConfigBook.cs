@@ -46,7 +46,7 @@ internal sealed class ConfigBook
         return (LogIndex.Zero, ClusterConfig.Empty);
     }
 
-    /// <summary>Records the configurations in a log, including those that are not durable yet.</summary>
+    /// <summary>Records the cluster configurations in a Raft log, even if their entries are not on disk yet.</summary>
     public void Learn(RaftLog log)
     {
         foreach (var config in log.Configs)

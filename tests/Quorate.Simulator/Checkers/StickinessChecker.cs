@@ -3,10 +3,11 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Thesis 4.2.3: a vote request must not raise the term of a member that is in contact with a leader. Raft events do
-/// not show which message raised a term. So a vote request is blamed only if the member grants a vote right after the
-/// term change, and was sent no response that could have raised its term. The check is skipped if the member had been
-/// notified that its leader was dead, or had started a pre-vote.
+/// Checks leader stickiness (Raft thesis 4.2.3): a follower that is in contact with its leader must ignore vote
+/// requests. The check fails if such a follower raises its term and immediately grants a vote. That is allowed during a
+/// leadership transfer, or if the follower has started a pre-vote or was notified that its leader is dead. It is also
+/// allowed if the follower was sent a response with at least the new term, because the checker cannot tell which
+/// message raised the term.
 /// </summary>
 internal sealed class StickinessChecker(int electionTicks)
 {
@@ -26,7 +27,8 @@ internal sealed class StickinessChecker(int electionTicks)
     }
 
     /// <summary>
-    /// Called for each event from a Raft core. <paramref name="before"/> is its last published status.
+    /// Called for each Raft event on a member. <paramref name="before"/> is the last status that the member published
+    /// before the event.
     /// </summary>
     public void FactHappened(RaftStatus before, RaftFact fact, bool isTransfer)
     {

@@ -37,7 +37,10 @@ internal sealed class AdminCall(SimCluster cluster, MemberChange change) : IChan
         }
     }
 
-    /// <summary>Stops waiting, because the process may have crashed without responding.</summary>
+    /// <summary>
+    /// Stops waiting for the outcome of the membership change, because the node that received the request may have
+    /// crashed.
+    /// </summary>
     public void GiveUp()
     {
         _isGivenUp = !IsTold;
@@ -52,8 +55,8 @@ internal sealed class AdminCall(SimCluster cluster, MemberChange change) : IChan
             MemberChange.Remove remove =>
                 committed.IsJoint || Roster.Of(committed).Find(remove.Member) is null,
 
-            // Accept success if the member had these URLs at any time since the request, because a deposed leader may
-            // respond based on a stale configuration.
+            // A successful update is valid if the member had the requested URLs at any time since the request. They
+            // need not be its current URLs, because a deposed leader may respond from a stale configuration.
             MemberChange.Update update => cluster.Checker.Changes.WasAt(_asked, update.Member, update.PeerUrls),
             _ => cluster.Checker.WasMember(member),
         };

@@ -4,18 +4,18 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Rolls back a follower's disk at the worst time: only it and the leader hold the latest acknowledged writes, and the
-/// leader crashes once the follower has restarted. Counting that follower's vote would elect a leader without those
-/// writes. The follower gets its original disk back at the end.
+/// Replaces a follower's disk with an older copy while only that follower and the leader hold the latest acknowledged
+/// writes. The leader is then killed. If the restarted follower's vote counted, a node without those writes could
+/// become leader. The follower gets its original disk back at the end.
 /// </summary>
 internal sealed class Restorer(SimCluster cluster, SimRandom random)
 {
-    // How long the leader has to detect the rollback. The scenario then continues regardless.
+    // How long to wait for the follower's disk rollback to be detected. After that, the leader is killed anyway.
     private const long NoticedUs = 10_000_000;
     private const long RestUs = 10_000_000;
     private SimNode? _back;
 
-    /// <summary>Starts the scenario, if the seed enables it.</summary>
+    /// <summary>Schedules the disk rollback, if this seed enables the <c>DirectoryWentBack</c> fault.</summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.DirectoryWentBack))

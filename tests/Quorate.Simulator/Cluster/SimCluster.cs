@@ -41,8 +41,8 @@ internal sealed class SimCluster : IDisposable
         Network = new SimNetwork(Events, _random.Fork("network"), Table);
         Operations = new OperationBook(Plan, Table);
 
-        // A resumed node's timer reports only part of the time that it was paused. So a pause of all machines counts
-        // toward lease TTLs only up to a cap: three heartbeat intervals or 0.2 s, whichever is longer.
+        // This clock measures the age of leases. When all machines are paused, it advances by at most three heartbeat
+        // intervals or 0.2 s, whichever is longer. That matches the nodes, whose timers count only part of a pause.
         _awake = new AwakeClock(Events, Math.Max(30_000L * Plan.HeartbeatTicks, 200_000));
         Checker = new ClusterChecker(Plan.Machines, Plan.ElectionTicks, History)
         {
@@ -134,7 +134,7 @@ internal sealed class SimCluster : IDisposable
 
     public List<SimNode> Nodes { get; } = [];
 
-    /// <summary>The machines that have not formed a separate cluster.</summary>
+    /// <summary>All machines except those that belong to a separate cluster, which the checkers ignore.</summary>
     public IReadOnlyList<SimNode> WatchedNodes => Plan.Spares == 0 ? Nodes : Nodes.FindAll(node => !node.IsForeign);
 
     public ILoggerFactory Loggers { get; }
@@ -287,12 +287,13 @@ internal sealed class SimCluster : IDisposable
         ? nodes
         : nodes.Where(IsMember).ToArray();
 
-    /// <summary>Whether a machine runs as a member that the committed configuration names.</summary>
+    /// <summary>Whether this machine is running a member that is in the cluster's committed configuration.</summary>
     public bool IsMember(SimNode node) => node is { IsWiped: false, IsForeign: false, Member: { } member }
         && Checker.CommittedConfig.Contains(member.Self);
 
     /// <summary>
-    /// Whether a member has durably recorded the commit of the cluster's latest committed configuration.
+    /// Whether a member knows that the cluster's latest committed configuration is committed, and has that
+    /// configuration's log entry on disk.
     /// </summary>
     public bool KnowsMembers(Member member) =>
         member.Core.CommittedConfig.Index <= LogIndex.Min(member.Core.Commit, member.Core.Status().Persisted)
@@ -339,8 +340,8 @@ internal sealed class SimCluster : IDisposable
     {
         _options.Trace?.Invoke($"{Clock()} n{node.Number + 1} started: {node.Member?.Core.Status()}");
 
-        // Skip the check if a full disk kept recovery from syncing the log. Until that sync completes, the checker
-        // treats only previously synced data as durable.
+        // If the disk was full at startup, recovery could not sync the WAL, so unsynced files are expected. Until the
+        // member completes that sync, the checker treats only previously synced data as durable.
         if (node.Member?.Core.StartedWith is not null)
         {
             return;

@@ -10,7 +10,7 @@ internal sealed partial class SimNode
 
     private readonly HashSet<string> _rotted = [];
 
-    // The original content of a lost hard state slot.
+    // The location and original bytes of the on-disk copy of the term and vote that TryLoseLog destroyed.
     private (SimInode File, int At, byte[] Content)? _lostSlot;
 
     // Whether a sector of this machine's disk was corrupted, or its log was lost.

@@ -13,7 +13,9 @@ internal sealed class SimProcess
     /// <summary>Whether a crash is scheduled.</summary>
     public bool IsDoomed => _touchesLeft >= 0;
 
-    /// <summary>Whether a checker is making the calls, so that they neither fail nor end the process.</summary>
+    /// <summary>
+    /// Whether a checker is inspecting this process. While it is, simulated I/O calls neither fail nor trigger a crash.
+    /// </summary>
     public bool IsInspected { get; set; }
 
     /// <summary>Schedules a crash after <paramref name="touches"/> more I/O calls.</summary>

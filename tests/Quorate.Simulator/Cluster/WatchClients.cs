@@ -14,8 +14,8 @@ internal sealed class WatchClients(SimCluster cluster, SimRandom random)
     public void MemberEnded(SimNode node) => Array.ForEach(_clients, client => client.MemberEnded(node));
 
     /// <summary>
-    /// Checks that all watchers catch up promptly in a healed cluster. The limit allows a millisecond per revision,
-    /// plus the rest of any pause that a client began during the faults.
+    /// Checks that every watch client receives all its events soon after the faults end. The timeout is 20 election
+    /// timeouts, plus a millisecond per revision, plus the time until the last paused client resumes.
     /// </summary>
     public void RequireAllHeard(IReadOnlyList<SimNode> core)
     {

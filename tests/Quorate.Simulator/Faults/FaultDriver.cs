@@ -129,8 +129,8 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         faults.QueueBytesMax = Plan.Has(FaultKind.SendQueueFull) ? random.Between(500, 20_000) : faults.QueueBytesMax;
         if (Plan.Has(FaultKind.MessageDelayed))
         {
-            // The average delay is the sum of these two values, and at most a third of an election timeout. Longer
-            // delays would prevent any election.
+            // The average message delay is DelayMinUs + DelayMeanUs. Keep it within a third of an election timeout,
+            // because longer delays would keep elections from succeeding.
             faults.DelayMeanUs = random.Between(1000L, Math.Max(1100L, Math.Min(100_000L, Plan.ElectionTimeoutUs / 6)));
             faults.DelayMinUs = random.Below((int)Math.Min(30_000L, Plan.ElectionTimeoutUs / 10));
         }
@@ -273,7 +273,8 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         After((long)((0.1 + (random.Fraction() * 9.9)) * Plan.ElectionTimeoutUs), Mend);
     }
 
-    // Whether a partition blocks this link. Machines are identified by their positions in a random order.
+    // Whether this kind of partition blocks messages from one machine to another. "from" and "to" are positions in a
+    // shuffled list of the machines.
     private bool IsCut(FaultKind kind, int from, int to, bool isOneWay)
     {
         var (half, last) = (Plan.Machines / 2, Plan.Machines - 1);

@@ -43,7 +43,8 @@ internal sealed class Workload
     public int HistoryClients { get; init; }
 
     /// <summary>
-    /// The feature level before the upgrade. If it is the latest real level, machines upgrade to a test-only level.
+    /// The feature level that machines start at in a simulated upgrade. If this is already the product's latest level,
+    /// they upgrade to a level that exists only in tests.
     /// </summary>
     public uint UpgradesFrom { get; init; } = FeatureLevels.Latest;
 
@@ -63,8 +64,9 @@ internal sealed class Workload
     public long? DiskBytes { get; init; }
 
     /// <summary>
-    /// After a leader change, how many ticks a forwarded proposal waits in case the old leader rejects it. The default
-    /// is a whole election timeout, so that fewer proposals end with an unknown outcome and more can be checked.
+    /// How many ticks a follower keeps waiting, after a leader change, for the old leader to reject a forwarded
+    /// proposal. After that, the proposal's outcome is unknown. The default is a whole election timeout, so that more
+    /// proposals get a definite outcome that can be checked.
     /// </summary>
     public int? ForwardGraceTicks { get; init; }
 

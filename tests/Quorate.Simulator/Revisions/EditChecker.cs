@@ -7,8 +7,8 @@ using static Quorate.Simulator.RevisionChecker;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Checks a revert, copy or move against the state just before it was applied, even if it was planned from an older
-/// view.
+/// Checks the result of an edit: a revert, copy or move of keys. The expected result is computed from the keys just
+/// before the edit was applied, even if the server prepared the edit at an older revision.
 /// </summary>
 internal static class EditChecker
 {
@@ -20,9 +20,9 @@ internal static class EditChecker
         Require(!result.Skipped.Any(kv => state.Leases.Contains(kv.Lease)), $"{what} skips a key with a live lease");
         foreach (var (key, content) in ComputeTargets(state, before, edit, what))
         {
-            // An edit skips keys whose lease has ended. If the edit wrote a revision, the model knows which leases
-            // existed at that moment. Otherwise it does not, because leases can end between revisions, so trust the
-            // result's list of skipped keys.
+            // An edit must skip keys whose lease has ended. If the edit created a revision, look up the leases that the
+            // model recorded for that revision. Otherwise trust the result's list of skipped keys: leases can end
+            // between revisions, so the model cannot tell which ones existed when the edit ran.
             var hasEnded = content is { Lease: not 0 } && (isWritten
                 ? !state[result.Revision].Leases.Contains(content.Lease)
                 : result.Skipped.Any(kv => Text(kv.Key) == key));
@@ -43,8 +43,8 @@ internal static class EditChecker
     }
 
     /// <summary>
-    /// Checks that the model's state explains why an edit failed. If keys have changed since the request was sent, only
-    /// compaction errors are checked.
+    /// Checks that the error for a revert, copy or move is justified by the model's state. If the store's revision has
+    /// advanced since the request was sent, any error is accepted except an unjustified <c>Compacted</c>.
     /// </summary>
     public static void CheckRejection(RevisionState state, KeyEdit edit, Failure error, long sentAt)
     {

@@ -32,7 +32,7 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
     }
 
     /// <summary>
-    /// Called when a member starts, either in a new process or in place of a process's previous member.
+    /// Called when a node's process starts, and when a running process replaces its <c>Member</c> object.
     /// </summary>
     public void OnStarted(SimNode node, NodeHost host)
     {
@@ -140,8 +140,8 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
         var error = await WriteAsync(server, login, Access.Admin, DrawChange());
         if (error is null && cluster.Plan.Has(FaultKind.Kill) && random.Chance(0.03))
         {
-            // Cut the power now: the member has applied the auth change, but its log does not yet record that the
-            // change is committed.
+            // Cut the power at an awkward moment. The member has applied a change to users or roles, but the commit
+            // index on its disk does not cover that change yet.
             cluster.Events.After(0, () =>
             {
                 if (cluster.IsFaulty)

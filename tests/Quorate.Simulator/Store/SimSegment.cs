@@ -4,7 +4,9 @@ using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
-/// <summary>Direct access to the files of a segment that a member uses, without the member noticing.</summary>
+/// <summary>
+/// Accesses one of a member's value files (segments) directly on the simulated disk, bypassing the member.
+/// </summary>
 internal sealed class SimSegment
 {
     private readonly SimInode _file;
@@ -39,7 +41,10 @@ internal sealed class SimSegment
         ? (piece.IsLinked ? _link.Value.Values : _file, (int)piece.Offset)
         : (_file, offset);
 
-    /// <summary>Whether the index, the map of linked values or a live value is damaged.</summary>
+    /// <summary>
+    /// Whether the segment's index or one of its live values is corrupt. If the segment keeps some values in a
+    /// hard-linked WAL file, the map that locates them is checked too.
+    /// </summary>
     public bool IsDamaged()
     {
         if (_link is ({ }, { IsRotted: true } stored, { } map) && !stored.Cached.SequenceEqual(map.Encode(Info.Id)))

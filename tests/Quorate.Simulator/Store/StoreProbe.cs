@@ -13,7 +13,7 @@ internal readonly struct StoreProbe(Member member)
 
     public ApplyLoop Apply => GroupOf(member).Apply;
 
-    /// <summary>The segments of the state in use.</summary>
+    /// <summary>The segment files that hold the values of the member's current key/value state.</summary>
     public Segment[] Segments => member.Machine.Board.Current.Segments!.Files;
 
     /// <summary>The checkpoint that is being written, if any.</summary>

@@ -91,7 +91,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Unfinished_files_are_removed_and_unknown_ones_left()
+    public void Open_deletes_unfinished_snapshot_files_and_ignores_unknown_files()
     {
         _disk.Create($"{Path}/{SnapshotFormat.NameOf(WalHarness.Id(3, 1))}.1.tmp");
         _disk.Create($"{Path}/notes.txt");
@@ -206,7 +206,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Retention_limit_ignores_snapshots_newer_than_the_given_index()
+    public void Snapshots_newer_than_the_index_passed_to_Retain_are_kept_and_do_not_count_toward_its_limit()
     {
         var snapshots = Open();
         for (ulong index = 1; index <= 5; index++)

@@ -100,7 +100,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Log_continues_in_the_next_segment_and_makes_a_larger_one_for_a_larger_frame()
+    public void Log_rolls_over_to_a_new_segment_file_even_for_an_entry_larger_than_the_segment_size()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1, payloadLength: 3000);
@@ -212,7 +212,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Commit_index_saved_by_sealing_the_log_survives_later_writes_and_restarts()
+    public void Commit_index_saved_in_an_empty_WAL_frame_survives_later_writes_and_restarts()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -257,7 +257,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Segment_that_is_read_stays_until_the_reader_is_done()
+    public void Read_fails_for_trimmed_entries_and_succeeds_for_the_remaining_entry()
     {
         var log = new WalHarness(spares: 0);
         log.WriteOne(1, 1, payloadLength: 3000);
