@@ -53,8 +53,8 @@ public sealed partial class CliLayersTests
 
     private static string FolderOf(string file) => file.Split('/')[2];
 
-    // Matches a reference to a folder in a using directive or a qualified name. Also matches the root command, because
-    // any folder can use that class without naming its namespace.
+    // Matches a folder's namespace in a using directive or a qualified name. Also matches the class QuorateCommand by
+    // name, because any folder can use it without a using directive.
     [GeneratedRegex(
         @"(\bCli\.|(?<![\w.]))(?<name>Common|Serve|Ctl|Certs|Dev|Offline|Shell|QuorateCommand)(\.[A-Z]|;$)")]
     private static partial Regex Reference();

@@ -1,9 +1,13 @@
 namespace Quorate.Architecture.Tests;
 
-/// <summary>The solution does not build the scripts in <c>eng</c>, so they contain no code of their own.</summary>
+/// <summary>
+/// Building the solution does not compile the scripts in <c>eng</c>, so errors in them would go unnoticed. Each script
+/// must therefore only call into the Quorate.Checks project.
+/// </summary>
 public sealed class ScriptsTests
 {
-    // These must start without building the solution. CI compiles them separately.
+    // These scripts may contain their own code, because they must run without building the solution. CI compiles them
+    // separately.
     private static readonly string[] Standalone = ["eng/package.cs", "eng/verify.cs"];
 
     [Fact]

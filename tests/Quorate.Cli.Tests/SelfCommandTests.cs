@@ -16,7 +16,7 @@ public sealed class SelfCommandTests
     }
 
     [Fact]
-    public void Under_dotnet_the_assembly_is_passed_as_an_argument()
+    public void A_program_started_through_dotnet_relaunches_itself_as_dotnet_with_its_dll_path()
     {
         var self = SelfCommand.Of("/usr/bin/dotnet", "/build/");
 

@@ -16,8 +16,8 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
 
     private IHistoryClient History => node.OverSocket.History;
 
-    // A new cluster supports history calls only once it has raised its feature level, shortly after startup. This put
-    // has a TTL because such a put waits for that upgrade.
+    // History calls work only after a new cluster has raised its feature level, shortly after startup. A put with a TTL
+    // waits for that upgrade, so the one below ensures that the tests start after it.
     public async Task InitializeAsync() =>
         _start = HistoryPoint.AtRevision((await Kv.PutAsync(_key, "old", TimeSpan.FromHours(1))).Header.Revision);
 

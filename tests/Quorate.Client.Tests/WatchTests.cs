@@ -40,7 +40,8 @@ public abstract class WatchTests(QuorateClient client)
         Assert.True(await watch.MoveNextAsync());
         Assert.Equal("Put live 1", Text(Assert.Single(watch.Current.Events)));
 
-        // Write these only after the first event has arrived, because one response may carry several revisions.
+        // Make the next writes only after the first event has arrived. Otherwise both puts could arrive in one
+        // response, and the test expects one event per response.
         await _kv.DeleteAsync("live");
         await _kv.PutAsync("live", "2");
         Assert.True(await watch.MoveNextAsync());

@@ -60,7 +60,7 @@ public sealed class LeaseTests : IDisposable
     }
 
     [Fact]
-    public void Expiry_that_predates_the_last_renewal_does_nothing()
+    public void Lease_expiry_is_ignored_if_the_lease_was_renewed_after_the_expiry_was_decided()
     {
         var granted = Apply(new LeaseGrantCommand(7, 10)).Lease;
         Put("a", 7);
@@ -129,7 +129,7 @@ public sealed class LeaseTests : IDisposable
     private static ReadOnlyMemory<byte> Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
     [Fact]
-    public void Each_view_keeps_its_own_keys_of_a_lease()
+    public void Read_view_lists_the_keys_that_a_lease_had_when_the_view_was_opened()
     {
         Apply(new LeaseGrantCommand(7, 10));
         Apply(new LeaseGrantCommand(-8, 10));

@@ -70,7 +70,8 @@ public sealed class StoreTwinTests
         return view.Run(txn);
     }
 
-    // The snapshots must be equal, although the other store reclaimed no space and batched its commands differently.
+    // Asserts that two stores that applied the same commands write identical snapshots. They differ in how they batched
+    // the commands, and only the first has reclaimed the space of compacted history.
     private static void SnapshotsAgree(TwinStore twin, StoreDriver store, StoreDriver other)
     {
         store.CompactFully();

@@ -37,7 +37,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void Status_reports_the_timer_votes_and_term_age()
+    public void Status_reports_the_election_timer_the_votes_granted_and_the_age_of_the_term()
     {
         var solo = new Solo();
         var asleep = new RaftCore(new RaftOptions { Self = N1 }, new RaftStart(), new NoJitter());
@@ -59,7 +59,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void Known_committed_entries_are_applied_without_a_leader_and_never_truncated()
+    public void Entries_committed_before_a_restart_are_applied_without_a_leader_and_never_truncated()
     {
         var start = new RaftStart
         {
@@ -79,7 +79,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void A_snapshot_beyond_the_log_is_installed_at_start()
+    public void A_stored_snapshot_that_is_newer_than_the_last_log_entry_replaces_the_log_at_startup()
     {
         var start = new RaftStart
         {
@@ -196,7 +196,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void Inflight_window_wraps_around_and_frees_in_order()
+    public void Ring_buffer_of_in_flight_appends_wraps_around_and_frees_the_oldest_first()
     {
         var window = new Inflights(messagesMax: 10);
         for (ulong index = 1; index <= 100; index++)

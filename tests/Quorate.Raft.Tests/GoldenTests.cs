@@ -29,7 +29,7 @@ public class GoldenTests
     [Fact]
     public void Every_event_type_occurs_in_a_scenario()
     {
-        // These three events are exempt, because correct members never cause them in a scenario. Unit tests cover them.
+        // These three event types need not occur in any scenario. Unit tests cover them.
         SortedSet<string> told = new(StringComparer.Ordinal)
         {
             nameof(RaftFact.MessageRejected), nameof(RaftFact.ConfigInForce), nameof(RaftFact.SnapshotIgnored),

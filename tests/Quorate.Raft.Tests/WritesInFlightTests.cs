@@ -18,7 +18,7 @@ public class WritesInFlightTests
     }
 
     [Fact]
-    public void A_stale_acknowledgement_changes_nothing()
+    public void Acknowledging_a_write_that_is_already_durable_changes_nothing()
     {
         var writes = new WritesInFlight(default, LogIndex.Zero);
         var first = writes.HandOut(State, new LogIndex(3), bytes: 30, tick: 1, installs: false);

@@ -4,7 +4,10 @@ using Quorate.Node;
 
 namespace Quorate.Simulator.Tests;
 
-/// <summary>Events from the real watch hub are altered before the checker sees them.</summary>
+/// <summary>
+/// Tests that the simulator's watch checker detects wrong event streams. The tests record real watch events, and then
+/// drop or repeat some of them.
+/// </summary>
 public sealed class WatchCheckerTests : IWatchOwner, IDisposable
 {
     private readonly StateMachine _machine = new(new StateMachineOptions());
@@ -27,7 +30,7 @@ public sealed class WatchCheckerTests : IWatchOwner, IDisposable
     public void Dispose() => _machine.Dispose();
 
     [Fact]
-    public void Whole_revisions_in_order_pass()
+    public void Checker_accepts_all_events_delivered_in_revision_order()
     {
         _told.ForEach(told => _checker.Changed(told.Changes, told.UpTo));
 
@@ -35,7 +38,8 @@ public sealed class WatchCheckerTests : IWatchOwner, IDisposable
     }
 
     [Fact]
-    public void A_gap_is_rejected() => Objects("not of", () => _checker.Changed(_told[1].Changes, _told[1].UpTo));
+    public void Checker_rejects_a_skipped_revision() =>
+        Objects("not of", () => _checker.Changed(_told[1].Changes, _told[1].UpTo));
 
     [Fact]
     public void A_duplicate_event_is_rejected()
@@ -46,7 +50,7 @@ public sealed class WatchCheckerTests : IWatchOwner, IDisposable
     }
 
     [Fact]
-    public void A_part_of_a_revision_is_rejected()
+    public void Checker_rejects_a_revision_that_lacks_some_of_its_events()
     {
         _checker.Changed(_told[0].Changes, _told[0].UpTo);
 

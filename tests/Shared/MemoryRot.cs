@@ -8,7 +8,7 @@ namespace Shared;
 /// <summary>Simulates faulty RAM by flipping a bit in the value or the header of a stored key version.</summary>
 internal sealed class MemoryRot(string key, bool inHeader) : IChangeSink
 {
-    // The distance from the sub-revision in a record's header to its key.
+    // In a stored record, the header's sub-revision field starts this many bytes before the key.
     private const int SubRevisionDistance = 16;
 
     private bool _hasStruck;
@@ -25,8 +25,8 @@ internal sealed class MemoryRot(string key, bool inHeader) : IChangeSink
             view.ReadChanges(view.CompactRevision.Value, rot, out _);
             Assert.True(rot._hasStruck, $"{key} is not there");
 
-            // If the value was read from a segment file, only a temporary copy was corrupted. Corrupt the header
-            // instead.
+            // An unchanged value means that it is stored in a segment file, and the bit was flipped only in a temporary
+            // copy. Corrupt the record's header instead.
             if (!inHeader && view.Stats.Segments > 0 && ValueOf(view, key) == before)
             {
                 Strike(view, key, inHeader: true);

@@ -75,7 +75,8 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
         await WaitAsync("retention", async () => (await ListAsync()).Length == Keep);
         var (hashes, pairs) = (await HashesAsync(), await AtClusterAsync("get --prefix load-"));
 
-        // The first restore omits --bump-revision, because that flag changes the hash.
+        // The test restores twice. The first restore omits --bump-revision, which would change the store's hash, so
+        // that the hashes before and after the restore can be compared.
         var restore = Documented("restore backup.db").Replace("backup.db", "\"$backup\"");
         await LoseDisksAndRestoreAsync(Regex.Replace(restore, @"--bump-revision \d+ --mark-compacted", ""));
         Assert.Equal(hashes, await HashesAsync());
@@ -235,7 +236,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
         return connection.Call("call S3", send, Patience, CancellationToken.None);
     }
 
-    // Runs commands of the guide, with this cluster's addresses in place of its examples.
+    // Runs shell blocks from docs/operations/backup.md, replacing the example addresses with this cluster's.
     private async Task ShellAsync(params string[] blocks)
     {
         const string setup = """cd "$0"; program=("$@"); quorate() { "${program[@]}" "$@"; }""";

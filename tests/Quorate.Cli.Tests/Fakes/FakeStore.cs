@@ -63,7 +63,7 @@ internal sealed class FakeStore : KV.KVBase, IAsyncDisposable
         Version = 3,
     };
 
-    /// <summary>The last request about a range, as in <c>a..c limit=3</c>.</summary>
+    /// <summary>Describes the last Range request received, for example as <c>a..c limit=3</c>.</summary>
     public string LastRange()
     {
         var range = Seen.OfType<RangeRequest>().Last();

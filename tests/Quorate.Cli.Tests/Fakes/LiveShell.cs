@@ -40,7 +40,8 @@ internal sealed class LiveShell : IAsyncDisposable
 
     public bool IsTerminal { get; }
 
-    // Masks ports and terms, which vary between runs, and omits an incomplete escape sequence.
+    // The shell's output as screen rows. Port numbers and Raft terms vary between runs, so they are replaced with fixed
+    // text. An unfinished escape sequence at the end is dropped.
     private string[] Rows
     {
         get
@@ -54,7 +55,10 @@ internal sealed class LiveShell : IAsyncDisposable
 
     /// <summary>Starts a shell and waits until it is ready for input.</summary>
     /// <param name="node">The node to connect to.</param>
-    /// <param name="variable">An environment variable for the terminal, or empty; null to use pipes instead.</param>
+    /// <param name="variable">
+    /// Null runs the shell on pipes. Any other value runs it on a terminal, and names an environment variable to set
+    /// to 1; an empty string sets none.
+    /// </param>
     public static async Task<LiveShell> StartAsync(RealNode node, string? variable)
     {
         var shell = new LiveShell(node, variable);
@@ -76,7 +80,10 @@ internal sealed class LiveShell : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for a text to appear. With pipes, it does not wait for terminal-only output.</summary>
+    /// <summary>
+    /// Waits until the shell has printed the text. Returns immediately if <c>onlyAtTerminal</c> is set and the shell is
+    /// running on pipes.
+    /// </summary>
     public Task SeeAsync(string text, bool onlyAtTerminal = false) => AwaitAsync(() =>
         (onlyAtTerminal && !IsTerminal)
         || Plain(string.Concat(Rows.Skip(_rowsTaken))).Contains(text, StringComparison.Ordinal));

@@ -196,8 +196,8 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
 
         var run = await TestRun.OfAsync(["put", "foo", "bar", "--timeout", "50ms", "--endpoints", hanging.Endpoint]);
 
-        // Exit code 5 means that the outcome is unknown. It is used here even though the put was never sent: the client
-        // timed out while asking whether the node supports write ids.
+        // Exit code 5 means that the outcome is unknown. The CLI reports that although it never sent the put. It timed
+        // out on an earlier request, which asks whether the node can deduplicate retried writes.
         Assert.Equal(5, run.ExitCode);
         Assert.Contains($"timed out waiting for a response from {hanging.Endpoint}", run.Error);
     }
@@ -243,7 +243,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Wait_tries_again_until_there_is_a_leader()
+    public async Task Wait_flag_retries_a_put_until_there_is_a_leader()
     {
         await using var store = (await FakeStore.StartAsync()).ThatSays(NoLeader, NoLeader);
 
@@ -253,7 +253,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Put_at_the_raft_port_reports_that_it_is_the_peer_port()
+    public async Task Put_sent_to_the_peer_port_fails_with_an_error_that_identifies_the_port()
     {
         var run = await TestRun.OfAsync(["put", "foo", "bar", "--endpoints", node.PeerEndpoint]);
 

@@ -91,7 +91,7 @@ public sealed class RangeCommandTests
     [Theory]
     [InlineData("-w", "json")]
     [InlineData("--write-out=json")]
-    public async Task Errors_are_json_when_the_output_is(params string[] words)
+    public async Task Errors_are_printed_as_json_when_json_output_is_selected(params string[] words)
     {
         var run = await TestRun.OfAsync(["get", "a", "--limit", "few", .. words]);
 

@@ -14,7 +14,8 @@ public sealed class SalvageCommandTests : IDisposable
 {
     private readonly MadeDirectory _made = new();
 
-    // Restores one member of a two-member cluster, so that its values exist only in a segment file.
+    // Creates the data directory of one member of a two-member cluster. It is restored from a backup, so that the
+    // values are stored only in a segment file and not in the WAL.
     public SalvageCommandTests()
     {
         KeyVersion[] history = [Put("grüße", "outdated", 2), Put("grüße", "current", 3), Put("other", "1", 4)];
@@ -88,7 +89,7 @@ public sealed class SalvageCommandTests : IDisposable
 
     [Fact]
     [Trait("Tier", "System")]
-    public async Task Directories_of_all_earlier_formats_are_salvaged_whole()
+    public async Task Data_directories_in_every_earlier_format_are_salvaged_with_all_their_keys()
     {
         foreach (var name in StoredFixture.Names.Where(static name => !name.EndsWith("faults")))
         {

@@ -58,7 +58,7 @@ public sealed class ServeProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Running_the_same_command_twice_names_the_process_that_has_the_directory()
+    public async Task Starting_a_node_twice_fails_and_the_error_names_the_process_that_uses_the_data_directory()
     {
         using var node = Serve("--log-format=json");
         Assert.Contains("\"msg\":\"ready to serve client requests\"", node.AwaitLine("ready to serve"));
@@ -70,7 +70,7 @@ public sealed class ServeProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Linux)]
-    public async Task A_port_in_use_is_named_with_its_owner()
+    public async Task Startup_error_for_a_port_in_use_names_the_port_and_the_process_that_holds_it()
     {
         using var listener = new TcpListener(IPAddress.Loopback, _clients);
         listener.Start();

@@ -115,7 +115,8 @@ public sealed class AuthCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [InlineData(1, "etcdserver: user name already exists; `quorate user passwd`", "user add root:s3cret")]
     [InlineData(1, "etcdserver: role name not found; `quorate role list`", "user grant-role root none")]
     [InlineData(1, "etcdserver: invalid auth management; the root user", "user delete root")]
-    public async Task An_error_names_its_cause_and_not_the_password(int exitCode, string message, string line)
+    public async Task An_error_states_its_cause_without_revealing_the_password(
+        int exitCode, string message, string line)
     {
         var run = await node.RunAsync(line.Split(' '));
 

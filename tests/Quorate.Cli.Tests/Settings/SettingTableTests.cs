@@ -10,7 +10,10 @@ using Shared;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>Each setting in the reference page has the same effect from every source.</summary>
+/// <summary>
+/// Each setting in settings.md has the same effect whether it comes from a flag, an environment variable, a
+/// configuration file or .NET configuration.
+/// </summary>
 public sealed class SettingTableTests : IDisposable
 {
     // The rows of settings.md. Each row's key is the path of a property in ServerOptions or MemberOptions.
@@ -122,7 +125,8 @@ public sealed class SettingTableTests : IDisposable
         var words => words.Split("\\|").Last(word => word != row.Default),
     };
 
-    // This skips validation, because many samples are valid only together with other settings.
+    // Binds "key=value" pairs to an embedded node's options. It does not validate them, because many of the tests'
+    // sample values are valid only together with other settings.
     private static ServeSettings Bind(params string[] pairs)
     {
         var node = new EmbeddedNodeOptions();

@@ -18,7 +18,7 @@ public sealed class RegistrationTests(SecureNode node) : IClassFixture<SecureNod
     private readonly ServiceCollection _services = [];
 
     [Fact]
-    public void Each_overload_configures_its_own_client()
+    public void Each_registration_overload_creates_a_separate_client_with_the_given_endpoints()
     {
         _services.AddSingleton(new Uri("https://d:4"))
             .AddQuorateClient("a:1,a:2")

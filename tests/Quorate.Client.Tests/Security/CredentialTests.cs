@@ -17,7 +17,8 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
 
     private ClientCredentials Credentials => ClientCredentials.FromPassword(_user, Password);
 
-    // Each test has a user with a role of the same name, which may read and write the keys with that prefix.
+    // Gives each test its own user, and a role with the same name. The role may read and write the keys that start with
+    // that name.
     public async Task InitializeAsync()
     {
         _root = new QuorateClient(SecureNode.Patient(node.Secure) with { Tls = node.TlsOf("root") });
@@ -120,7 +121,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task Admin_calls_scans_transactions_and_locks_get_a_new_token_too()
+    public async Task Admin_calls_scans_transactions_and_locks_log_in_again_when_their_token_is_invalidated()
     {
         await using var client = new QuorateClient(SecureNode.Patient(node.Plain) with { Credentials = Credentials });
         Func<Task>[] calls =

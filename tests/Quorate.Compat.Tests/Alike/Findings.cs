@@ -56,7 +56,7 @@ internal sealed class Findings
         _differences.Add($"{NameOf(request)} {request}\n  etcd    {etcd}\n  quorate {quorate}");
     }
 
-    /// <summary>Counts an error that is reported inside a response.</summary>
+    /// <summary>Counts one occurrence of a named outcome, such as a rejection reason.</summary>
     public void Count(string outcome) => _outcomes[outcome] = _outcomes.GetValueOrDefault(outcome) + 1;
 
     private static string NameOf(IMessage request) => request switch

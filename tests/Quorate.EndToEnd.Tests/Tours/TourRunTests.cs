@@ -2,7 +2,9 @@ using System.Runtime.Versioning;
 
 namespace Quorate.EndToEnd.Tests.Tours;
 
-/// <summary>The tour runner fails on a page that is wrong.</summary>
+/// <summary>
+/// Tests the tour runner, which runs the shell commands on a documentation page and checks their output.
+/// </summary>
 [SupportedOSPlatform("linux")]
 public sealed class TourRunTests
 {
@@ -17,7 +19,7 @@ public sealed class TourRunTests
     }
 
     [FactNeeding(Needs.Namespaces, "ip")]
-    public async Task Command_that_fails_ends_the_run()
+    public async Task Failing_command_fails_the_page_and_later_commands_are_not_run()
     {
         var (code, run) = await RunAsync("```sh", "false", "echo never", "```");
 

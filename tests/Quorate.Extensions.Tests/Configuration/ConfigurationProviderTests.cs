@@ -51,7 +51,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
     }
 
     [Fact]
-    public async Task Keys_override_earlier_sources_until_they_are_deleted()
+    public async Task Stored_keys_override_earlier_configuration_sources_until_the_keys_are_deleted()
     {
         await PutAsync(_kv, "over/Smtp/Host=stored", "overlap/Other=1");
         _configuration.AddCommandLine(["Smtp:Host=default", $"ConnectionStrings:Quorate={_up}"]).AddQuorate("over");
@@ -113,7 +113,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
     }
 
     [Fact]
-    public async Task Binary_value_stops_startup_even_if_optional()
+    public async Task Value_that_is_not_utf8_fails_startup_even_if_the_configuration_source_is_optional()
     {
         await _kv.PutAsync("binary/A", new byte[] { 0xff });
 
@@ -210,7 +210,8 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
         Assert.StartsWith($"Failed to save the last-known-good file {FilePath}", _errors.First().Message);
     }
 
-    // Writes all pairs in one revision. Repeating that after an unknown outcome changes no value.
+    // Writes all "key=value" pairs in one transaction. If the outcome is unknown it retries, which is safe because the
+    // retry writes the same values.
     private static async Task PutAsync(IKvClient kv, params string[] pairs)
     {
         var txn = new Txn { Then = [.. pairs.Select(pair => new Op.Put(pair.Split('=')[0], pair.Split('=')[1]))] };

@@ -10,8 +10,9 @@ namespace Quorate.Fuzz.Http2;
 /// </summary>
 internal sealed class Http2Target : IFuzzTarget
 {
-    // Frame types that control the harness. Their flags byte is a count. RepeatFrame lets a short input exhaust
-    // flow-control windows and memory budgets.
+    // Made-up frame types that control the harness. PassSeconds advances time, Drain starts a graceful shutdown, and
+    // RepeatFrame resends the previous frame. The flags byte gives the number of seconds or repeats. Repeating lets a
+    // short input exhaust flow-control windows and memory budgets.
     private const byte PassSeconds = 0xf0, Drain = 0xf1, RepeatFrame = 0xf2;
 
     private const int HeadBytes = 9, ReadsMax = 600, BytesMax = 2 << 20;

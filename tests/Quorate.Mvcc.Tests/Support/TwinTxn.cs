@@ -42,7 +42,7 @@ internal sealed class TwinTxn(TwinStore store)
             _ => 0L.CompareTo(compare.Number),
         };
 
-        // A value compare fails "on a key that doesn't exist", whatever its relation.
+        // As in etcd, comparing the value of a missing key is false for every operator, even "not equal".
         return (version is not null || compare.Target != CompareTarget.Value) && compare.Relation switch
         {
             CompareRelation.Equal => order == 0,

@@ -3,7 +3,10 @@ using static Quorate.Mvcc.Tests.TransactionStore;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Compaction pins and key range reservations.</summary>
+/// <summary>
+/// Tests the two claims that a transaction can hold: a pin keeps a revision from being compacted, and a reservation
+/// blocks other writers from a key range.
+/// </summary>
 public sealed class ClaimTableTests : IDisposable
 {
     private readonly StoreDriver _store = NewStore();
@@ -11,7 +14,7 @@ public sealed class ClaimTableTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public void Reservation_blocks_other_writers_until_its_commit_even_after_a_snapshot_load()
+    public void Range_reservation_survives_a_snapshot_and_blocks_other_writers_until_its_transaction_commits()
     {
         _store.Apply(Claim(1, Span("b", "d")));
         using var loaded = new StoreDriver(Load(SnapshotOf(_store.State)));

@@ -41,7 +41,8 @@ public sealed class VitalsTests
         Assert.True(read.IsShortOfMemory);
     }
 
-    // Each letter is a voter's hash, ours first. '?' has no hash at that index, and '-' has not reported.
+    // Each character stands for one voter, starting with the local member. A letter is that voter's state hash. '?'
+    // means that the voter has no hash for the compared log index, and '-' that it has sent no report.
     [Theory]
     [InlineData("aaa", false, false)]
     [InlineData("abb", true, false)]

@@ -13,7 +13,7 @@ internal sealed class FailingDisk
     /// <summary>Lets this many further mutating calls succeed.</summary>
     public void FailAfter(int calls) => _callsLeft = calls;
 
-    /// <summary>A callback that runs during the next call.</summary>
+    /// <summary>A callback that runs once, at the start of the next call that modifies the disk.</summary>
     public Action? AtNextCall { get; set; }
 
     public void Heal() => _callsLeft = int.MaxValue;

@@ -41,8 +41,9 @@ public sealed class CopyOnWriteTests
         Assert.Equal(!restarts, node.Holds("stalled"));
     }
 
-    // After the restart, the node cannot establish that its last WAL frame is durable: the full disk rejects a rewrite,
-    // and the test's disk does not support reads that bypass the page cache.
+    // After a restart, the node must confirm that its last WAL frame is on disk and not just in the page cache. It can
+    // either write the frame again or read it with the cache bypassed. Here the disk is too full for the write, and
+    // does not support such reads.
     [Fact]
     public void Single_node_rejects_linearizable_reads_while_a_full_disk_blocks_recovery_of_its_last_write()
     {
@@ -73,8 +74,8 @@ public sealed class CopyOnWriteTests
         leader.Pump(100);
         cluster.Network.Run();
 
-        // Let the follower accept the entry. It writes the entry only during the shutdown below, so it never sends the
-        // acknowledgement.
+        // Run only the follower's node loop, so that it receives the entry without writing it. The entry is written
+        // while Restart shuts the follower down, which is too late to acknowledge it.
         follower.Host.PumpNode(100);
         _disk.IsFull = true;
         Restart(follower);

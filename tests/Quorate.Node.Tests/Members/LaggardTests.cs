@@ -5,8 +5,9 @@ namespace Quorate.Node.Tests.Members;
 /// <summary>No node crashes when a member falls behind the log that the others retain.</summary>
 public sealed class LaggardTests
 {
-    // The node loop requests old entries while the leader's background loop syncs a snapshot. The background loop then
-    // reads those entries before the node loop learns that the snapshot is complete.
+    // Tests a race on the leader. While its background loop syncs a snapshot, its node loop asks for old entries to
+    // send to a lagging member. The background loop serves that read after the snapshot, but before the node loop has
+    // learned that the snapshot is complete.
     [Fact]
     public void Entries_read_for_a_lagging_member_are_skipped_if_a_snapshot_has_trimmed_them_meanwhile()
     {
@@ -96,7 +97,7 @@ public sealed class LaggardTests
     // After a restart the member learns that its whole log is committed and applies it from disk. Meanwhile the leader,
     // which has trimmed the following entries, sends a snapshot.
     [Fact]
-    public void Queued_entries_are_skipped_when_a_snapshot_has_replaced_their_log()
+    public void Entries_waiting_to_be_applied_are_skipped_if_a_snapshot_has_replaced_the_log()
     {
         using var cluster = TestCluster.OfList(3, snapshotCount: 9);
         cluster.UntilLed();
@@ -114,7 +115,7 @@ public sealed class LaggardTests
         RunNode(cluster, laggard, until: () => core.Commit == held);
         UntilSnapshotIsInstalled(cluster, laggard);
 
-        // All its committed entries are queued for the apply loop.
+        // The lagging member has installed the snapshot, but its old committed entries are still waiting to be applied.
         Assert.True(core.Status().Applied < held);
         laggard.IsPaused = false;
         cluster.UntilSettled();
@@ -123,7 +124,8 @@ public sealed class LaggardTests
         Assert.True(laggard.Holds("third9"));
     }
 
-    // The member retains one snapshot, and the second arrives before the apply loop has loaded the first.
+    // The lagging member is configured to keep only one snapshot. It receives a second one before its apply loop has
+    // loaded the first.
     [Fact]
     public void Snapshot_waiting_to_be_loaded_is_not_deleted_when_a_newer_one_arrives()
     {
@@ -151,7 +153,8 @@ public sealed class LaggardTests
         Assert.True(laggard.Holds("fourth9"));
     }
 
-    // Waits before writing, so that the leader stops retaining log entries for the silent member.
+    // Writes ten keys. First it lets time pass, so that the leader stops retaining log entries for any member that is
+    // not responding.
     private static void WriteSome(TestCluster cluster, string prefix)
     {
         cluster.Tick(110);

@@ -3,7 +3,9 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Feature level upgrades in a cluster that mixes this build and the next.</summary>
+/// <summary>
+/// Tests feature level upgrades when some members simulate the next release, which supports one more level.
+/// </summary>
 public sealed class MixedLevelTests
 {
     private static readonly StateMachineOptions Next = new() { FeatureLevel = FeatureLevels.Latest + 1 };
@@ -90,7 +92,7 @@ public sealed class MixedLevelTests
     }
 
     [Fact]
-    public void Node_of_an_older_build_stays_unconfigured_and_can_be_added_only_after_an_upgrade()
+    public void Adding_a_node_that_lacks_the_cluster_feature_level_is_rejected_until_the_node_is_upgraded()
     {
         using var cluster = Mixed(1, 2, 3);
         cluster.Until(() => cluster.Running.All(node => node.Member.Machine.FeatureLevel == Next.FeatureLevel));
@@ -129,7 +131,7 @@ public sealed class MixedLevelTests
         Assert.All([ours, lone], node => Assert.Equal(FeatureLevels.Latest, node.Member.Machine.FeatureLevel));
     }
 
-    // Creates three members. Those with the given numbers run the next build.
+    // Starts members 1 to 3. Those listed in "next" simulate a newer build that supports one more feature level.
     private static TestCluster Mixed(params int[] next)
     {
         var cluster = new TestCluster();

@@ -25,7 +25,7 @@ public sealed class PeerCodecChangesTests
 
     [Theory]
     [MemberData(nameof(Changes))]
-    public void Change_round_trips(MemberChange change)
+    public void Membership_change_request_round_trips(MemberChange change)
     {
         foreach (var (force, timeoutMs) in new[] { (true, 0u), (false, 5000u), (true, uint.MaxValue) })
         {
@@ -79,7 +79,7 @@ public sealed class PeerCodecChangesTests
 
     [Theory]
     [MemberData(nameof(Changes))]
-    public void Truncated_or_padded_change_is_rejected(MemberChange change)
+    public void Truncated_or_padded_membership_change_request_is_rejected(MemberChange change)
     {
         var body = BodyOf(new ChangeRequest(Samples.Proposal(9), change, Force: true, 5000));
 
@@ -185,7 +185,7 @@ public sealed class PeerCodecChangesTests
     [InlineData(KindAt, 0)]
     [InlineData(KindAt, 7)]
     [InlineData(ForceAt, 2)]
-    public void Invalid_change_is_rejected(int at, byte value)
+    public void Membership_change_request_with_an_invalid_field_is_rejected(int at, byte value)
     {
         var body = BodyOf(new ChangeRequest(Samples.Proposal(9), Samples.Changes[0], Force: true, 5000));
         Assert.Equal(1, body[at]);
@@ -209,7 +209,8 @@ public sealed class PeerCodecChangesTests
         Assert.False(PeerCodec.TryReadChangeAnswer(body, out _));
     }
 
-    // A later version may send an unknown reason. It is still decoded as a rejection with its message.
+    // A newer version may reject a membership change for a reason that this version does not know. The response must
+    // still decode as a rejection, with its message.
     [Fact]
     public void Unknown_rejection_reason_is_decoded_as_its_number()
     {
@@ -243,7 +244,8 @@ public sealed class PeerCodecChangesTests
         var isRead = false;
         if (PeerCodec.TryReadChange(body, out var request))
         {
-            // BodyOf encodes Samples.Other as the sender, and the proposal id must name the same member.
+            // The decoder requires the proposal id to name the sender. BodyOf always writes Samples.Other as the
+            // sender, so put that member in the id before encoding the request again.
             var again = request with { Proposal = request.Proposal with { Member = Samples.Other } };
             Assert.True(PeerCodec.TryReadChange(BodyOf(again), out var read));
             Assert.Equal(Printed(again), Printed(read));

@@ -155,7 +155,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Node_with_a_different_directory_than_the_invited_one_does_not_join()
+    public void Node_does_not_join_if_the_invitation_names_a_different_data_directory_id()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, options => As(options, NodeState.Unconfigured, cluster: 0));

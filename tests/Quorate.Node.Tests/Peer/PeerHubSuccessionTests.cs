@@ -62,7 +62,8 @@ public sealed class PeerHubSuccessionTests
         Assert.Equal(["n1 up", "n1 down"], younger.News);
     }
 
-    // The peer may have become the leader, and a fast election depends on detecting its exit.
+    // A peer that has just reconnected may already be the leader. If it exits, the other members must notice at once to
+    // elect a new leader quickly.
     [Theory]
     [InlineData(5)]
     [InlineData(95)]

@@ -2,7 +2,9 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Store;
 
-/// <summary>A disk of a fixed size that counts open segments and their reads. It has no page cache.</summary>
+/// <summary>
+/// A disk with a fixed capacity and no page cache. It counts the store's open segment files, and reads of them.
+/// </summary>
 internal sealed class MeteredDisk(IFileSystem files) : IFileSystem
 {
     public long TotalBytes { get; set; } = 1L << 40;

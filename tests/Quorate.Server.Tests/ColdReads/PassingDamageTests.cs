@@ -28,7 +28,7 @@ public sealed class PassingDamageTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Backup_omits_a_damaged_old_value_by_compacting_history_up_to_its_overwrite()
+    public async Task Backup_omits_a_damaged_old_value_by_starting_its_history_at_the_revision_that_replaced_it()
     {
         var overwritten = (await _cluster.Kv.PutAsync(new() { Key = Bytes("page/07") })).Header.Revision;
         await _cluster.Kv.PutAsync(new() { Key = Bytes("page/08") });
@@ -64,8 +64,8 @@ public sealed class PassingDamageTests : IAsyncLifetime
     [Fact]
     public async Task Range_that_stops_at_a_damaged_value_returns_a_cursor_that_resumes_at_that_key()
     {
-        // This key is in the middle of the response's second chunk. The flipped bit is in the value's padding, so the
-        // second Flip can still find the value by its text and undo the damage.
+        // Damage a value in the middle of the response's second chunk. Flip locates the value by its text, so flip a
+        // bit in the padding after that text. The second call can then find the value again and undo the damage.
         _cluster.Flip("page-20.", skip: 100);
         var first = await _cluster.Node.GetAsync("/range?prefix=page/");
         _cluster.Flip("page-20.", skip: 100);

@@ -14,7 +14,7 @@ internal sealed class SlowDisk : IFileSystem
     private volatile TaskCompletionSource? _hold;
     private int _blocked;
 
-    /// <summary>The threads that read a segment although they must not wait for the disk.</summary>
+    /// <summary>The names of the threads that read a segment file although they are not allowed to block.</summary>
     public ConcurrentQueue<string> Violations { get; } = [];
 
     /// <summary>How many reads for clients are blocked.</summary>
@@ -57,7 +57,8 @@ internal sealed class SlowDisk : IFileSystem
     {
         var thread = Thread.CurrentThread.Name ?? "unnamed";
 
-        // Burst.IsOpen means that the thread is running inline work, such as the node loop, which must not block.
+        // Even a thread in MayBlock must not wait for the disk while it runs other work inline, such as the node loop.
+        // Burst.IsOpen is true during such work.
         if (Burst.IsOpen || !MayBlock.Contains(thread))
         {
             Violations.Enqueue(Burst.IsOpen ? $"{thread}, inline" : thread);

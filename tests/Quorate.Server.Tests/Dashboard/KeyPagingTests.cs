@@ -6,7 +6,10 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Server.Tests.Dashboard;
 
-/// <summary>Folders, searches, histories and recent changes of a store, compared with simple models.</summary>
+/// <summary>
+/// Tests the dashboard's paged queries against simple models: folder listings, searches, key histories and recent
+/// changes.
+/// </summary>
 public sealed class KeyPagingTests
 {
     private static readonly SpanSet Everything = UserPermissions.Root.Readable;

@@ -165,7 +165,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Ranges_wait_for_a_stalled_reader_and_complete_when_it_resumes()
+    public async Task Range_requests_wait_while_their_client_is_not_reading_and_complete_when_it_resumes()
     {
         using var wire = await AskWithoutReadingAsync(Range, new RangeRequest { Key = Bytes("unread") });
         await AssertOthersAreServedAsync();
@@ -174,7 +174,8 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         await AssertAllComeOnceReadAsync(wire);
     }
 
-    // Without backpressure, the node would build all responses at once and have to drop the last ones.
+    // Without backpressure, the node would build all responses at once, exceed its limit on unsent data, and have to
+    // drop the last responses.
     [Theory]
     [MemberData(nameof(Reads))]
     [Trait("Tier", "System")]
@@ -213,7 +214,8 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
             await wire.RepeatAsync(headers, body, UnreadCalls);
 
-            // Without backpressure, all reads would start during the first delay and finish during the second.
+            // The two delays give a node without backpressure time to fail the test. It would start every disk read
+            // during the first delay, and finish them all during the second.
             await Eventually.HoldsAsync(() => Task.FromResult(disk.Blocked > 0));
             await Task.Delay(TimeSpan.FromSeconds(1));
             disk.Release();
@@ -228,7 +230,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Too_many_unread_write_responses_reset_a_stream_with_a_non_retryable_code()
+    public async Task Write_is_reset_with_a_non_retryable_code_if_its_client_leaves_too_many_responses_unread()
     {
         var read = new RequestOp { RequestRange = new RangeRequest { Key = Bytes("unread") } };
         var txn = new TxnRequest { Success = { read, new RequestOp { RequestPut = new() { Key = Bytes("w") } } } };

@@ -267,7 +267,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
             await stream.WriteAsync(new[] { letter });
         }
 
-        // In both cases the server closes the connection after responding, so reading to the end does not hang.
+        // With either protocol, the server closes this connection after responding, so ReadToEndAsync does not hang.
         using var reader = new StreamReader(stream, Encoding.Latin1);
         Assert.Contains(answer, await reader.ReadToEndAsync(), StringComparison.Ordinal);
     }

@@ -83,7 +83,8 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
                 new WatchRequest { CreateRequest = new() { Key = GrpcNode.Bytes("w"), StartRevision = 1 } });
             Assert.True(await call.ResponseStream.MoveNext() && await call.ResponseStream.MoveNext());
 
-            // The caller may have the event before the node has counted it as sent.
+            // Wait for the pending events metric to reach 0. The client may receive the event before the node has
+            // updated that metric.
             await Eventually.HoldsAsync(async () => (await WatchFiguresAsync()).Last() == 0);
             Assert.Equal([1, 1, 1, 0], await WatchFiguresAsync());
         }

@@ -5,7 +5,7 @@ using Quorate.Storage;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>How a node reports the limits that it derives from its machine.</summary>
+/// <summary>Tests how a node detects its memory limit, and how it reports the store's memory use.</summary>
 public sealed class StoreMemoryTests
 {
     [Fact]
@@ -50,7 +50,7 @@ public sealed class StoreMemoryTests
     }
 
     [Fact]
-    public async Task Metrics_show_values_moving_to_segments()
+    public async Task Metrics_show_that_values_were_flushed_from_memory_to_a_segment_file()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
@@ -68,7 +68,8 @@ public sealed class StoreMemoryTests
         Assert.Contains("\nquorate_store_unflushed_bytes 0\n", metrics, StringComparison.Ordinal);
     }
 
-    // The heap may use all physical memory, or three quarters of a container's limit.
+    // .NET limits the GC heap to 75% of a container's memory limit. Without such a limit, the heap may use all physical
+    // memory.
     [Fact]
     public void GC_heap_limit_is_75_or_100_percent_of_the_detected_process_memory_limit()
     {

@@ -12,7 +12,7 @@ namespace Quorate.Server.Tests.OddRequests;
 /// <param name="addresses">The addresses to use in fields that a node may dial.</param>
 internal sealed class OddValues(int seed, MemberStatus status, OddAddresses addresses)
 {
-    /// <summary>The leases that exist at the start of each round.</summary>
+    /// <summary>The IDs of the leases that exist at the start of each round of fuzzing.</summary>
     public static readonly long[] Leases = [1, 2, -1, long.MinValue];
 
     private static readonly long[] Extremes =
@@ -80,7 +80,9 @@ internal sealed class OddValues(int seed, MemberStatus status, OddAddresses addr
         _ => Encoding.UTF8.GetBytes(Text()),
     };
 
-    /// <summary>The length of a list: mostly short, and now and then around a limit.</summary>
+    /// <summary>
+    /// Picks a length for a list in a request: usually 0 to 3, and occasionally at or just over a size limit.
+    /// </summary>
     public int Count() => Chance(0.02) ? Pick(9, 65, 128, 129) : Pick(0, 1, 1, 1, 2, 3);
 
     private MemberInfo? Member()

@@ -90,7 +90,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task After_too_many_denials_the_last_record_counts_dropped_records_and_names_the_certificate()
+    public async Task Denials_over_the_audit_rate_limit_are_summarized_with_their_count_and_certificate_name()
     {
         var path = $"{node.Node.AuditLogFile}.flood";
         var credentials = Credentials.Of(IPAddress.Loopback, new("shop", IsPeer: true), null, forwarded: "user=root");

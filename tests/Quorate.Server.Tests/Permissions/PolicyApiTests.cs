@@ -9,7 +9,7 @@ using V1 = Quorate.Protocol.V1;
 
 namespace Quorate.Server.Tests.Permissions;
 
-/// <summary>Managing policies, and the limits of prefixes, over gRPC and HTTP.</summary>
+/// <summary>Tests the policy API, and the limits that policies set on key prefixes, over gRPC and HTTP.</summary>
 public sealed class PolicyApiTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     private readonly V1.Policies.PoliciesClient _policies = new(node.Channel);

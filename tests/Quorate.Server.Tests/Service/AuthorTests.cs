@@ -22,8 +22,8 @@ public sealed class AuthorTests
         var began = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         await node.StartAsync();
 
-        // The first write waits up to a second for the feature level to rise. Its deadline uses the paused clock, so
-        // that this wait cannot time out.
+        // A new cluster raises its feature level just after startup, and the first write waits up to a second for that.
+        // The write's deadline uses the paused clock, so that the wait cannot time out.
         var (caller, limit) = (new Caller(new Credentials(IPAddress.Loopback)), TimeSpan.FromMinutes(1));
         var first = node.Server.Services.Kv.WriteAsync(
             new PutCommand("first"u8.ToArray(), default), new(Deadline.After(clock, limit), caller) { Wait = limit });

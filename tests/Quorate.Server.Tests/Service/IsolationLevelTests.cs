@@ -8,7 +8,8 @@ using Quorate.Server.Tests.Http;
 namespace Quorate.Server.Tests.Service;
 
 /// <summary>
-/// What each isolation level reads at a partitioned member that has applied "a" and has only appended "b".
+/// Tests what each isolation level reads on a member that cannot reach a quorum. The member has applied a put of key
+/// "a". A put of key "b" is in its log, but has not been applied.
 /// </summary>
 public sealed class IsolationLevelTests : IAsyncLifetime
 {

@@ -5,7 +5,9 @@ using Shared;
 
 namespace Quorate.Server.Tests.Tls;
 
-/// <summary>Which certificates a handshake accepts, and how it explains the others.</summary>
+/// <summary>
+/// Tests which certificates a TLS handshake accepts, and the reason that it gives for each rejection.
+/// </summary>
 public sealed class VerificationTests : IDisposable
 {
     private readonly TestCertificates _ca = new();
@@ -60,7 +62,7 @@ public sealed class VerificationTests : IDisposable
     }
 
     [Fact]
-    public async Task Chains_are_accepted_on_both_sides_unless_an_intermediate_is_revoked()
+    public async Task Client_and_server_accept_a_certificate_chain_unless_an_intermediate_CA_is_revoked()
     {
         var intermediate = _ca.Intermediate();
         var options = TlsEnd.Options(intermediate.Intermediate("Second level").Node(), _ca);

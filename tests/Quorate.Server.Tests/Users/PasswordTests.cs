@@ -25,7 +25,7 @@ public sealed class PasswordTests
     [InlineData("plain")]
     [InlineData("$2a$04$.....................................................")]
     [InlineData("$2a$99$.....................................................")]
-    public async Task No_password_matches_a_missing_or_malformed_hash(string hash)
+    public async Task Password_check_fails_if_the_stored_hash_is_missing_or_malformed(string hash)
     {
         Assert.Equal(AuthFailures.WrongPassword, await CheckAsync("", Encoding.ASCII.GetBytes(hash)));
         Assert.Equal(AuthFailures.WrongPassword, await CheckAsync(hash, Encoding.ASCII.GetBytes(hash)));
@@ -108,7 +108,8 @@ public sealed class PasswordTests
     [InlineData("2001:db8::1", "2001:db8:0:1::1", false)]
     [InlineData("::ffff:192.0.2.1", "192.0.2.1", true)]
     [InlineData("::ffff:192.0.2.1", "::ffff:192.0.2.2", false)]
-    public void Clients_group_by_ipv4_address_or_ipv6_network(string one, string other, bool isSame) => Assert.Equal(
+    public void Hashing_queue_groups_clients_by_ipv4_address_or_ipv6_network(
+        string one, string other, bool isSame) => Assert.Equal(
         isSame, HashingThreads.SourceOf(IPAddress.Parse(one)).Equals(HashingThreads.SourceOf(IPAddress.Parse(other))));
 
     private ValueTask<Failure?> CheckAsync(string password, byte[] hash) =>

@@ -30,7 +30,8 @@ internal sealed class AbstractSteps(AbstractBounds bounds)
     private void Campaign(AbstractState state, int id)
     {
         ref var node = ref state.Nodes[id - 1];
-        // The nodes are symmetric in the initial state, so only the first one needs to campaign.
+        // The nodes are interchangeable in the initial state. Explore only node 1's campaign there, because another
+        // node's campaign would lead to equivalent states.
         var isSymmetric = state.Leaders == 0 && id > 1 && !AbstractConfig.IsSpecial(bounds, id) && IsUntouched(state);
         if (node.Role == AbstractNode.Leader || node.Term == bounds.TermMax || isSymmetric
             || !node.HasRoom(bounds.WritesMax))
@@ -89,7 +90,8 @@ internal sealed class AbstractSteps(AbstractBounds bounds)
                 continue;
             }
 
-            // Only the two extremes are explored: all entries after the match index, and the last entry alone.
+            // An append could start at any entry after the follower's match index. Explore only two cases: sending all
+            // of those entries, and sending just the last one.
             var match = node.MatchOf(to);
             Send(state, node, id, to, match);
             if (node.Log.Last - 1 > match)

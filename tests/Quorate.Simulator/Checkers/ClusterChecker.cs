@@ -188,7 +188,10 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         shadow.Role = core.Role.Role;
     }
 
-    /// <summary>Called when a process crashes. That may be in mid-iteration, after it has sent some messages.</summary>
+    /// <summary>
+    /// Checks a node's log and commit index when its process crashes. The crash may interrupt an iteration of the node
+    /// loop that has already sent messages.
+    /// </summary>
     public void Crashed(int node, RaftCore core)
     {
         var shadow = _shadows[node];
@@ -264,8 +267,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
             $"node {node} votes for {after.Vote}, which does not ask for term {after.Term}");
         var last = campaign.Last;
 
-        // Compare the candidate's log with the voter's log as of the previous check. The voter's log can only have
-        // grown since then, so the candidate's must be at least as up to date. Skip this after a truncation.
+        // The candidate's log must be at least as up to date as the voter's was when it voted. Use the voter's log from
+        // the previous check as a lower bound. That bound is invalid if the log was truncated since.
         var ours = shadow.Log.LastId;
         Demand(
             shadow.IsTruncated || AbstractRules.IsUpToDate(
@@ -370,7 +373,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         _leaders[term] = (node, new TermList(), won.Noop.Index);
         if (core.Role.Role != RaftRole.Leader || core.HardState.Term != won.Term)
         {
-            // The winner was deposed in the same loop iteration, for example after a pause, and has sent nothing.
+            // The node won the election and lost leadership in one iteration of its loop, for example after a process
+            // pause. It sent nothing as leader, so there is nothing more to check.
             return;
         }
 
@@ -431,7 +435,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
     }
 
     // Whether a quorum has the entry on disk. A leader commits with the latest configuration in its log (thesis 4.1),
-    // but may have appended another before this check. So try each one, back to the one in effect at the entry.
+    // but it may have appended a newer configuration since the commit. So accept a quorum of any configuration from the
+    // newest back to the one in effect at the entry.
     private bool IsHeldByQuorum(TermList log, EntryId last)
     {
         for (var upTo = log.Last; ;)
@@ -455,8 +460,9 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         (MachineOf(voter) is { } machine && _disks[machine].Holds(entry))
         || (_lostDisks.TryGetValue(voter.Value, out var lost) && lost.Holds(entry));
 
-    // A configuration entry needs a quorum of that configuration, and a joint one needs both majorities. This holds
-    // even if the next configuration was appended and committed in the same iteration.
+    // Checks that each newly committed configuration entry is stored by a quorum of the voters that it lists. A joint
+    // configuration needs both majorities. This is required even if one iteration of the node loop also appended and
+    // committed the next configuration.
     private void DemandQuorumOfConfigs(TermList log, RaftCore core, LogIndex commit)
     {
         for (var (index, config) = _configs.At(log, (int)commit.Value); index > Committed;)
@@ -504,8 +510,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         Changes.Committed(config);
     }
 
-    // A data directory may change its member ID only while it holds just the bootstrap entry, because it has not taken
-    // part in Raft yet. A directory that was reset counts as a new one.
+    // Records that a machine has a new member ID. An existing data directory may get a new ID only if it has not taken
+    // part in Raft, so its log may hold at most the bootstrap entry. A directory that was reset is exempt.
     private void BecomesMember(int node, NodeId self, bool isTakenOver)
     {
         var shadow = _shadows[node];

@@ -70,8 +70,8 @@ internal sealed class DurableLog
     /// </summary>
     public bool IsSameAs(HardState hardState, RaftLog log)
     {
-        // The process stopped after a received snapshot became durable, but before the log recorded the install. The
-        // recovered term may then be the snapshot's newer term.
+        // Special case: the process stopped after it stored a snapshot from the leader, but before its log recorded the
+        // install. Recovery then replaces the log with the snapshot, and may adopt the snapshot's newer term.
         if (log.Last == log.Before && log.Before.Index > LastIndex)
         {
             return hardState == HardState
@@ -95,9 +95,9 @@ internal sealed class DurableLog
     }
 
     /// <summary>
-    /// Whether the member has lost this log in a restart, but knows an upper bound on the entries that it held. Such a
-    /// member never votes for a candidate that lacks those entries. Its earlier acknowledgements therefore still count
-    /// toward a quorum; see docs/raft/lost-log.md.
+    /// Whether the member restarted without this log, but still knows how far the log may have reached. Such a member
+    /// never votes for a candidate that lacks the lost entries. Its earlier acknowledgements therefore still count
+    /// toward a commit quorum; see docs/raft/lost-log.md.
     /// </summary>
     public bool IsLostBy(RaftCore core) =>
         core.Log.Last == EntryId.Zero && core.HardState.Term > HardState.Term && core.LastHeld >= Last

@@ -17,13 +17,13 @@ internal sealed class AbandonedLeases(SimCluster cluster, SimRandom random) : IP
     private const long ProbeSeconds = 8;
     private const long RestartAfterUs = 5_000_000;
 
-    // How much each event may delay lease expiry. A leadership transfer costs a round trip or two. A restart costs a
-    // checkpoint interval plus the time to reconnect.
+    // How much a leadership transfer or a restart may delay lease expiry. A transfer takes a round trip or two. A
+    // restart costs one lease checkpoint interval, plus the time to reconnect.
     private const long TransferCostUs = 100_000;
     private const long RestartCostUs = 1_500_000;
 
-    // How long to wait for expiry beyond the longest TTL. This matters only if there is no leader: with a leader,
-    // Checker.LeaseTimes enforces its own deadline.
+    // The wait for all leases to expire allows this much time beyond the longest TTL. Only a cluster without a leader
+    // reaches that timeout. With a leader, Checker.LeaseTimes detects a late expiry first.
     private const long LateSeconds = 4;
     private const double SlowestClock = 0.95;
     private bool _movesLeaders;

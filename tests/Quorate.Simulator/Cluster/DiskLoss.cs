@@ -15,10 +15,12 @@ internal sealed class DiskLoss(SimCluster cluster, SimRandom random)
     private long _askedUs = -QuietUs;
     private int _tries;
 
-    /// <summary>Whether a disk loss is imminent, or the affected member has not been removed yet.</summary>
+    /// <summary>
+    /// True from shortly before a member's disk is wiped until that member is removed from the cluster.
+    /// </summary>
     public bool IsUnderWay { get; private set; }
 
-    /// <summary>Schedules the loss at a random time.</summary>
+    /// <summary>Schedules a disk wipe at a random time, if the seed enables this fault.</summary>
     public void Begin()
     {
         IsUnderWay = false;
@@ -97,8 +99,8 @@ internal sealed class DiskLoss(SimCluster cluster, SimRandom random)
         && VoterMachines().All(node => node is { IsUp: true } && !node.Member!.Core.IsChanging
             && cluster.KnowsMembers(node.Member) && IsWhereItIsSaidToBe(node));
 
-    // Whether the committed configuration lists the node's current URL. Until it does, only one peer knows the new
-    // address, and that peer must not lose its disk.
+    // Whether the committed configuration lists the node's current URL. After a node changes its address, only one peer
+    // knows the new URL until it is committed. That peer's disk must not be wiped in the meantime.
     private bool IsWhereItIsSaidToBe(SimNode node) =>
         Roster.Of(cluster.Checker.CommittedConfig).Find(node.Member!.Self)!.PeerUrls.Contains(node.Url);
 

@@ -3,10 +3,10 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Deletes a follower's log at the worst time: only it and the leader hold the latest acknowledged writes, and the
-/// leader crashes before it has replicated them again. If the follower then voted or campaigned as if it had held
-/// nothing, those writes would be lost. Sometimes a hard state slot is lost too, and the member must not start until it
-/// is restored.
+/// Deletes a follower's log while only that follower and the leader hold the latest acknowledged writes. The leader
+/// then crashes before it can replicate them again. If the follower now voted or campaigned as if its log had always
+/// been empty, those writes would be lost. Sometimes the follower also loses the newer of the two slots on disk that
+/// store its term and vote. It must then not start until that slot is restored.
 /// </summary>
 internal sealed class LogLoss(SimCluster cluster, SimRandom random)
 {
@@ -23,8 +23,8 @@ internal sealed class LogLoss(SimCluster cluster, SimRandom random)
     }
 
     /// <summary>
-    /// Restores the member's hard state slot, if it was lost, when fault injection ends. The member cannot start
-    /// without it.
+    /// Called when fault injection ends. If the scenario destroyed the follower's newest record of its term and vote,
+    /// this restores that record so that the follower can start again.
     /// </summary>
     public void End() => _victim?.FindSlot();
 

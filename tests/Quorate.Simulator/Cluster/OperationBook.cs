@@ -47,7 +47,8 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
             return _leases.Draw(client, id, clientNumber, node, now);
         }
 
-        // Generate extra transactions, because comparing a damaged value is what makes apply wait for its repair.
+        // Generate extra transactions when values are being damaged. A transaction that compares a damaged value forces
+        // the apply loop to wait until the value is repaired.
         if (plan.Has(FaultKind.SeveralDamaged) && client.Chance(0.3))
         {
             return Txn(client, id, clientNumber, node, now, revision);
@@ -80,7 +81,8 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         Put(client, ++_last, clientNumber, node, now, OperationKind.Put, 1);
 
     /// <summary>
-    /// Generates a command that needs the next feature level, to test upgrades. It adds the operation's ID to a sum.
+    /// Generates a test-only command that adds the operation's ID to a replicated counter. The command needs the next
+    /// feature level, so it exercises upgrades.
     /// </summary>
     public Operation DrawAdd(int clientNumber, int node, long now) => new()
     {
@@ -257,7 +259,8 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         };
     }
 
-    // The operation's ID is appended to the range end to make the command unique. That adds no keys to the range.
+    // Generates a range delete. Its range end has the operation's ID as a suffix, so that the log entry can be traced
+    // back to this operation. The suffix does not change which keys are deleted.
     private Operation Delete(SimRandom client, int id, int clientNumber, int node, long now)
     {
         var low = DrawKey(client);

@@ -39,8 +39,8 @@ internal sealed partial class SimNode
         }
     }
 
-    // Whether the old build failed on data that needs a newer one. This is accepted only if the error message states
-    // the feature level that the old build supports.
+    // Whether the exception is the expected failure of an old build that reads data from a newer one. To qualify, its
+    // message must state the feature level that the old build supports.
     private bool IsTooOld(Exception fault) => !IsNextBuild
         && fault is UnknownCommandException or StateFormatException
         && fault.Message.Contains(WordsOfOldBuild, StringComparison.Ordinal);

@@ -3,8 +3,9 @@ using Quorate.Mvcc;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Simulates a reader thread in steps: load the newest <see cref="StoreRoot"/>, pin it to keep its memory alive, check
-/// that it is still the newest, and read. Apply may run and free memory between any two steps.
+/// Simulates a reader thread one step at a time. The reader loads the newest version of the store's state (a <see
+/// cref="StoreRoot"/>), pins it so that its memory is not freed, checks that it is still the newest, and reads. The
+/// apply loop may run and free memory between any two steps.
 /// </summary>
 /// <remarks>The steps are those of <see cref="RootBoard.Pin"/>, which one thread would run without a break.</remarks>
 internal sealed class SlowReader

@@ -147,7 +147,7 @@ internal sealed class SpaceExhaustion(SimCluster cluster, SimRandom random, long
 
         public bool IsPending => !_isCompleted && life.IsAlive;
 
-        /// <summary>Null unless the command was applied.</summary>
+        /// <summary>The error code from applying the command; null if it is not known to have been applied.</summary>
         public ApplyError? Error { get; private set; }
 
         public void Completed(in ProposeOutcome outcome) =>

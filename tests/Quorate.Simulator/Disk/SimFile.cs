@@ -2,7 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
-/// <summary>An open file of one process. Using it after it was closed fails the seed.</summary>
+/// <summary>A file opened by a simulated process. Using it after it is closed fails the simulation run.</summary>
 internal sealed class SimFile(
     string path, SimInode inode, SimProcess process, DiskFaults faults, bool writable, Action onClose)
     : IFile, IUncachedFile

@@ -55,7 +55,8 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
 
         if (command is LeaseRevokeCommand expiry && (stamp.IsKnown || Model.State.Current.Stamp.IsKnown))
         {
-            // A new leader writes no timestamps until it has applied the feature level upgrade that enables them.
+            // A lease expiry must name the lease as its author. It may lack an author and a timestamp only during the
+            // feature level upgrade that introduces them, because a new leader may not have applied that upgrade yet.
             Require(
                 (stamp.Kind, stamp.Author) == (AuthorKind.Lease, $"{expiry.Id:x16}")
                 || (!stamp.IsKnown && !cluster.Upgrader.IsInForce(cluster.Nodes)),
@@ -101,8 +102,9 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
         }
     }
 
-    // A key keeps all changes above its floor (the revision that it is compacted to). At or below the floor, it keeps
-    // only the put that was current there, or a delete at exactly that revision.
+    // Compares a member's change history with the model. A key's floor is the revision that it is compacted to. All
+    // changes after the floor must be listed. Of the others, only the last remains: either the put that was current at
+    // the floor, or a delete at exactly that revision.
     private void CheckChanges(ReadView view, RevisionState state, string at)
     {
         var author = random.Chance(0.2) ? state[state.DrawRevision(random)].Stamp.Author ?? "" : "";
@@ -146,8 +148,9 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
         var isKept = from >= floor;
         if (state[from].Stamp is { IsKnown: true, UnixMs: var unixMs } && random.Chance(0.5))
         {
-            // Start the diff at a time instead of a revision. Compaction can discard a revision's timestamp along with
-            // its changes, so the lookup is required to succeed only if such a change is still stored.
+            // Start the diff at a time instead of a revision. Finding the revision for that time needs a stored
+            // timestamp, and compaction can discard timestamps. So the diff must succeed only if the last change to
+            // these keys up to that time has a timestamp and has not been compacted.
             unixMs += random.Below(20);
             (from, query) = (state.LastAt(unixMs), query with { From = StorePoint.AtTime(unixMs) });
             var last = keys.Max(key => state.LastChange(key, from));

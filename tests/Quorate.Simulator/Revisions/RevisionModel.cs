@@ -116,8 +116,8 @@ internal sealed class RevisionModel(FaultTable table)
         };
     }
 
-    // Updates the allowed range of each key's floor (the revision that it is compacted to). The floor may rise to the
-    // start of the longest retention window that covers the key, and may lag after a clock jump.
+    // Updates the lowest and highest revision that each key's history may be compacted to. Compaction must not pass the
+    // start of the longest retention window that covers the key. After a clock jump, it may stop earlier.
     private void Expire(long nowMs, bool isRequired)
     {
         _times = nowMs > 0 ? (Math.Min(_times.MinMs, nowMs), Math.Max(_times.MaxMs, nowMs)) : _times;

@@ -100,8 +100,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     private static SimSegment FilesOf(SimNode node, Segment segment) =>
         new(node.Disk, new StoreProbe(node.Member!), segment);
 
-    // Spare files that the store shares with the WAL through a hard link. Damaging one would make the member lose its
-    // log, which other workloads test.
+    // Files that are also in the WAL, through a hard link, must not be damaged. Damaging one would make the member lose
+    // its log, which other workloads test.
     private static bool MayDamage(SimNode node, SimInode file) => !node.Disk.IsInWal(file);
 
     private static string? FindViolation(SimNode node, HashSet<ValueId> lost)
@@ -119,8 +119,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
             return $"reports {reported.Count()} values as lost, but {lost.Count} have no copy";
         }
 
-        // A segment with a lost value is not rewritten, so the repaired copies of its other values exist only in
-        // memory.
+        // A repair normally rewrites the segment file, but not if the file also holds a lost value. In such a file, a
+        // damaged value counts as repaired once the member has an intact copy in memory.
         var blocked = values.Where(value => lost.Contains(value.Id)).Select(static value => value.Segment).ToHashSet();
         var unrepaired = values.Find(value => !value.IsIntact && !lost.Contains(value.Id)
             && !(blocked.Contains(value.Segment) && known.Exists(one => one.Id == value.Id && one.Copy is not null)));
@@ -157,7 +157,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         cluster.Nodes[(int)(id.Revision / RevisionsPerKeeper % cluster.Nodes.Count)] is { IsUp: true } keeper
         && keeper != node && keeper.Member!.Machine.CurrentRevision.Value >= id.Revision;
 
-    // Damages current values on purpose: apply reads only those, and random damage rarely hits one.
+    // Damages the latest versions of keys, which random damage rarely hits. They matter because they are the only
+    // values that are read when a log entry is applied.
     private void StrikeCurrentValues(SimNode node)
     {
         var values = node.IsUp && random.Chance(0.5)
@@ -171,7 +172,7 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
         }
     }
 
-    // Returns the values that have no intact copy left.
+    // Damages segment files across the cluster, and returns the values that no member has an intact copy of.
     private HashSet<ValueId> StrikeAll(bool mayLoseIndex)
     {
         for (var left = random.Between(1, 6 * cluster.Nodes.Count); left > 0; left--)

@@ -7,8 +7,8 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Turns the checkpoints of a stopped machine into files with the whole state, as directory format 3 stored them. Its
-/// next start then has to migrate.
+/// Converts a stopped machine's checkpoints to the old data directory format 3, in which each snapshot is one file with
+/// the whole state. The machine then has to migrate them at its next startup.
 /// </summary>
 internal static class WholeSnapshots
 {
@@ -44,7 +44,7 @@ internal static class WholeSnapshots
         }
     }
 
-    // Returns null if the snapshot is already a single file with the whole state.
+    // Serializes the whole state of a checkpoint. Returns null if the snapshot is already in the single-file format.
     private static ArrayBufferWriter<byte>? Export(CheckpointStore store, SnapshotMetadata root)
     {
         using var stored = store.Open(root.Last)!;

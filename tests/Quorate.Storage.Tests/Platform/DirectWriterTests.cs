@@ -61,7 +61,7 @@ public sealed class DirectWriterTests : IDisposable
     }
 
     [FactNeeding(Needs.Linux)]
-    public void File_that_rejects_direct_io_at_open_falls_back_with_a_reason()
+    public void File_that_cannot_be_opened_for_direct_io_uses_buffered_writes_and_reports_why()
     {
         // Like a file system without direct I/O, a character device fails the open with EINVAL.
         using var file = (RealFile)new RealFileSystem().Open("/dev/null", writable: true);

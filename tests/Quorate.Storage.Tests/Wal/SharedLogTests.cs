@@ -37,7 +37,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Segment_stays_while_one_group_needs_an_entry_in_it()
+    public void Wal_segment_is_kept_while_any_raft_group_still_needs_one_of_its_entries()
     {
         var log = new SharedLog();
         log.Begin(B, 4, vote: 3).Add(B, 1, 4).Write();
@@ -71,7 +71,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Unopened_group_keeps_its_data()
+    public void Raft_group_that_is_not_opened_keeps_its_entries_when_another_group_trims_the_log()
     {
         var log = new SharedLog();
         log.Begin(B, 4, vote: 3).Add(B, 1, 4).Write();
@@ -116,7 +116,7 @@ public sealed class SharedLogTests
     }
 
     [Fact]
-    public void Frame_for_an_unopened_group_is_an_error()
+    public void Writing_a_batch_for_a_raft_group_that_was_not_opened_throws()
     {
         var options = new WalOptions { SegmentBytes = 16_384 };
         var wal = Wal.Open(options, new CrashingFileSystem(), WalHarness.Directory, WalHarness.Identity);

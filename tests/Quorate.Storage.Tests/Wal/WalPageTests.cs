@@ -8,7 +8,7 @@ public sealed class WalPageTests
     private const string First = "data/wal/0000000000000001.wal";
 
     [Fact]
-    public void Frame_fills_whole_pages_after_the_header_page()
+    public void Frames_start_after_the_wal_segment_header_page_and_fill_whole_pages()
     {
         var log = new WalHarness(segmentBytes: 65_536, wholePages: true);
 
@@ -21,7 +21,7 @@ public sealed class WalPageTests
     }
 
     [Fact]
-    public void Power_loss_at_any_call_tears_no_page_with_acknowledged_data()
+    public void Power_loss_at_any_file_system_call_does_not_damage_acknowledged_data()
     {
         var crashed = true;
         for (var calls = 0; crashed; calls++)
@@ -119,7 +119,7 @@ public sealed class WalPageTests
         log.WriteOne(7, 2, payloadLength: 9000);
     }
 
-    // The expected state including the write in flight.
+    // The log's expected contents if the write that was in progress at the crash reached the disk.
     private static LogModel After(WalHarness log) => log.Batch.IsEmpty ? log.Model : log.Model.With(log.Batch);
 
     private static void Demand(WalHarness log, LogModel after, string told)
