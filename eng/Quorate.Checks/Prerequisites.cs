@@ -2,7 +2,9 @@ using System.ComponentModel;
 
 namespace Quorate.Checks;
 
-/// <summary>Each member returns the reason to skip a check, or null if the machine has what it needs.</summary>
+/// <summary>
+/// Tests whether this machine can run a check. Each method returns the reason to skip the check, or null.
+/// </summary>
 internal static class Prerequisites
 {
     public static Task<string?> LinuxAsync() => Task.FromResult(OperatingSystem.IsLinux() ? null : "needs Linux.");

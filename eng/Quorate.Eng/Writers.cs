@@ -4,8 +4,8 @@ using System.Diagnostics;
 namespace Quorate.Eng;
 
 /// <summary>
-/// Writes unique keys over several connections. It records acknowledged writes on the client side, so that the check is
-/// independent of the nodes.
+/// Writes unique keys over several connections. It keeps its own list of acknowledged writes, so that a test can detect
+/// lost writes without trusting the nodes.
 /// </summary>
 public sealed class Writers(Cluster cluster, int connections, string prefix)
 {

@@ -2,7 +2,10 @@ using Aspire.Hosting.ApplicationModel;
 
 namespace Quorate.Aspire.Hosting;
 
-/// <summary>A cluster has no process of its own, so its state and dashboard link follow its nodes.</summary>
+/// <summary>
+/// Derives the state and dashboard URL of an Aspire cluster resource from its nodes, because the cluster has no process
+/// of its own.
+/// </summary>
 internal static class ClusterState
 {
     public static async Task FollowNodesAsync(

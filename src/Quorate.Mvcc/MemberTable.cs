@@ -94,8 +94,8 @@ public sealed class MemberTable : ReplicatedTable
     internal MemberTable WithConfig(ulong index, ReadOnlyMemory<byte> bytes) => new(index, bytes, _members);
 
     /// <summary>
-    /// Returns a table with only the attributes of the given members (ids ascending), so that removed members do not
-    /// fill it. An empty list keeps all.
+    /// Returns a table that keeps the names and client URLs of only the given members, so that removed members do not
+    /// accumulate. The ids must be ascending. An empty list keeps all members.
     /// </summary>
     internal MemberTable WithoutOthers(ReadOnlySpan<ulong> members)
     {

@@ -1,8 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// A placeholder for the result of an operation that returns stored key-values. It records what to read and how far the
-/// entry had got, so that the read can run after later operations and entries have been applied.
+/// A placeholder for the result of an operation that returns stored key-values. It records what to read, and the point
+/// in the store's history at which the operation ran. The read can therefore be deferred until after later operations
+/// and log entries have been applied.
 /// </summary>
 /// <param name="query">What to read. It must not refer to the bytes of the log entry.</param>
 /// <param name="at">The state that the operation saw.</param>

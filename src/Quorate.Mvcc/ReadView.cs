@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// One immutable revision of the store. Any thread may use it, one at a time; it holds memory until it is disposed,
-/// and never holds up apply.
+/// An immutable view of the store at one revision. Any thread may use it, but only one at a time. It holds memory until
+/// it is disposed, but never blocks the state machine from applying entries.
 /// </summary>
 public sealed class ReadView : IDisposable
 {
@@ -25,10 +25,13 @@ public sealed class ReadView : IDisposable
     /// <summary>The last entry applied in this view.</summary>
     public AppliedId Applied => Root.Applied;
 
-    /// <summary>The rolling hash at <see cref="Applied"/>.</summary>
+    /// <summary>The rolling hash that members use to compare their state, as of <see cref="Applied"/>.</summary>
     public ulong Hash => Root.Hash;
 
-    /// <summary>The rolling hashes at <see cref="Applied"/> and at some earlier indexes.</summary>
+    /// <summary>
+    /// The values of <c>Hash</c> at <see cref="Applied"/> and at some earlier log indexes, so that members at different
+    /// indexes can compare their state.
+    /// </summary>
     public HashMarks Marks => Root.Marks;
 
     /// <summary>The replicated members in this view.</summary>
@@ -128,8 +131,8 @@ public sealed class ReadView : IDisposable
     }
 
     /// <summary>
-    /// The oldest revision that a query can read: the compact revision, or possibly an older one if the query reads
-    /// history that retention policies keep.
+    /// The oldest revision that a query can read. This is normally the compact revision. It can be older if the query
+    /// asks for the history that retention policies protect from compaction.
     /// </summary>
     internal Revision OldestFor(in RangeQuery query) =>
         query.ReadsKeptHistory ? new(History.FloorOf(query.Key.Span, query.RangeEnd.Span)) : CompactRevision;
@@ -262,8 +265,8 @@ public sealed class ReadView : IDisposable
         ReadVersions(static (_, _) => false, VersionSet.All);
 
     /// <summary>
-    /// Lists the key versions in a set. A version's value is read only if <c>readsValue</c> returns true for its
-    /// revision and sub-revision.
+    /// Lists the key versions that <c>set</c> selects. A version's value is read only if <c>readsValue</c> returns true
+    /// for its revision and sub-revision.
     /// </summary>
     internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersions(
         Func<long, uint, bool> readsValue, VersionSet set = VersionSet.Uncompacted)

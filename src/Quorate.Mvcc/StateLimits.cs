@@ -1,9 +1,10 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The limits that apply enforces. They are replicated, so they are equal on all nodes and change only through the log.
+/// The limits that the state machine enforces when it applies commands. They change only through the Raft log, so they
+/// are equal on all nodes.
 /// </summary>
-/// <param name="PublishersMax">The maximum number of members with published attributes.</param>
+/// <param name="PublishersMax">The maximum number of members whose name and client URLs are stored.</param>
 internal readonly record struct StateLimits(uint PublishersMax)
 {
     /// <summary>The limits of a new store.</summary>

@@ -15,7 +15,8 @@ internal struct TxnEvaluator(
     private int _at;
     private bool _hasPendingReads;
 
-    // This is the state before the transaction, because nothing is written until all checks have passed.
+    // Evaluates compares and checks against the state before the transaction. The batch still shows that state, because
+    // nothing is written until all checks have passed.
     private readonly TxnJudge Before => new(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
 
     public ApplyResult Evaluate()
@@ -36,7 +37,7 @@ internal struct TxnEvaluator(
         return _hasPendingReads ? new ApplyResult { Pending = new(result!) } : new ApplyResult { Txn = result };
     }
 
-    // If there are several errors, etcd reports the first failing put, and otherwise the first failing read.
+    // Returns the error of the first failing put or, if no put fails, of the first failing read. etcd does the same.
     private readonly ApplyError Check()
     {
         var readError = ApplyError.None;
@@ -112,7 +113,7 @@ internal struct TxnEvaluator(
         return responses is null ? null : new TxnResult(txn.Succeeded, responses);
     }
 
-    // Runs one operation. Reads do not change the state, so they are skipped unless a client waits on this node.
+    // Runs one operation. A read changes no state, so it is skipped unless a client of this node awaits the result.
     private OperationResult? Run(Step step)
     {
         var position = batch.Position;

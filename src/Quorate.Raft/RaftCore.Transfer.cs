@@ -88,7 +88,10 @@ public sealed partial class RaftCore
         return best;
     }
 
-    /// <summary>Tells the target to campaign once it has the whole log, and repeats that with each heartbeat.</summary>
+    /// <summary>
+    /// Sends TimeoutNow to the target of a leadership transfer once it has the whole log, and again with each
+    /// heartbeat.
+    /// </summary>
     private void AdvanceTransfer(RoleState.Leader leader)
     {
         if (leader.Transfer is not { } transfer

@@ -13,7 +13,8 @@ internal static class InlineSockets
     {
         SetUnlessSet("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", 1);
 
-        // The thread pool does most of the work, and with fewer I/O threads each wakeup handles more sockets.
+        // Use one I/O thread per two cores. That is enough because the thread pool does most of the work, and it lets
+        // each thread handle more sockets per wakeup.
         SetUnlessSet("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", (Environment.ProcessorCount + 1) / 2);
     }
 

@@ -20,7 +20,7 @@ internal sealed class NodeFlags
     private static readonly string[] Shown =
         [PermazenSpelling.KvMode, "raft-dir", "raft-identity", "raft-address", LogLevel];
 
-    // These flags select the shell's mode, and do not start a node.
+    // Unlike most of the other flags, these do not start a node. They select the shell's Permazen key/value mode.
     private static readonly string[] Modes = [PermazenSpelling.KvMode, PermazenSpelling.SessionMode];
 
     private static readonly IReadOnlyList<ServeFlag> Own = new PermazenSpelling().Flags;

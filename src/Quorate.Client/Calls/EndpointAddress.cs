@@ -60,7 +60,7 @@ internal sealed record EndpointAddress(Uri Url, string? SocketPath = null)
             return null;
         }
 
-        // Uri fills in port 80 or 443 when none is given, but no node listens there by default.
+        // If the text has no port, use Quorate's default port instead of the 80 or 443 that Uri fills in.
         return new(url.IsDefaultPort && !text.TrimEnd('/').EndsWith($":{url.Port}", StringComparison.Ordinal)
             ? new UriBuilder(url) { Port = DefaultPort }.Uri
             : url);

@@ -17,7 +17,8 @@ public sealed class TxnAnswersJsonConverter : JsonConverter<IReadOnlyList<Answer
             ? [.. answers.EnumerateArray().Select(one => (Answer)one.Deserialize(AnswerJson.Of(TypeOf(one), options))!)]
             : throw new JsonException("The responses of a transaction must be an array.");
 
-        // Infers a response's type from its properties: each type except PutAnswer has a list that no other has.
+        // Infers a response's type from its JSON. Get, txn and delete responses each have a distinctive list property.
+        // Anything else is a put response.
         Type TypeOf(JsonElement answer) =>
             answer.ValueKind != JsonValueKind.Object ? throw new JsonException("A response must be an object.")
             : HasList(answer, nameof(GetAnswer.KeyValues), options) ? typeof(GetAnswer)

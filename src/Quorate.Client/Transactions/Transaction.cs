@@ -211,8 +211,8 @@ internal sealed class Transaction : ITransaction
     private async Task OpenEarlyAsync() =>
         await ((Task)OpenAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    // All pages of a scan use one revision. The transaction's own revision may advance meanwhile, because a transaction
-    // with priority moves to a newer one each time it reserves more keys.
+    // Returns a view that reads every page at the revision of its first page. The transaction's own revision can change
+    // during a scan: a transaction with priority moves to a newer revision whenever it reserves more keys.
     private TransactionView ViewOf(WriteSet writes, Interval? toCheck)
     {
         RequireOpen();
@@ -248,13 +248,14 @@ internal sealed class Transaction : ITransaction
         }
     }
 
-    // Closes the transaction and returns the commit to send. Without writes, it commits locally and returns null.
+    // Closes the transaction and returns the commit request to send. A transaction without writes needs no such
+    // request: it is marked as committed, and null is returned.
     private async Task<PendingCommit?> PrepareAsync(CancellationToken cancellationToken)
     {
         if (_hasKeyWatches || _writes.Count > 0)
         {
-            // Wait for pending calls. A key watch must get its start revision before the commit. A request to pin the
-            // revision against compaction must also arrive first, because the commit releases that pin.
+            // Two kinds of background calls must finish before the commit. A key watch must get its start revision. A
+            // request to protect the read revision from compaction must arrive, so that the commit can release it.
             await _basis.DrainAsync(cancellationToken).ConfigureAwait(false);
         }
 

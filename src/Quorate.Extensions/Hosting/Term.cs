@@ -5,8 +5,10 @@ using Quorate.Client;
 
 namespace Quorate.Extensions;
 
-/// <summary>Runs the services of an election for one term. If one of them fails, all are stopped.</summary>
-/// <param name="context">The term.</param>
+/// <summary>
+/// Runs an application's leader-only services for one period of leadership. If one service fails, all are stopped.
+/// </summary>
+/// <param name="context">The leadership that the services run under.</param>
 /// <param name="logger">The logger.</param>
 /// <param name="end">Set to stop the services.</param>
 /// <param name="deadline">Canceled when the host's shutdown is no longer graceful.</param>
@@ -60,7 +62,7 @@ internal sealed class Term(LeaderContext context, ILogger logger, CancellationSi
         await service.StartAsync(token).ConfigureAwait(false);
         await (lifecycle?.StartedAsync(token) ?? Task.CompletedTask).ConfigureAwait(false);
 
-        // The continuation of this task runs inline on the thread that delivers the `end` signal. StopAsync is
+        // The code after `await ended.Task` runs inline on the thread that signals `end`. The service's StopAsync is
         // therefore called even if the thread pool is starved.
         var ended = new TaskCompletionSource();
         using var registration = end.OnSet(ended.SetResult);

@@ -23,13 +23,15 @@ internal sealed class Checkpoint : IDisposable
         }
     }
 
-    /// <summary>The checkpoint's root, which lists its segments.</summary>
+    /// <summary>The content of the checkpoint's snapshot file, which lists its segment files.</summary>
     public CheckpointRoot Root { get; }
 
     /// <summary>The files, in the order of <see cref="CheckpointRoot.Segments"/>.</summary>
     public IReadOnlyList<ISegmentFile> Files => _files;
 
-    /// <summary>Hands the files over to the caller.</summary>
+    /// <summary>
+    /// Makes the caller responsible for closing the segment files. <c>Dispose</c> then leaves them open.
+    /// </summary>
     public void ReleaseOwnership() => _files.Clear();
 
     /// <inheritdoc/>

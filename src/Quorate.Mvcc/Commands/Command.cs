@@ -58,8 +58,9 @@ public sealed record TxnCommand(
 public sealed record CommitCommand : Command
 {
     /// <summary>
-    /// Set on a retry to a revision that the store had reached before the first attempt. The store uses it to tell
-    /// whether a full request id table may have evicted the first attempt's result. If so, it rejects the retry.
+    /// Set only when a commit is retried: a revision that the store had reached before the first attempt. The store
+    /// deduplicates retries by request id, but evicts old ids when its table is full. This revision tells it whether
+    /// the first attempt's id may have been evicted. If so, it rejects the retry.
     /// </summary>
     public Revision FirstTriedAfter { get; init; }
 
@@ -171,7 +172,7 @@ public sealed record LeaseRevokeCommand(long Id, ulong RenewedAt = 0) : Command;
 /// <param name="Alarm">The alarm.</param>
 /// <param name="IsRaised">True to raise the alarm, false to disarm it.</param>
 /// <param name="ClearsItself">
-/// Whether the cluster raises or disarms the alarm automatically, for a cause that it monitors. Such a command never
-/// affects an alarm that was raised in another way.
+/// True if the cluster issued this command itself, because a condition that it monitors began or ended. Such a command
+/// affects only alarms that were also raised automatically.
 /// </param>
 public sealed record AlarmCommand(Alarm Alarm, bool IsRaised, bool ClearsItself = false) : Command;

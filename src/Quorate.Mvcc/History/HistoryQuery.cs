@@ -24,8 +24,8 @@ internal sealed record HistoryQuery(KeySpan Keys)
     public bool KeysOnly { get; init; }
 
     /// <summary>
-    /// How many versions may be visited for one page. At this limit the page ends at the next key or revision, even if
-    /// it has no items.
+    /// Limits the work for one page: the number of key versions to examine. Once it is reached, the page ends at the
+    /// next key or revision, even if the page is empty.
     /// </summary>
     public int VisitsMax { get; init; } = 1 << 18;
 

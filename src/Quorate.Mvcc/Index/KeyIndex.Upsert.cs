@@ -71,7 +71,8 @@ internal sealed unsafe partial class KeyIndex
             return;
         }
 
-        // Split at the end for ascending inserts, so that they produce full leaves.
+        // Split the full leaf in half. If the key sorts after all others, start a new leaf instead, so that ascending
+        // inserts produce full leaves.
         var from = isLast && at == IndexNode.EntriesMax ? at : Half;
         var right = SplitOff(leaf, from);
         if (at <= from && from == Half)
@@ -123,7 +124,7 @@ internal sealed unsafe partial class KeyIndex
     private static void InsertSplit(IndexNode* inner, int at, in Split split) =>
         InsertEntry(inner, at, IndexNode.SeparatorKey(split.Separator), (ulong)split.Right, split.Separator);
 
-    // The shortest key that is above all keys on the left and not above the first on the right.
+    // Returns the shortest key that is greater than every key in `left` and no greater than the first key in `right`.
     private ulong ShortestSeparator(IndexNode* left, IndexNode* right)
     {
         var first = KeyAt(right, 0);

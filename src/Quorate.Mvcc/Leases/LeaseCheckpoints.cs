@@ -5,8 +5,8 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// The replicated data from which a member recovers the ages of leases after a restart or a snapshot install. It holds
-/// the lease clock at the last checkpoint, and a list of marks. Each mark records that the log had been applied up to
-/// some index by some time.
+/// the time of the last lease checkpoint, and a list of marks. A mark is a log index and a time by which that index had
+/// been applied. Both times are on the lease clock; see <c>ClockMs</c>.
 /// </summary>
 internal sealed class LeaseCheckpoints : ReplicatedTable
 {
@@ -28,7 +28,10 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
     /// <summary>The log index of the last checkpoint; 0 if there is none.</summary>
     public ulong Index { get; }
 
-    /// <summary>The lease clock at the last checkpoint.</summary>
+    /// <summary>
+    /// The time of the last lease checkpoint on the lease clock, a monotonic clock that runs only while the cluster can
+    /// renew leases.
+    /// </summary>
     public long ClockMs { get; }
 
     /// <summary>
@@ -48,16 +51,16 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
     private ulong Covered => _marks.IsEmpty ? 0 : _marks[^1].Index;
 
     /// <summary>
-    /// A lower bound on a lease's age at the last checkpoint; null if the lease was renewed after the last recorded log
-    /// index.
+    /// A lower bound on the time from a lease's last renewal to the last lease checkpoint; null if no checkpoint covers
+    /// that renewal yet.
     /// </summary>
     public long? AgeMs(in Lease lease) => Find(lease) is var at && at < _marks.Count ? ClockMs - _marks[at].Ms : null;
 
     /// <summary>Returns a copy of the table with a checkpoint command applied at the given log index.</summary>
     public LeaseCheckpoints With(LeaseCheckpointCommand checkpoint, ulong index, LeaseTable leases)
     {
-        // Drop the (log index, time) pairs that no lease needs, but only when at least half are unused, so that the
-        // scan costs O(1) per checkpoint on average.
+        // Drop the marks that are not needed to compute any lease's age. Do so only when at least half are unused, so
+        // that the scan costs O(1) per checkpoint on average.
         var marks = _marks.Count >= (2 * leases.Leases.Count) + SpareMarks ? MarksUsedBy(leases) : _marks;
         return new(
             index, checkpoint.ClockMs, checkpoint.WallMs,
@@ -98,7 +101,7 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
         return new LeaseCheckpoints(Index, ClockMs, WallMs, _marks.Add(new Mark(index, ms)));
     }
 
-    // Finds the first (log index, time) pair whose index is at or after the lease's last renewal.
+    // Returns the position of the first mark at or after the lease's last renewal, or the count if there is none.
     private int Find(in Lease lease) =>
         _marks.BinarySearch(new Mark(lease.RenewedAt, 0), ByIndex) is var at && at < 0 ? ~at : at;
 

@@ -37,14 +37,14 @@ internal unsafe struct Record
     public long ModRevision;
 
     /// <summary>
-    /// The total size of all versions, of any key, that had become obsolete by the time this record was written. A
-    /// compaction at this revision discards those versions.
+    /// A running total: the size of all key versions in the store that were obsolete when this record was written. A
+    /// compaction at this record's revision discards those versions.
     /// </summary>
     public long OutdatedBytes;
 
     /// <summary>
-    /// The value's row number in the <see cref="SegmentSet"/>, or 0 if the value is stored inline after the key. Row
-    /// numbers ascend with revisions, and are local to one state machine.
+    /// The number by which the <see cref="SegmentSet"/> finds this version's value, or 0 if the value is stored inline
+    /// after the key. These row numbers ascend with revisions, and are local to one state machine.
     /// </summary>
     public long Row;
 
@@ -149,7 +149,9 @@ internal unsafe struct Record
     public static ReadOnlySpan<byte> InlineValue(Record* record) =>
         new((byte*)record + HeadBytes + record->KeyLength, record->ValueLength);
 
-    /// <summary>The author's name in a record whose <see cref="Stamp"/> is not interned.</summary>
+    /// <summary>
+    /// The author's name, stored at the end of the record. Not valid if <see cref="Stamp"/> refers to an interned name.
+    /// </summary>
     public static Span<byte> InlineAuthor(Record* record) =>
         new((byte*)record + record->BodyBytes + record->LifetimeBytes, record->Stamp.Name);
 

@@ -70,7 +70,9 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
         }
     }
 
-    /// <summary>Adds a record's size to its chunk's count of bytes that a compaction may be able to free.</summary>
+    /// <summary>
+    /// Counts a superseded version or a tombstone toward the bytes that compaction may be able to free in its chunk.
+    /// </summary>
     public void Doubt(ulong position, Record* record) => chunks.ChunkOf(position).DoubtfulBytes += record->Bytes;
 
     /// <summary>The last record that is not newer than a revision, or null.</summary>
@@ -175,7 +177,8 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
 
         if (Count > 0)
         {
-            // Setting the last part's End in place is safe: current readers ignore it and use RecordSequence.TailEnd.
+            // Record where the previous chunk's data ends. Updating the shared array is safe: readers take the end of
+            // the last part from RecordSequence.TailEnd, not from this field.
             _parts[Count - 1] = _parts[Count - 1] with { End = _parts[Count - 1].Chunk.Used };
         }
 

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Measures the bytes that are discarded when floors (the compact revisions of key ranges) rise. It can walk the
-/// affected keys, or scan the revisions between the old and new floors; both give the same result.
+/// Measures how many bytes of history are discarded when the compact revisions of key ranges are raised. There are two
+/// methods, with the same result: walk the affected keys, or scan the revisions that become compacted.
 /// </summary>
 internal sealed unsafe class DroppedBytes
 {
@@ -50,8 +50,8 @@ internal sealed unsafe class DroppedBytes
         var bytes = 0L;
         foreach (var (start, end, from, to) in _raised)
         {
-            // Find the end key with a seek of its own instead of passing it as a range end. That key may be a single
-            // zero byte, which as a range end means "no upper bound".
+            // Seek to `end` separately, instead of seeking the range from `start` to `end`. `end` may be a single zero
+            // byte, which as a range end would mean "no upper bound".
             var stop = end is null ? default : _reader.Seek(end, KeyRange.FromKey.Span).From;
             for (var key = _reader.Seek(start, KeyRange.FromKey.Span).From; !key.IsAt(stop); key.MoveNext())
             {

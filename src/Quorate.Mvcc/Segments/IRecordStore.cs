@@ -43,13 +43,15 @@ internal interface ISegmentFile : IDisposable
     void Append(ReadOnlySpan<byte> bytes);
 
     /// <summary>
-    /// Tries to link a value: the segment then reads the given offset from the value's existing copy in a WAL file,
-    /// which is verified first. Returns false if the value must be appended instead. All linked values of a segment
-    /// must be in the same WAL file.
+    /// Tries to avoid writing a value that is already in a WAL file. The copy in the WAL is verified, and reads of this
+    /// segment at <c>offset</c> are then redirected to it. A segment can link to only one WAL file. Returns false if
+    /// the caller must append the value instead.
     /// </summary>
     bool TryLink(int offset, ReadOnlySpan<byte> value, ValueLink source) => false;
 
-    /// <summary>Saves the positions of the linked values. Call it after the last append.</summary>
+    /// <summary>
+    /// Saves where in the WAL file the values accepted by <c>TryLink</c> are. Call it after the last append.
+    /// </summary>
     void Complete()
     {
     }
@@ -67,7 +69,9 @@ internal interface ISegmentFile : IDisposable
     /// <summary>The verified copy that stands in for the damaged value at an offset; null if there is none.</summary>
     byte[]? FindCopy(int offset) => null;
 
-    /// <summary>Records that a value is damaged. Returns a verified copy, or throws.</summary>
+    /// <summary>
+    /// Records that the value at an offset is damaged. Returns an intact copy of it, or throws if none is available.
+    /// </summary>
     byte[] Recover(int offset, in SegmentRow row);
 
     /// <summary>Whether the value at an offset is damaged, and no member has a copy.</summary>

@@ -26,6 +26,6 @@ internal sealed record SegmentInfo(
     /// <summary>The number of versions that compaction has not removed.</summary>
     public int LiveRows => Rows - Dead.Sum(static bits => BitOperations.PopCount(bits));
 
-    /// <summary>Whether compaction has removed the version at this place.</summary>
+    /// <summary>Whether compaction has removed the key version at this zero-based position in the segment.</summary>
     public bool IsDead(int ordinal) => Dead.Length > 0 && (Dead[ordinal >> 3] & (1 << (ordinal & 7))) != 0;
 }

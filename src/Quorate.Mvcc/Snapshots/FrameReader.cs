@@ -18,7 +18,7 @@ internal sealed class FrameReader(FrameReader.IRows rows)
     /// <summary>Receives the parsed tables and rows.</summary>
     internal interface IRows
     {
-        /// <summary>A table begins; throws when it is not known.</summary>
+        /// <summary>Called at the start of a table. Throws if the table is unknown.</summary>
         void BeginTable(string name, int version);
 
         /// <summary>One row of the table that began last.</summary>

@@ -76,5 +76,5 @@ internal sealed class KeyScanner(ReadView view, SpanSet scope, long entriesMax)
             : Record.Show(record, []) with { UnreadLength = record->ValueLength };
 }
 
-/// <summary>A number of keys; a lower bound unless it is exact.</summary>
+/// <summary>A number of keys. If <c>IsExact</c> is false, counting stopped early and there may be more.</summary>
 internal readonly record struct KeyCount(long Keys, bool IsExact);

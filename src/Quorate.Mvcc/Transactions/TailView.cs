@@ -1,8 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The store as it will be if the entries after a view are committed. The keys that they can read or write are copied
-/// to a temporary state machine, which applies them. All other keys are read from the view, which must stay open.
+/// A preview of the store with pending log entries applied on top of a read view. The keys that those entries can read
+/// or write are copied to a temporary state machine, and the entries are applied there. All other keys are read from
+/// the read view, which must stay open.
 /// </summary>
 public sealed unsafe class TailView : IDisposable
 {
@@ -18,12 +19,14 @@ public sealed unsafe class TailView : IDisposable
     /// <summary>The store's revision after the pending log entries.</summary>
     public Revision Revision => _copy.CurrentRevision;
 
-    /// <summary>The rolling hash after the pending log entries.</summary>
+    /// <summary>
+    /// The hash that members use to compare their state, as it will be after the pending log entries.
+    /// </summary>
     internal ulong Hash => _copy.Hash;
 
     /// <summary>
-    /// Applies the log entries that follow a view to a temporary copy. The entries must not ask for their apply
-    /// results, because no caller waits for them.
+    /// Creates a preview of the store with the log entries in <c>tail</c> applied on top of <c>view</c>. No entry may
+    /// be marked as wanting a result, because the preview delivers none.
     /// </summary>
     /// <returns>Null if the entries touch too much data to copy, or contain a command unknown to this build.</returns>
     public static TailView? TryOpen(ReadView view, CommittedEntry[] tail)
@@ -41,7 +44,8 @@ public sealed unsafe class TailView : IDisposable
         }
         catch (UnknownCommandException)
         {
-            // Return null below. The apply loop stops the node if this unknown command is ever committed.
+            // An entry has a command that this build cannot apply, so return null below. Stopping the node is left to
+            // the apply loop, which does so if the entry is ever committed.
         }
         catch
         {
@@ -63,8 +67,8 @@ public sealed unsafe class TailView : IDisposable
         var outside = new RangePage(query.Limit, _touched).Fill(_view, newest);
         var both = inside.Kvs.Concat(outside.Kvs).OrderBy(static kv => kv.Key, KeyRange.Order);
 
-        // Either source page may have been cut off at its limit. The merged page has the same limits, so it is full by
-        // the time it reaches that cutoff, and no key is skipped.
+        // `inside` and `outside` may each have been truncated at the page limits. Merging them still skips no key: the
+        // merged page has the same limits, so it is full before it passes the last key of a truncated page.
         var page = new RangePage(query.Limit);
         foreach (var kv in query.Order == SortOrder.Descend ? both.Reverse() : both)
         {
@@ -150,8 +154,8 @@ public sealed unsafe class TailView : IDisposable
         _ => [],
     };
 
-    // Copies only the latest version of each affected key, since apply reads no others. Tombstones are included,
-    // because conflict detection needs them.
+    // Copies the keys that the pending entries touch; returns false if they are too large. Applying the entries needs
+    // only each key's latest version. Tombstones are included, because conflict detection needs them.
     private bool TryCopy()
     {
         var (reader, bytes) = (_view.UnrestrictedReader, 0L);
@@ -179,7 +183,7 @@ public sealed unsafe class TailView : IDisposable
             _copy.Table.Add(KvRow.Of((Record*)record, values.Read((Record*)record)));
         }
 
-        // Take the usage from the full store, because limits apply to all keys of a prefix, not only the copied ones.
+        // Take each prefix's quota usage from the full store, because the keys that were not copied count too.
         _copy.Table.Usage.Track(_view.Root.Tables.Policies, _view.Root.Usage);
         _copy.EndRestore(MetaRow.Of(_view.Root), _view.Root.Tables);
         return true;

@@ -23,7 +23,7 @@ public enum NodeState : byte
 
     /// <summary>
     /// Is bootstrapping, and waits to contact the other initial members. It has not participated in Raft and has no
-    /// data, so any cluster may add it, including its own.
+    /// data, so any cluster may add it, even the one that it is trying to bootstrap.
     /// </summary>
     FirstStart = 6,
 

@@ -3,5 +3,7 @@ namespace Quorate.Node;
 /// <summary>The last measurement of the data directory's file system.</summary>
 /// <param name="SizeBytes">Its size.</param>
 /// <param name="FreeBytes">Its free space.</param>
-/// <param name="HeadroomBytes">How much more can be written before the reserve is reached.</param>
+/// <param name="HeadroomBytes">
+/// How much more can be written before free space falls to the minimum that the node keeps in reserve.
+/// </param>
 internal sealed record DiskUsage(long SizeBytes, long FreeBytes, long HeadroomBytes);

@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Lower bounds of how long ago log entries were applied here. It keeps samples of the applied index, and dates an
-/// entry by the first sample that covers it. Thread-safe.
+/// Estimates how long ago this member applied a log entry, and never overestimates. It keeps (applied index, time)
+/// samples. An entry gets the time of the first sample at or after its index. Thread-safe.
 /// </summary>
 internal sealed class EntryAges
 {
@@ -32,7 +32,9 @@ internal sealed class EntryAges
         }
     }
 
-    /// <summary>The age of an entry; 0 if it is newer than all samples.</summary>
+    /// <summary>
+    /// A lower bound on the time since a log entry was applied; 0 if it is not yet recorded as applied.
+    /// </summary>
     public long AgeMs(ulong index, long nowMs)
     {
         lock (_gate)

@@ -23,7 +23,8 @@ internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
     private int _inFlight;
 
     /// <summary>
-    /// Removes the renewals from the node loop's queued proposals, and adds the batches that are due.
+    /// Takes the individual lease renewals out of the proposal queue. Enqueues them again as batches, unless they must
+    /// wait for earlier batches to complete.
     /// </summary>
     public void Merge(Queue<ProposalRequest> proposals)
     {
@@ -99,7 +100,8 @@ internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
         }
     }
 
-    // Posts an empty "applied" notification only to wake the node loop, which then proposes the waiting renewals.
+    // Called when a batch completes. Wakes the node loop, so that it proposes the waiting renewals. The empty "applied"
+    // notification has no other purpose.
     private void OnCompleted()
     {
         Interlocked.Decrement(ref _inFlight);

@@ -3,15 +3,19 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>A KeepAlive frame with the sender's clocks. Older releases ignore the clock fields.</summary>
-/// <param name="WallMs">Its wall clock, in Unix milliseconds.</param>
-/// <param name="ClusterMs">Its cluster time; 0 if it has not seen a majority agree.</param>
+/// <param name="WallMs">The sender's wall clock, in Unix milliseconds.</param>
+/// <param name="ClusterMs">
+/// The time on which a majority of members agree, as the sender sees it; 0 if it has seen no such agreement.
+/// </param>
 internal readonly record struct ClockReport(long WallMs, long ClusterMs)
 {
     // The first byte, which distinguishes a clock report from a round-trip probe. A probe starts with 0 or 1.
     private const byte Tag = 2;
     private static readonly long MsMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    /// <summary>Returns false for any other KeepAlive frame, and for times that no clock can show.</summary>
+    /// <summary>
+    /// Parses a KeepAlive frame. Returns false if it is not a clock report, or a time is out of range.
+    /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> body, out ClockReport report)
     {
         var reader = new PeerReader(body[PeerFrame.BodyHeadBytes..]);

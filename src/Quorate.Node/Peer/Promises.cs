@@ -40,7 +40,7 @@ internal sealed class Promises
         }
     }
 
-    /// <summary>Returns a copy of the current values.</summary>
+    /// <summary>Returns a copy of the highest reported term and index of each Raft group.</summary>
     public Promise[] ToArray()
     {
         lock (_gate)
@@ -50,8 +50,8 @@ internal sealed class Promises
     }
 
     /// <summary>
-    /// Detects data loss. Returns the first term and index that a member once reported as durable and that is higher
-    /// than what it reports now; null if there is none.
+    /// Detects data loss: a member now reports a lower durable term and index than it did before. Returns the earlier
+    /// report for the first such Raft group, or null if there is none.
     /// </summary>
     /// <param name="known">The earlier reports.</param>
     /// <param name="told">The current reports. Groups that are missing here are not checked.</param>
@@ -103,8 +103,8 @@ internal sealed class Promises
     }
 
     /// <summary>
-    /// The term and index that a vote message or append response proves to be durable on its sender. Null for other
-    /// messages, which are sent without waiting for an fsync.
+    /// Returns the term and index that the sender must have persisted before sending this vote message or append
+    /// response. Returns null for other messages, which are sent without waiting for an fsync.
     /// </summary>
     public static EntryId? Of(Message message) => message switch
     {

@@ -3,9 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Remembers which rejected handshakes were logged, so that a peer that keeps retrying is logged once. It is bounded,
-/// and forgets the oldest first. It also rate-limits the log messages about invalid data and HTTP clients. Guarded by
-/// the hub's lock.
+/// Limits logging about rejected peer connections. It remembers a fixed number of the latest rejected handshakes, so
+/// that a peer that keeps retrying is logged once. It also rate-limits the messages about invalid data and about HTTP
+/// clients on the peer port. Guarded by the lock of <c>PeerHub</c>.
 /// </summary>
 internal sealed class RejectionHistory
 {
@@ -64,7 +64,10 @@ internal sealed class RejectionHistory
         return may;
     }
 
-    /// <summary>Counts a tick. At the end of a period, returns how many log messages were suppressed in it.</summary>
+    /// <summary>
+    /// Advances the log rate limits by one tick. When a rate-limit period ends, returns how many messages about invalid
+    /// data were suppressed in it; otherwise 0.
+    /// </summary>
     public long TickGarbage()
     {
         _httpTicksLeft = Math.Max(0, _httpTicksLeft - 1);

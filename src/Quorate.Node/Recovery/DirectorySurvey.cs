@@ -51,13 +51,16 @@ public sealed class DirectorySurvey
     /// <summary>The last entry that the member knows to be committed.</summary>
     public EntryId Committed { get; }
 
-    /// <summary>The snapshots, newest first. As at startup, the newest is verified except for its values.</summary>
+    /// <summary>
+    /// The snapshots, newest first. As at startup, the newest has been checked for damage, but its keys' values have
+    /// not.
+    /// </summary>
     public IReadOnlyList<SnapshotMetadata> Snapshots { get; }
 
     /// <summary>The configuration in effect at <see cref="Last"/>, and its log index.</summary>
     public ConfigEntry Config { get; }
 
-    /// <summary>The members of that configuration.</summary>
+    /// <summary>The members of the latest configuration, <c>Config</c>.</summary>
     public Roster Roster => Roster.Of(Config.Config);
 
     /// <summary>One sentence for each damaged or incomplete item that was skipped while reading.</summary>

@@ -33,7 +33,9 @@ public static class QuorumRecovery
         return Run(directory, plan, machine, random, at, program, log);
     }
 
-    /// <summary>Executes a recovery plan with a state that has been loaded up to the directory's last entry.</summary>
+    /// <summary>
+    /// Executes a recovery plan. <c>machine</c> must already have applied every log entry in the directory.
+    /// </summary>
     internal static RecoveredCluster Run(
         DataDirectory directory, RecoveryPlan plan, StateMachine machine, IRandomSource random, DateTimeOffset at,
         string program, WalOptions log)
@@ -74,8 +76,8 @@ public static class QuorumRecovery
     }
 }
 
-/// <summary>The cluster that a recovery or a restore has made.</summary>
-/// <param name="Identity">The member whose directory was made.</param>
+/// <summary>The new cluster that a quorum recovery or a restore created.</summary>
+/// <param name="Identity">The identity of the new member's data directory.</param>
 /// <param name="Revision">The revision of its store.</param>
 /// <param name="Keys">The number of keys in its store.</param>
 public sealed record RecoveredCluster(DirectoryIdentity Identity, Revision Revision, long Keys);

@@ -4,8 +4,8 @@ namespace Quorate.Node;
 /// Decides how fast a checkpoint is written. A checkpoint's fsyncs compete with those of the WAL, so under a light load
 /// it is written slowly, in small steps. The rate rises as needed to save values faster than new ones arrive.
 /// </summary>
-/// <param name="options">The usual rate and step size.</param>
-/// <param name="segmentBytes">The size of a segment.</param>
+/// <param name="options">Provides the normal write rate and the bytes to write per step.</param>
+/// <param name="segmentBytes">The size of a segment, one of the files in which a checkpoint stores values.</param>
 internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
 {
     // The bytes written per step are divided by this factor at slow speed, and multiplied by it at full speed.
@@ -14,7 +14,8 @@ internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
     // With this many segments' worth of values in memory, the checkpoint is written at full speed.
     private const int UnpacedSegments = 2;
 
-    // For each new byte, a checkpoint may have to write three: the byte itself, and two old bytes that it rewrites.
+    // For each byte of new values, a checkpoint may have to write three bytes: the new one, plus two from rewriting
+    // older segment files.
     private const int WrittenPerArrived = 3;
 
     // A checkpoint smaller than this is not slowed down, because it finishes within a few ticks anyway.

@@ -4,11 +4,12 @@ namespace Quorate.Node;
 
 /// <summary>Decides when the next local snapshot is due. Owned by the apply loop.</summary>
 /// <remarks>
-/// Snapshots bound the size of the log. Each one rewrites the whole root file (the segment list and all state other
-/// than keys), so a large root makes snapshots less frequent. A snapshot is due when the bytes applied since the last
-/// one exceed both the configured size and the root's size. It is also due after the configured number of entries,
-/// unless the root exceeds both the configured size and eight times those bytes. See <see cref="CheckpointDriver"/> for
-/// the other triggers.
+/// Snapshots bound the size of the log. A snapshot is due when the log bytes applied since the last one exceed
+/// <c>SnapshotLogBytes</c>, or after <c>SnapshotCount</c> entries.
+/// Each snapshot rewrites the whole snapshot file, which holds the segment list and all state other than keys. If that
+/// file is larger than <c>SnapshotLogBytes</c>, both triggers are delayed. The byte trigger waits until the log bytes
+/// exceed the file's size. The entry trigger waits until they reach an eighth of it.
+/// See <see cref="CheckpointDriver"/> for the other triggers.
 /// </remarks>
 internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
 {
@@ -21,7 +22,9 @@ internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
 
     /// <summary>Whether a snapshot is due.</summary>
     /// <param name="applied">The last entry applied.</param>
-    /// <param name="snapshotBytes">The size of the newest snapshot's root file, without its segments.</param>
+    /// <param name="snapshotBytes">
+    /// The size of the newest snapshot file, excluding the segment files that it lists.
+    /// </param>
     public bool IsDue(LogIndex applied, long snapshotBytes)
     {
         var isWorthIt = snapshotBytes <= options.SnapshotLogBytes || _logBytes * BytesPerLogByteMax >= snapshotBytes;

@@ -9,10 +9,10 @@ internal static class TransferPatience
     private const long BytesPerElection = 4 * 1024 * 1024;
     private const int ExtraElectionsMax = 300;
 
-    /// <summary>The limit in ticks.</summary>
+    /// <summary>Returns how many ticks a snapshot transfer may stall before it is aborted.</summary>
     /// <param name="options">The settings of the member.</param>
-    /// <param name="elections">The limit in election timeouts for a transfer that has just begun.</param>
-    /// <param name="bytes">How much has been transferred.</param>
+    /// <param name="elections">The base timeout, as a number of election timeouts.</param>
+    /// <param name="bytes">The bytes transferred so far, which extend the timeout.</param>
     public static long Ticks(MemberOptions options, int elections, long bytes) =>
         (elections + Math.Min(bytes / BytesPerElection, ExtraElectionsMax)) * options.ElectionTicks;
 }

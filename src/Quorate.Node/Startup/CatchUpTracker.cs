@@ -7,8 +7,10 @@ namespace Quorate.Node;
 /// <summary>Decides whether a member has caught up; see docs/adr/0038-when-a-member-serves.md. Thread-safe.</summary>
 /// <param name="state">The member's state.</param>
 /// <param name="atStartup">The Raft status at startup, before any input was processed.</param>
-/// <param name="lastHeld">See <see cref="RecoveredGroup.LastHeld"/>.</param>
-/// <param name="lastAuthChange">See <see cref="FindLastAuthChange"/>.</param>
+/// <param name="lastHeld">If the member lost its log, the last entry that the log may have held.</param>
+/// <param name="lastAuthChange">
+/// The last change to users or roles that is not known to be committed; see <see cref="FindLastAuthChange"/>.
+/// </param>
 internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, EntryId lastHeld, EntryId lastAuthChange)
 {
     private const int ReadBytesMax = 48 * 1024;
@@ -69,8 +71,8 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
         }
     }
 
-    // A later leader may have discarded the entries lastHeld and lastAuthChange. That does not block catch-up: entry
-    // ids compare by term first, so applying any entry of the later term ends the wait.
+    // Waiting for lastHeld or lastAuthChange ends even if a later leader has discarded that entry. Entry ids compare by
+    // term first, so any applied entry of the later term is greater.
     // A member has finished joining once it has applied the entry that publishes its name. It proposes that entry
     // itself, so the entry follows everything that was committed before the member reached a leader.
     private CatchUp Compute(StoreRoot root)

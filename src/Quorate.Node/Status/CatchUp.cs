@@ -14,8 +14,8 @@ internal enum CatchUp
     Replaying,
 
     /// <summary>
-    /// The member's log ends with a change of users or roles that is not known to be committed, but that it may have
-    /// enforced before it restarted.
+    /// The member is waiting to learn whether a change to users or roles in its log was committed. It may already have
+    /// enforced that change before it restarted.
     /// </summary>
     ConfirmingAuth,
 

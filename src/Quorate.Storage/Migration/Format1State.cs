@@ -63,8 +63,8 @@ internal sealed class Format1State(string path, SnapshotReader source, SnapshotW
         Copy(EndOfTable);
     }
 
-    // Version 1 kept the rows of removed members. Applying a configuration now drops them, so they are dropped here
-    // too: a member that replays the log and one that loads this snapshot must reach the same state.
+    // Copies the members table without the removed members, which format version 1 kept. The state machine now deletes
+    // them when it applies a configuration. Loading this snapshot must give the same state as replaying the log.
     private void ConvertMembers()
     {
         Copy("\u0007members\u0001\0"u8);

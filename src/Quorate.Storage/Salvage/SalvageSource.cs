@@ -8,9 +8,9 @@ namespace Quorate.Storage;
 /// </summary>
 /// <param name="Files">Reads its files.</param>
 /// <param name="Directory">The data directory.</param>
-/// <param name="Generation">Names its WAL and snapshots.</param>
-/// <param name="Identity">What their checksums are bound to.</param>
-/// <param name="LastHeld">See <see cref="DataDirectory.LastHeld"/>.</param>
+/// <param name="Generation">Provides the names of the WAL and snapshot directories.</param>
+/// <param name="Identity">The cluster, member and directory ids, which are needed to verify checksums.</param>
+/// <param name="LastHeld">If the member lost its log earlier, the last entry that the log may have held.</param>
 internal sealed record SalvageSource(
     SalvageFiles Files, string Directory, DirectoryLife Generation, LogIdentity Identity, EntryId LastHeld)
 {

@@ -3,7 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The entries that can still be read from a WAL. It never holds an entry that a lost frame may have replaced.
+/// The entries that can still be read from a damaged WAL. A readable entry is left out if a later, lost frame may have
+/// replaced it with another leader's entry.
 /// </summary>
 internal sealed class WalSalvage
 {
@@ -51,7 +52,8 @@ internal sealed class WalSalvage
 
     private SlotState? ReadSlot()
     {
-        // Copy the slots file to memory, so that an I/O error in one of its two slots does not hide the other.
+        // The WAL's slots file has two independent slots. Parse an in-memory copy of the file, so that an I/O error
+        // in one slot does not prevent reading the other.
         var copy = new MemoryFileSystem();
         copy.CreateDirectory(_source.WalPath);
         AtomicFile.Write(
@@ -91,8 +93,8 @@ internal sealed class WalSalvage
         ];
     }
 
-    // Runs normal WAL recovery in memory. That also finds damage that loses no entry: in segment headers, padding and
-    // second copies.
+    // Runs normal WAL recovery without changing any file. This also finds damage that does not lose an entry: in WAL
+    // segment headers, in padding, or in the redundant copy of a frame.
     private void CheckAsAtStartup() => Files.Check(() =>
     {
         if (_segments.Count == 0)
@@ -148,8 +150,9 @@ internal sealed class WalSalvage
         }
     }
 
-    // Drops the entries after the given one. After damage, it also drops uncommitted entries of other terms, because a
-    // lost frame may have replaced them. Entries of the same term stay: a leader never replaces its own entries.
+    // Drops the salvaged entries after `previous`. If frames were lost just before this point, they may have replaced
+    // earlier entries, so uncommitted entries whose term differs from that of `previous` are dropped too. Entries of
+    // the same term stay: a leader never replaces its own entries.
     private void ContinueAfter(EntryId previous, bool followsDamage)
     {
         while (_entries is [.., var last] && (last.Id.Index > previous.Index
@@ -169,10 +172,10 @@ internal sealed class WalSalvage
 
     private long? TruncatedAt(SalvagedFrame frame) => _segments.Find(one => one.Id == frame.Header.Segment).TruncatedAt;
 
-    // Whether frames may have been lost after the last one found, because the bytes where the next frame would be are
-    // missing or unreadable. "durable" is the frame number saved in the WAL's state slot. If it names a later frame,
-    // the caller has already accounted for that loss. If it names the last frame found, the node was idle, so a missing
-    // next segment does not indicate a loss.
+    // Whether frames may have been lost after `last`, because the place for the next frame is missing or unreadable.
+    // `durable` is the number of the frame that the WAL's slots file records as synced. If that frame is after `last`,
+    // the caller already handles the loss. If it is `last`, the node was idle, so a missing next WAL segment does not
+    // indicate a loss.
     private bool MayContinue(SalvagedFrame last, ulong? durable)
     {
         var (id, number) = (last.Header.Segment, last.Header.Number);

@@ -3,7 +3,8 @@ using System.Buffers.Binary;
 namespace Quorate.Storage;
 
 /// <summary>
-/// How far the scrubber has got; see docs/format/directory.md. Losing it only repeats work, so it is not synced.
+/// The progress of the scrubber, which verifies stored data in the background; see docs/format/directory.md. The file
+/// is not synced, because losing it only repeats work.
 /// </summary>
 /// <param name="Next">The revision at which the current pass continues; 0 between passes.</param>
 /// <param name="Last">The last revision of that pass.</param>

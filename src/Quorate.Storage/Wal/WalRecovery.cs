@@ -15,7 +15,7 @@ internal sealed class RecoveredLog
     /// <summary>The segments with frames, oldest first. Writing continues in the last.</summary>
     public required List<WalSegment> Live { get; init; }
 
-    /// <summary>The later segments, which have no frames yet.</summary>
+    /// <summary>The WAL segments that are prepared for future writes, and have no frames yet.</summary>
     public required List<WalSegment> Prepared { get; init; }
 
     public required ChainEnd End { get; init; }
@@ -23,7 +23,7 @@ internal sealed class RecoveredLog
     /// <summary>Where the next frame goes in the last live segment.</summary>
     public required int Position { get; init; }
 
-    /// <summary>The writes of recovery that a full disk has postponed; null when all are done.</summary>
+    /// <summary>The writes that recovery had to postpone because the disk was full; null if there are none.</summary>
     public RecoveryWrites? Postponed { get; init; }
 }
 
@@ -94,8 +94,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         var isWhole = TryReadAll(slots.Newest);
         var config = _replay.Groups.FirstOrDefault(replay => replay.Id == group)?.ToRecovered().Configs.LastOrDefault();
 
-        // A damaged log may have held entries after the last one that the slots file records, but none in a higher term
-        // than the recorded one. So the start of the next term is an upper bound for its last entry.
+        // The last entry of a damaged log is unknown, so return an upper bound: the start of the next term. The WAL's
+        // slots file may lag behind the log, but always has the latest term.
         return new LogRemains(
             newest.HardState,
             isWhole ? newest.Last : new EntryId(newest.HardState.Term.Next, LogIndex.Zero),
@@ -105,7 +105,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     /// <summary>Closes the opened segments after a failed recovery.</summary>
     public void Abandon() => _segments.ForEach(segment => segment.Dispose());
 
-    // Whether the log is intact and ends with the frame that the slots file records as durable.
+    // Reads the whole log. Returns true if it is intact and ends with the frame that `slot` records as durable.
     private bool TryReadAll(SlotState slot)
     {
         try
@@ -155,7 +155,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             }
             catch (DiskFullException)
             {
-                // Even a deletion needs space on a copy-on-write file system.
+                // Leave the temporary file in place. On a copy-on-write file system, even deleting a file needs free
+                // space.
                 _facts.Add(new StorageFact.TempFileLeft(path));
             }
         }
@@ -178,8 +179,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         }
     }
 
-    // Reuses a buffer, because allocating one per segment would cost more than reading it. Only two images are in use
-    // at a time: the current segment and the one being examined.
+    // Reads a WAL segment into the spare buffer, because allocating a new buffer would cost more than the read. One
+    // spare is enough: at most one segment besides the current one is in use at a time.
     private SegmentImage Load(int segment)
     {
         _spare = DamageCheck.ReadAll(_segments[segment].File, _spare);
@@ -216,8 +217,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             return false;
         }
 
-        // Continue in the next segment. If no frame has been read yet, accept only frame 1 there, which may have been
-        // too large for the first segment. A higher number means that the first segment has lost its frames.
+        // Continue in the next WAL segment. The log may even begin there, if frame 1 was too large for the first
+        // segment. It may not begin with a later frame: that would mean that the first segment has lost its frames.
         var next = Load(_current + 1);
         if (!next.TryContinue(next.Segment.FirstFrame, _end, out found)
             || (_end.Number == 0 && found.Header.Number != 1))
@@ -250,11 +251,11 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     }
 
     /// <summary>
-    /// Decides whether the log is intact, torn or damaged, from the data after its last valid frame and the newest
-    /// record in <see cref="StateSlots"/>.
+    /// Decides whether the log is intact, torn or damaged. It uses the data after the last valid frame, and the frame
+    /// that the WAL's slots file (<see cref="StateSlots"/>) records as durable.
     /// </summary>
     /// <param name="behind">What was found after the last valid frame.</param>
-    /// <param name="slotIsLater">Whether the slots file records a later frame as durable.</param>
+    /// <param name="slotIsLater">Whether the slots file names a frame after the last valid one.</param>
     private static LogEnd JudgeEnd(TailKind behind, bool slotIsLater) => (behind, slotIsLater) switch
     {
         (TailKind.Nothing, false) => LogEnd.Whole,
@@ -281,9 +282,9 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         }
     }
 
-    // Syncs the segments after the last valid frame, so that a power failure cannot change what recovery has read: they
-    // may hold a torn frame that is only in the page cache and too short to be recognized. The last valid frame's own
-    // segment is synced when that frame is rewritten.
+    // Syncs the WAL segments that follow the one with the last valid frame. They may hold a torn write that is too
+    // short to recognize and exists only in the page cache. Without a sync, a power failure could change what recovery
+    // has read. ProveDurable syncs the segment with the last valid frame.
     private void SyncLaterSegments()
     {
         try
@@ -331,8 +332,9 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             path, _position, $"batch {_end.Number + 1} is missing or damaged, but it was acknowledged: {proof}");
     }
 
-    // Data and file names that were read may be only in the page cache, so reading does not prove durability (fsync
-    // failures, ATC 2020). Returns the remaining writes if the disk is full.
+    // Makes the recovered log durable by syncing its directory and rewriting its last frame. Having read the log is not
+    // enough, because data and file names may exist only in the page cache (fsync failures, ATC 2020). If the disk is
+    // full, returns the writes that remain to be done.
     private RecoveryWrites? ProveDurable(StateSlots slots)
     {
         files.SyncDirectory(directory);
@@ -352,7 +354,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
 
         _facts.Add(new StorageFact.NoRoom(full.Path));
 
-        // A frame recorded in the slots file is durable, because that file is written only after the frame's sync.
+        // If the WAL's slots file already names the last frame, that frame is durable: the file is updated only after a
+        // frame has been synced.
         var isDurable = slots.Newest.Number == _end.Number || IsOnDisk(image, frame.Header);
         foreach (var group in _replay.Groups)
         {
@@ -362,9 +365,9 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         return writes;
     }
 
-    // Plans the rewrite of the last frame as two copies. A torn write can destroy its whole page, and the copy that an
-    // earlier recovery wrote last may not be on disk. So the second copy is written only if it is missing, and the
-    // first is overwritten only once the second is durable.
+    // Plans the writes that store the last frame again, as two copies. One copy must stay durable throughout, because a
+    // torn write can destroy its whole page. An existing second copy is left alone, since an earlier recovery may not
+    // have synced the first. The first copy is overwritten only once the second is durable.
     private void PlanRewrite(RecoveryWrites writes, SegmentImage image, FoundFrame last)
     {
         var frame = last.Header;
@@ -386,7 +389,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             writes.Add(new SyncedWrite(image.Segment.File, frame.At(copy).Offset, image.CopyOf(frame, copy)));
     }
 
-    // Whether the segment has space for a second copy of the frame. This can be false only in a format 2 segment.
+    // Whether the WAL segment has space for a second copy of the frame. Only segments written in format version 2 can
+    // lack that space.
     private static bool FitsTwice(SegmentImage image, in FrameHeader frame) =>
         2 * frame.Size <= image.Segment.Length - frame.Start;
 
@@ -441,8 +445,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         Remains,
 
         /// <summary>
-        /// An intact frame with the next number, or the header of a later frame. Either proves that the missing frame
-        /// was acknowledged.
+        /// Proof that the next frame was acknowledged, although it is not at its expected position: an intact frame
+        /// with its number, or the header of a later frame.
         /// </summary>
         LaterFrame,
     }

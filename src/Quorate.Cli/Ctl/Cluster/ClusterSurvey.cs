@@ -120,7 +120,7 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
                 return report with { Member = member };
             }
 
-            // If there is a status, it came from the wrong node. That can happen because a URL such as
+            // This URL did not reach the member: either nothing responded, or a different node did. A URL such as
             // http://localhost:2379 leads to a different node on each host.
             failed ??= report.Status is null
                 ? report
@@ -159,9 +159,9 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
         });
     }
 
-    // Asks a reachable node (the witness) which members it is in contact with. A leader knows this from the messages
-    // that all members send it. A follower gets messages only from the leader, so its open peer connections are used
-    // for the other members. A connection closes when its member exits or stops sending keep-alives.
+    // Asks a reachable node, the witness, which members it is in contact with. A leader reports the members that
+    // recently sent it a message. A follower can do that only for the leader. For any other member, an open peer
+    // connection counts as contact, because it closes when that member exits or stops sending keep-alives.
     private async Task<(string[] Heard, string? Leader)> RecentContactsAsync(
         NodeStatus witness, long withinMs, CancellationToken cancellationToken)
     {
@@ -182,7 +182,7 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
         }
         catch (QuorateException)
         {
-            // This query failed too, so the members that we could not reach directly are reported as down.
+            // No member could be confirmed as running, so those that did not respond to us are reported as down.
             return ([], null);
         }
     }

@@ -5,7 +5,7 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// <summary>The files of imports and exports. Only their owner may read new ones.</summary>
 internal static class DumpFile
 {
-    /// <summary>Up to this size no progress is shown.</summary>
+    /// <summary>An import or export shows its progress only if it is larger than this.</summary>
     public const long QuietBytes = 1024 * 1024;
 
     private const int BufferBytes = 64 * 1024;

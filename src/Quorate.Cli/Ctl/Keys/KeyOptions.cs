@@ -54,7 +54,8 @@ internal sealed class KeyOptions
     public static KeyOptions ToRead() => new();
 
     /// <summary>
-    /// The arguments for <c>del</c>. Deleting all keys needs <c>--all</c>, so that an unset variable cannot do it.
+    /// The arguments for <c>del</c>. Deleting all keys needs <c>--all</c>, so that an empty key from an unset shell
+    /// variable cannot delete everything.
     /// </summary>
     public static KeyOptions ToDelete() => new(new Option<bool>("--all") { Description = "Delete all keys." });
 

@@ -56,7 +56,7 @@ internal static class EtcdOthers
         "next-cluster-version-compatible", "socket-options.reuse-port", "socket-options.reuse-address",
     ];
 
-    // These settings are safe to ignore. Older versions of etcd prefix these names with "experimental-".
+    // etcd settings that are safe to ignore, and whose names start with "experimental-" in older etcd versions.
     private static readonly string[] Experiments =
     [
         "corrupt-check-time", "compact-hash-check-time", "compaction-batch-limit", "compaction-sleep-interval",

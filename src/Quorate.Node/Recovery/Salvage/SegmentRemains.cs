@@ -16,9 +16,9 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
     {
         var own = files.ReadAll(path);
 
-        // A segment may keep its large values in a linked WAL file, with a map file that locates them. Even if both
-        // files are gone, such a segment is recognizable: its own file is shorter than the checkpoint says, yet ends
-        // with an intact index.
+        // `gap` is the number of bytes that the segment stored outside its own file, in a linked WAL file. It can be
+        // computed even if that WAL file and the map of its values are gone: the segment's own file still ends with an
+        // intact index, but is that much shorter than the length recorded in the checkpoint.
         var gap = info is not null && own.Length >= info.IndexBytes
             && StateFormat.Checksum(0, own.AsSpan(^info.IndexBytes)) == info.IndexChecksum
             ? info.FileBytes - own.Length
@@ -38,8 +38,8 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
 
         if (_map is null)
         {
-            // Without the map, the values in the WAL file are lost. Pad with zeros to put the segment's index at its
-            // expected offset, so that the keys of those values can still be listed.
+            // Without the map file, the values stored in the linked WAL file cannot be located. Insert zeros for them,
+            // so that the segment's index is at its expected offset and their keys can still be listed.
             return gap <= 0 ? own : [.. own[..^info!.IndexBytes], .. new byte[gap], .. own[^info.IndexBytes..]];
         }
 

@@ -12,8 +12,8 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>etcd's v3 API: over gRPC, as JSON, and for callers in this process.</summary>
 internal sealed class GrpcApi : IAsyncDisposable
 {
-    // As in etcd, a request that exceeds the size limit by at most this much gets an explicit error from the service.
-    // The transport rejects larger ones.
+    // The transport accepts requests that exceed the size limit by up to this many bytes, as in etcd. They reach the
+    // service, which rejects them with an explicit error. The transport itself rejects larger ones.
     private const int OverheadBytes = 512 << 10;
 
     // Both are built on first use, because building them would delay startup by about a tenth of a second.

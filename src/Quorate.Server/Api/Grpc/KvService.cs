@@ -29,7 +29,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     public Task<EncodedRange> RangeEncodedAsync(RangeRequest request, ServerCallContext context) =>
         RangeEncodedAsync(request, context, OptionsOfRead(context, request.Serializable));
 
-    /// <summary>Reads and encodes a range, with the given options for the first attempt.</summary>
+    /// <summary>Reads a range directly into its protobuf encoding, using the given call options.</summary>
     public async Task<EncodedRange> RangeEncodedAsync(
         RangeRequest request, ServerCallContext context, Services.CallOptions options)
     {
@@ -56,7 +56,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
                 return new EncodedRange(bytesMax: 0) { SentBytes = sent };
             }
 
-            // The response did not fit, so reserve the memory that it needs and read again. The range may have grown
+            // The response exceeded its memory reservation, so reserve more and read again. The range may have grown
             // meanwhile, so this can take several attempts.
             await (attempt < RangeAttemptsMax
                 ? ReserveAsync(answer.NeededBytes, options)
@@ -68,7 +68,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     public async Task StreamEncodedAsync(
         RangeRequest request, Func<EncodedRange, Task> writeAsync, ServerCallContext context)
     {
-        // Report an option that streaming does not support only if the request is otherwise valid.
+        // Reject options that streaming does not support. An invalid request gets its validation error instead.
         if (CommandValidator.Validate(KvRequests.ToQuery(request)) is null
             && KvRequests.FindUnstreamable(request) is { } why)
         {

@@ -11,15 +11,15 @@ using Lock = System.Threading.Lock;
 namespace Quorate.Server.Api.Grpc;
 
 /// <summary>
-/// One watch stream. The responses of all its watchers share one queue. While the queue is full, further events stay in
-/// the store until the watch hub offers them again. No client request is read during that time either, because each
-/// request would add a response.
+/// One gRPC watch stream. The responses of all its watchers share one queue. While the queue is full, further events
+/// stay in the store and are delivered later. No client request is read during that time either, because each request
+/// would add a response.
 /// </summary>
 /// <param name="session">The source of events.</param>
 /// <param name="calls">Creates response headers.</param>
 /// <param name="fragmentBytes">The size at which a response is split for clients that accept fragments.</param>
 /// <param name="unsent">The unsent responses of the whole connection, including this queue.</param>
-/// <param name="reservation">Supplies the account that watchers and queued events are charged to.</param>
+/// <param name="reservation">Supplies the memory budget for watchers and queued events.</param>
 internal sealed class WatchStream(
     WatchSession session, GrpcCalls calls, int fragmentBytes, SendBacklog? unsent = null,
     MemoryReservation? reservation = null) : IWatchConsumer
@@ -31,11 +31,12 @@ internal sealed class WatchStream(
     private const long SmallBytes = 128;
     private const long AllWatchers = -1;
 
-    // Queued responses are flushed together, up to this many bytes. Only a flush detects a stalled client.
+    // Queued responses are flushed together, up to this many bytes. The limit is needed because a client that has
+    // stopped reading is noticed only during a flush.
     private const long UnflushedBytesMax = 32 << 10;
     private static readonly WriteOptions MoreFollows = new(WriteFlags.BufferHint);
 
-    // Keeps a snapshot installation from cancelling a watcher that is still being created. The watch hub never waits
+    // Keeps CancelAtSnapshotsAsync from cancelling a watcher that is still being created. Event delivery never waits
     // for this lock.
     private readonly Lock _creating = new();
     private readonly Lock _gate = new();
@@ -171,7 +172,10 @@ internal sealed class WatchStream(
         }
     }
 
-    /// <summary>Cancels all watchers whenever a snapshot is installed, as one-shot key watches require.</summary>
+    /// <summary>
+    /// Cancels all watchers whenever this member installs a snapshot. A client asks for this with the header
+    /// <c>quorate-watch: until-snapshot</c>.
+    /// </summary>
     public async Task CancelAtSnapshotsAsync(CancellationToken cancellationToken)
     {
         var installed = session.NextSnapshot;
@@ -252,8 +256,8 @@ internal sealed class WatchStream(
     /// <inheritdoc/>
     public void Reached(Watcher? watcher, Revision revision)
     {
-        // A null argument means that the notification is for all watchers. If a specific watcher is not found, it has
-        // been cancelled: drop its notification, and never fall back to the AllWatchers id.
+        // A null watcher means that this progress notification is for all watchers. A watcher that is not found has
+        // been cancelled. Its notification must be dropped, not sent to all watchers.
         if ((watcher is null ? AllWatchers : Find(watcher)?.Id) is { } id)
         {
             Send(new WatchResponse { Header = calls.HeaderAt(revision), WatchId = id });
@@ -344,7 +348,7 @@ internal sealed class WatchStream(
         }
     }
 
-    // Sends a cancel response for a watcher that the watch hub or the session has already removed.
+    // Tells the client that a watcher is cancelled. The watcher must already be unsubscribed from events.
     private bool CancelRemoved(Watcher watcher, string reason)
     {
         if (Find(watcher) is not { Id: var id } || Forget(id) is null)

@@ -44,8 +44,8 @@ internal static class SettingTypes
     public static readonly SettingType<TimeSpan> Seconds =
         (Duration with { Placeholder = "SECONDS", Parse = ParseSeconds }).InConfiguration(ParseDuration);
 
-    // In .NET configuration, the list may be empty. Its URLs are also not normalized there, because an embedded node's
-    // cluster id is computed from their exact text.
+    // A list of URLs. A list from .NET configuration is used as written, and may be empty. It must not be normalized,
+    // because an embedded node's cluster id is computed from the exact text of its URLs.
     public static readonly SettingType<Strings> Urls = ListOf("URLS")
         .Then((input, _) => UrlList.TryParse(input.Text, out var urls) is { } fault ? input.Fail<Strings>(fault) : urls)
         .InConfiguration(input => input.Items);
@@ -156,7 +156,8 @@ internal static class SettingTypes
                 : input.Fail<(string, string)>($"must list members as NAME=URL, not '{entry}'")))
         : StartList.TryParse(input.Text, out var members) is { } fault ? input.Fail<StartMember[]>(fault) : members;
 
-    // Origins from .NET configuration are not validated, so that an embedded node can allow a value such as "null".
+    // Validates a web origin. One from .NET configuration is accepted as is, so that an embedded node can allow a
+    // special origin such as "null".
     private static string ParseOrigin(SettingInput input, string origin) =>
         origin == WebAccess.Any || input.Raw.IsFromConfiguration
         || (Uri.TryCreate(origin, UriKind.Absolute, out var url) && url is { PathAndQuery: "/", Host.Length: > 0 })

@@ -12,7 +12,9 @@ internal sealed class LeaseListing(ReadView view, UserPermissions user, Func<Lea
 
     private readonly LeaseKeys.Version _leased = view.Root.Leased;
 
-    /// <summary>A page of leases that starts at an id, each with its first keys.</summary>
+    /// <summary>
+    /// Returns a page of leases, starting at the lease id <c>from</c>. Each lease lists its first few keys.
+    /// </summary>
     public LeasePage List(long from, int limit)
     {
         var (leases, first) = (view.Leases.Leases, view.Leases.CountBefore(from));

@@ -4,8 +4,9 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Waits for conditions on the member's status. A wait that is interrupted by a change of the node's identity returns
-/// false, like a timeout. Whatever the caller did before the wait stays in effect.
+/// Waits for conditions on the member's status. If the member restarts meanwhile, for example with a new identity, the
+/// wait returns false as on a timeout. It does not throw <c>MemberRestartingException</c>, which would imply that the
+/// caller's request had no effect.
 /// </summary>
 internal static class MemberWaits
 {

@@ -3,7 +3,10 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>A page of changes or differences; see <see cref="VersionSelection"/>.</summary>
+/// <summary>
+/// A page of a history response: key changes, or differences between two points in history. It is copied from a
+/// <see cref="VersionSelection"/>.
+/// </summary>
 internal sealed record TransitionPage(ReadPoint At, KeyTransition[] Items, byte[] Cursor, long From, long To);
 
 /// <summary>
@@ -15,14 +18,17 @@ internal sealed record PurgeResult(Revision At, Revision Compacted, long Matched
 /// <summary>Reads and purges history, including what policies keep across compactions.</summary>
 internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvider time)
 {
-    /// <summary>Bytes reserved for each byte of a response: its copy, and its encoding, which may be JSON.</summary>
+    /// <summary>
+    /// The memory to reserve for a response, as a multiple of its data size. It covers the data copied from the store
+    /// and the encoded response, which may be JSON.
+    /// </summary>
     public const int Copies = 3;
 
     /// <summary>The time from which a point such as "10m ago" counts back.</summary>
     public long NowMs => member.ClusterTimeMs is > 0 and var ms ? ms : time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Reads a page of changes.</summary>
-    /// <param name="query">Selects them.</param>
+    /// <param name="query">The keys, revisions and filters that select the changes.</param>
     /// <param name="options">The caller and the options of the call.</param>
     /// <param name="onlyReadable">Leaves out the keys that the caller may not read, instead of failing.</param>
     public ValueTask<Outcome<TransitionPage>> ChangesAsync(

@@ -1,9 +1,9 @@
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Limits a request rate with a token bucket that holds one second of requests, and delays the excess requests. The
-/// delays slow a client that waits for its responses. They are staggered so that the client's next requests do not come
-/// in a burst.
+/// Limits a request rate with a token bucket that holds one second's worth of requests. Requests over the rate are
+/// delayed, which slows down a client that waits for its responses. The delays end at different times, so that the
+/// client's next requests do not arrive in a burst.
 /// </summary>
 internal sealed class Throttle(TimeProvider time)
 {
@@ -11,7 +11,7 @@ internal sealed class Throttle(TimeProvider time)
 
     private const int GapMs = 5;
 
-    // A delayed request keeps its memory. Once the delayed requests total this size, further ones are not delayed.
+    // Delayed requests occupy memory. Once they total DelayedBytesMax, further requests are not delayed.
     private const long DelayedBytesMax = 8 << 20, RequestOverheadBytes = 2 << 10;
 
     private readonly Lock _gate = new();

@@ -9,9 +9,9 @@ namespace Quorate.Server.Services;
 /// directory outside the current cluster. Its methods block, and only one may run at a time.
 /// </summary>
 /// <param name="destination">Where the backups are.</param>
-/// <param name="space">The limits of a local disk; null for a remote destination.</param>
+/// <param name="space">Decides which backups to delete to free disk space; null for a remote destination.</param>
 /// <param name="options">The schedule and retention.</param>
-/// <param name="logger">Receives saves, early deletions and failed cleanups.</param>
+/// <param name="logger">Logs saved backups, backups deleted to free space, and failed cleanups.</param>
 internal sealed partial class BackupCatalog(
     IBackupDestination destination, BackupSpace? space, BackupOptions options, ILogger logger)
 {
@@ -43,7 +43,7 @@ internal sealed partial class BackupCatalog(
         _ => null,
     };
 
-    /// <summary>Lists the destination again.</summary>
+    /// <summary>Reloads the list of backups from the destination, and deletes the files of failed saves.</summary>
     public void Refresh(MemberStatus status, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var files = destination.List(cancellationToken);
@@ -63,7 +63,9 @@ internal sealed partial class BackupCatalog(
         }
     }
 
-    /// <summary>Saves a backup, and only then applies the retention.</summary>
+    /// <summary>
+    /// Saves a backup. Only after that succeeds, deletes the old backups that exceed the retention limit.
+    /// </summary>
     public void Save(
         MemberStatus status, DateTimeOffset now, long revision, IEnumerable<(byte[] Bytes, long Remaining)> pieces,
         CancellationToken cancellationToken)

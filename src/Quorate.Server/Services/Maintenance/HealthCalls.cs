@@ -94,8 +94,8 @@ internal enum HealthCheck
     SerializableRead,
 
     /// <summary>
-    /// A local read succeeds, or the node is still starting up. Startup passes the check, because a restart would only
-    /// repeat it.
+    /// A local read succeeds, or the node is still starting up. A starting node passes, because a failed liveness probe
+    /// would get it restarted, and startup would begin again.
     /// </summary>
     Liveness,
 

@@ -89,9 +89,14 @@ internal sealed class TransactionCalls(
         return outcome;
     }
 
-    /// <summary>Checks a commit's reads for conflicts without a log entry, and responds as the commit would.</summary>
+    /// <summary>
+    /// Checks a commit's reads for conflicts, without writing to the log. A conflict returns the same failure as a real
+    /// commit would.
+    /// </summary>
     /// <param name="commit">Supplies the base revision, the reads and the label.</param>
-    /// <param name="isCounted">Records a conflict in the statistics, because no commit will follow to count it.</param>
+    /// <param name="isCounted">
+    /// Whether to add a conflict to the statistics. Set it if no real commit will follow, which would count it.
+    /// </param>
     /// <param name="options">The caller and the options of the call.</param>
     public async ValueTask<Outcome<ApplyResult>> CheckAsync(CommitCommand commit, bool isCounted, CallOptions options)
     {

@@ -11,8 +11,8 @@ internal sealed record Http2Handlers(
     RequestDelegate Answer, Func<RequestHead, IDirectMethod?> FindDirect, ILogger Logger)
 {
     /// <summary>
-    /// The queue of deferred node loop iterations. A busy connection defers the next iteration, so that requests from
-    /// several connections are handled in one batch. If null, iterations are not deferred.
+    /// Lets a busy connection postpone running the node's Raft loop, so that one iteration handles the requests of
+    /// several connections. If null, the loop is never postponed.
     /// </summary>
     public SocketThreadQueue? Turns { get; } = SocketThreadQueue.Shared;
 

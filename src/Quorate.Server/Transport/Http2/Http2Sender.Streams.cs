@@ -202,7 +202,7 @@ internal sealed partial class Http2Sender
         }
     }
 
-    // The action may close its stream: Dictionary allows removal during enumeration.
+    // Runs an action on each open stream. It may close the stream, since Dictionary allows removal during enumeration.
     private void ForAllOpen(Action<Http2Stream> action)
     {
         foreach (var stream in _open.Values)
@@ -215,7 +215,8 @@ internal sealed partial class Http2Sender
     // here, because it promises that the request was not processed.
     private void Drop(Http2Stream stream) => Reset(stream, Http2Error.EnhanceYourCalm);
 
-    // No state is kept for a rejected stream, so the response body is omitted if flow control would delay it.
+    // Sends an error response without opening the stream. Nothing can be queued for an unopened stream, so the body is
+    // omitted unless it fits in the current flow-control windows.
     private void Reject(Http2Stream stream, Failure rejection)
     {
         var (headers, body) = _handlers.RejectStream(stream.Head, rejection);
@@ -250,8 +251,8 @@ internal sealed partial class Http2Sender
         }
     }
 
-    // Cancellation goes through the connection's work queue, so that thousands of handlers that throw at once cannot
-    // monopolize the thread pool.
+    // Closes a stream and cancels its handler. A cancelled handler throws, and thousands of them at once could
+    // monopolize the thread pool. The cancellation therefore runs on the connection's work queue.
     private void Abort(Http2Stream stream)
     {
         stream.Unsent.Clear();

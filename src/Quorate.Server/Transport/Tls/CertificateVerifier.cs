@@ -53,7 +53,7 @@ internal sealed class CertificateVerifier
             return new(TlsFailure.NoCertificate, $"no client certificate was presented, and {flag} requires one");
         }
 
-        // These are etcd's words, which operators search for.
+        // "client certificate authentication failed" is etcd's error text. Keep it, because operators search for it.
         return CheckChain(certificate, usages) ?? (CheckAllowed(certificate) is { } failure
             ? failure with { Message = $"client certificate authentication failed: {failure.Message}" }
             : null);

@@ -62,8 +62,8 @@ internal sealed class DirectStreamMethod<TRequest, TResponse>(
 
         public TRequest Current { get; private set; } = null!;
 
-        // If the client cancels, the request stream ends without an exception, because most keep-alive streams end that
-        // way.
+        // Returns false instead of throwing if the client cancels, because cancellation is the normal way for a lease
+        // keep-alive stream to end.
         public async Task<bool> MoveNext(CancellationToken cancellationToken)
         {
             while (!call.IsGivenUp && !TryParse())

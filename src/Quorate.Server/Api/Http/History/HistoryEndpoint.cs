@@ -55,8 +55,8 @@ internal sealed class HistoryEndpoint(
         });
     });
 
-    // Rejects a body such as {"dry_run":true}, or a conditional header. Ignoring them would perform a write that the
-    // client did not intend.
+    // Returns an error if a write request has a body or a conditional header; neither is supported. Ignoring them could
+    // cause an unintended write, for example if the body is {"dry_run":true}.
     private static async ValueTask<string?> ValidateWriteAsync(HttpContext http)
     {
         using var body = await RequestBody.ReadAsync(http.Request, bytesMax: 0, http.RequestAborted);
