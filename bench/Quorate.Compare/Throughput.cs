@@ -97,7 +97,7 @@ internal sealed class Throughput(Settings settings, Report report)
 
         Array.ForEach(rows, Print);
 
-        // Counting system calls slows the nodes down, so it uses separate runs after throughput is measured.
+        // Count system calls in separate runs after measuring throughput, because counting slows the nodes down.
         foreach (var row in _countsSyscalls ? rows : [])
         {
             foreach (var side in sides)

@@ -5,7 +5,10 @@ internal enum OperationKind : byte
     Put,
     Get,
 
-    /// <summary>Kubernetes' write: put the key if its mod revision is unchanged, else get it. Over gRPC only.</summary>
+    /// <summary>
+    /// A compare-and-swap, as Kubernetes uses: put the key if its mod revision is unchanged, otherwise get it. Over
+    /// gRPC only.
+    /// </summary>
     Txn,
 
     /// <summary>Keep a lease alive. Over gRPC only.</summary>

@@ -14,8 +14,8 @@ internal static class LocalCluster
         var nodes = Enumerable.Range(0, count).Select(i => AddNode(builder, $"{name}-n{i + 1}", port + i)).ToArray();
         var cluster = new QuorateResource(name, nodes, BuildConnectionString(nodes));
 
-        // Register the nodes' data directories as a service, so that the DI container disposes them. Resolve the
-        // service before the nodes start, so that an unusable directory fails the app host's startup.
+        // Register ClusterData, which owns the nodes' data directories, so that the DI container disposes it. Create it
+        // before the nodes start, so that the app host fails to start if a directory is unusable.
         builder.Services.AddKeyedSingleton(cluster, (_, _) => new ClusterData(cluster));
         ClusterData? data = null;
         builder.Eventing.Subscribe<BeforeStartEvent>((start, _) =>

@@ -1,8 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Walks the kept versions of a view in revision order. It reads a value only on request, and can continue after
-/// that read has thrown. The view must stay open, and have a record store.
+/// Iterates over the uncompacted key versions in a view of the store, in revision order. Values are loaded only by
+/// <c>Read</c>, and iteration can continue after <c>Read</c> throws. The view must stay open, and must be backed by an
+/// <c>IRecordStore</c>.
 /// </summary>
 /// <param name="view">The view.</param>
 /// <param name="revision">The revision to begin at.</param>
@@ -21,7 +22,10 @@ internal sealed unsafe class VersionCursor(ReadView view, long revision, bool is
     /// <inheritdoc cref="Record.Row"/>
     public long Row => _record->Row;
 
-    /// <summary>The revision that overwrote or deleted the current version in this view; null if none has.</summary>
+    /// <summary>
+    /// The revision that overwrote or deleted the version at the cursor. Null if that had not happened as of the view's
+    /// revision.
+    /// </summary>
     public long? SupersededAt =>
         Volatile.Read(ref _record->SupersededAt) is > 0 and var at && at <= view.Revision.Value ? at : null;
 

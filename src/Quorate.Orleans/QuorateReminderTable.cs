@@ -86,7 +86,8 @@ internal sealed class QuorateReminderTable(ProviderStore store) : IReminderTable
         };
     }
 
-    // Reminders are independent of each other, so the pages need not come from one revision.
+    // Reads the ranges page by page. The pages may come from different revisions, which is safe because reminders are
+    // independent of each other.
     private async Task<ReminderTableData> ReadAsync(KeyRange[] ranges, CancellationToken cancellationToken)
     {
         var entries = new List<ReminderEntry>();

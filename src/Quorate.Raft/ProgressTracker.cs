@@ -135,8 +135,8 @@ internal sealed class ProgressTracker
     }
 
     /// <summary>
-    /// The voter with the highest match, the lowest id among equals; null when there is no other voter. In a joint
-    /// configuration, outgoing voters are excluded.
+    /// Returns the voting peer with the highest match index, or null if there is none. The lowest id wins a tie. In a
+    /// joint configuration, only the voters of the new configuration are considered.
     /// </summary>
     public Progress? MostAdvancedVoter()
     {

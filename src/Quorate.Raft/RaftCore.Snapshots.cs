@@ -95,9 +95,9 @@ public sealed partial class RaftCore
         var last = snapshot.Last;
         if (_log.Matches(last))
         {
-            // Our log contains the snapshot's last entry, so keep the entries after it in memory. On disk they are kept
-            // only if the write of that last entry was already submitted. Until then, the disk may still hold older,
-            // replaced entries at those indexes.
+            // Our log contains the snapshot's last entry, so the entries after it stay in the in-memory log. The log on
+            // disk keeps its later entries only if the snapshot's last entry was already submitted for writing.
+            // Otherwise, those on disk may be stale entries that have since been replaced in memory.
             Tell(new RaftFact.SnapshotInstalled(last, KeptSuffix: true));
             _log.TrimPrefix(last.Index, last.Index);
         }
@@ -124,8 +124,8 @@ public sealed partial class RaftCore
     {
         if (_role is not RoleState.Follower)
         {
-            // The snapshot ends with a committed entry that our log lacks. The latest leader has every committed entry,
-            // so it must be another member: step down.
+            // Our log lacks the snapshot's last entry, which is committed. The latest leader has every committed entry,
+            // so this node cannot be that leader and must step down.
             BecomeFollower(_hard.Term, NodeId.None, $"our log lacks {snapshot.Last}");
         }
 
@@ -174,7 +174,8 @@ public sealed partial class RaftCore
         }
         else
         {
-            // The peer has the snapshot's last entry or has committed past it, so the logs match there.
+            // The peer declined the snapshot because it has the snapshot's last entry, or has committed past it. Its
+            // log therefore matches ours up to that entry.
             StartProbe(peer, peer.PendingSnapshot.Index.Next, "it needs no snapshot");
         }
     }

@@ -95,7 +95,8 @@ internal sealed class TestNetwork
             _connection!.Close();
         }
 
-        // A partition may have begun during the dial, in which case the link is cut before the handshake is sent.
+        // A partition may have begun while dialing. If so, Change closes this connection before the handler can send
+        // its handshake.
         public void Connected(IPeerConnection connection)
         {
             _connection = connection;

@@ -7,10 +7,10 @@ using Quorate.Protocol;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Fills the disk (a small tmpfs) of one of three nodes under load; --leader selects the leader. All three must keep
-/// serving reads and writes, and the full node must catch up once it has space. The check then fills the disk of a
-/// single-node cluster, including its reserve, until only --left-kib is free. A delete and a compaction must free
-/// enough space for writes to resume, even if the disk is completely full.
+/// Checks two full-disk scenarios on a small tmpfs. First, it fills the disk of one of three nodes under load (the
+/// leader's, with --leader). All three must keep serving reads and writes, and the full node must catch up once it has
+/// space. Second, it fills the disk of a single-node cluster until only --left-kib KiB remain, using up even the node's
+/// free-space reserve. A delete and a compaction must then let writes resume, even if no space was left.
 /// </summary>
 internal sealed class FullDisk(CheckContext context) : ICheck
 {
@@ -195,7 +195,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
             slowest = clock.Elapsed - begun > slowest ? clock.Elapsed - begun : slowest;
         }
 
-        // A request that was under way when the disk became full may have an unknown outcome.
+        // Allow two failures, because a request that was in flight when the disk filled up may have an unknown outcome.
         var text = $"| {asked} | {put} | {notPut} | {got} | {notGot} | {slowest.TotalMilliseconds:F0} |";
         return (text, put > 0 && got > 0 && notPut + notGot <= 2);
     }

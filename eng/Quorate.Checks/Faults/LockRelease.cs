@@ -19,7 +19,8 @@ internal sealed class LockRelease(CheckContext context) : ICheck
     private readonly int _kills = Math.Max(1, context.Number("--kills", 100, whenShort: 3));
     private readonly Cluster _cluster = context.NewCluster(nodes: 3);
 
-    // A short run has a generous limit, which only proves that the lock was released before its 60 s lease expired.
+    // The time allowed for releasing a lock. The short version of this check allows 30 s, which proves only that the
+    // lock was released before its 60 s lease expired.
     private readonly TimeSpan _releaseMax = TimeSpan.FromSeconds(context.Size(3, whenShort: 30));
     private int _releases;
 
@@ -105,8 +106,8 @@ internal sealed class LockRelease(CheckContext context) : ICheck
 
         using (new LockService.LockClient(paused).LockAsync(request))
         {
-            // Wait for the Lock call to create its key. A follower that is already paused cannot create it, so wait for
-            // a fixed time instead.
+            // Wait for the Lock call to create its key. If the call was sent to a follower that was already paused, no
+            // key can appear, so wait for a fixed time instead.
             await (isSentBeforePause
                 ? Cluster.WaitAsync("queued lock call", TimeSpan.FromMinutes(1), HasKeyAsync)
                 : Task.Delay(500));

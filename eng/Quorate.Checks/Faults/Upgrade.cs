@@ -88,7 +88,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
         _cluster.Flags = ["--snapshot-count", "1000", .. context.StableLeaderFlags];
         await _cluster.StartAllAsync();
 
-        // By default, a channel backs off for longer and longer while its node is down.
+        // Cap the reconnect backoff, which otherwise keeps growing while a node is down.
         var reconnect = new GrpcChannelOptions { MaxReconnectBackoff = TimeSpan.FromSeconds(1) };
         _channels = [.. _cluster.Nodes.Select(node => GrpcChannel.ForAddress(node.Url, reconnect))];
     }
@@ -112,7 +112,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
         }
     }
 
-    // Runs the load under this leader, and starts over if the leader changed meanwhile.
+    // Makes the given node the leader and runs the load. Starts over if the node is no longer the leader afterwards.
     private async Task RunStepAsync(ClusterNode leader)
     {
         await Cluster.WaitAsync($"load led by {leader.Name}", 3 * Patience, async () =>

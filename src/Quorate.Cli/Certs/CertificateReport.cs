@@ -90,7 +90,8 @@ internal sealed class CertificateReport(CliContext context, CertificateDirectory
         };
     }
 
-    // Returns the client URL of the first node. Nodes on the same host get different ports.
+    // Prints the command that starts each node, and returns the first node's client URL. Nodes on the same host get
+    // different ports.
     private string PrintBootstrap(CertificateSubject[] nodes)
     {
         var hosts = nodes.Select(HostOf).ToArray();

@@ -22,7 +22,7 @@ internal static class SrvStart
     /// Sets the node's name and initial cluster from DNS. If that overrides <c>--name</c>, the returned settings
     /// include a note for the user.
     /// </summary>
-    /// <exception cref="CommandException">There is no list, or this node is not in it.</exception>
+    /// <exception cref="CommandException">DNS lists no members, or does not list this node.</exception>
     public static ServeSettings Resolve(ServeSettings settings, SrvDomain domain)
     {
         var node = settings.Node;

@@ -10,7 +10,7 @@ namespace Quorate.Cli.Shell;
 /// </summary>
 internal sealed class PromptLines : IReplLines, IDisposable
 {
-    // Limits the queued keys. A longer paste blocks until they have been consumed.
+    // The maximum number of queued keystrokes. Reading a longer paste pauses until the queue has space.
     private const int KeysMax = 64 * 1024;
     private const int CharsMax = 64 * 1024;
 

@@ -38,10 +38,10 @@ internal sealed class ReplTransactions(ClientCall call, ReplNotices notices)
     /// <exception cref="CommandException">No transaction is open.</exception>
     public ITransaction Require() => Current ?? throw new CommandException("no transaction is open; `begin` opens one");
 
-    /// <summary>Replaces the current transaction with a new one, and fixes its read revision.</summary>
+    /// <summary>Replaces the current transaction with a new one, and chooses the revision that it reads.</summary>
     /// <returns>
-    /// The state that the transaction reads. Null if the node belongs to no cluster yet: as in Permazen, an empty
-    /// read-only transaction still succeeds there.
+    /// The isolation level and revision, or null if the node belongs to no cluster yet. As in Permazen, an empty
+    /// read-only transaction still succeeds on such a node.
     /// </returns>
     public async Task<BasisAnswer?> BeginAsync(TransactionOptions options, CancellationToken cancellationToken)
     {

@@ -73,7 +73,8 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
             KeyRange.All.Key, new GetOptions { CountOnly = true, IsStaleAllowed = true }, cancellationToken);
         while (_all.Exists(watch => !watch.Printing.IsCompleted && watch.Reached < now.Header.Revision))
         {
-            // Repeat the request, because the member ignores it while a watch is catching up.
+            // Request a progress notification repeatedly, because the member ignores such requests while a watch is
+            // catching up.
             await call.Client.Watch.RequestProgressAsync(cancellationToken);
             await Task.Delay(AskPause, cancellationToken);
         }

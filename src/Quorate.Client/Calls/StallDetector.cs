@@ -101,7 +101,8 @@ internal sealed class StallDetector(
         endpoints.Logger.EndpointStalled(endpoint.Name, to.Name);
     }
 
-    // Marks the endpoint as stalled until a status request ends: the member responds, exits or times out.
+    // Marks the endpoint as stalled, and sends it a status request. Clears the mark when that request succeeds, fails
+    // or times out.
     private async Task AvoidUntilRecoveredAsync()
     {
         Interlocked.Increment(ref _stalls);
@@ -137,8 +138,8 @@ internal sealed class StallDetector(
         }
         catch (Exception error) when (error is RpcException or ObjectDisposedException)
         {
-            // Treat the endpoint as usable even if it rejects us as unauthenticated: our login request may be stuck at
-            // the stalled member.
+            // An "unauthenticated" error does not rule out this endpoint. The client may lack a token only because its
+            // login request is stuck at the stalled member.
             return error is RpcException cause && CallFault.Of(cause).Reason == QuorateErrorReason.Unauthenticated;
         }
     }

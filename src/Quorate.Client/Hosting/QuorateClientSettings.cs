@@ -22,8 +22,8 @@ public sealed class QuorateClientSettings
         get;
         set
         {
-            // Parse only a new value, because a configuration binder also writes back the values that it has not
-            // changed.
+            // Skip an unchanged value, which the configuration binder assigns again. Parsing it again would overwrite
+            // properties that were set in the meantime.
             if (value is not null && value != field)
             {
                 Read(() => SettingsReader.ReadConnectionString(value, this));

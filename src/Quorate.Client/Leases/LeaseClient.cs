@@ -14,7 +14,9 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
 
     private QuorateClientOptions Options => options;
 
-    /// <summary>Returns the lease client's options, or the defaults if it is a custom implementation.</summary>
+    /// <summary>
+    /// Returns the options of <paramref name="leases"/>, or the defaults if it is not a <c>LeaseClient</c>.
+    /// </summary>
     public static QuorateClientOptions OptionsOf(ILeaseClient leases) => (leases as LeaseClient)?.Options ?? new();
 
     /// <inheritdoc/>
@@ -58,7 +60,7 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
         }
         catch (QuorateException error) when (error.Reason == QuorateErrorReason.LeaseNotFound)
         {
-            // The lease has expired, or an earlier attempt has revoked it.
+            // The lease is already gone: it has expired, or this request is a retry of a revoke that succeeded.
         }
     }
 

@@ -27,8 +27,8 @@ internal sealed record LockTarget(Bytes Name, LockMode Mode)
         (byte[])[.. Keys.Key.Span, .. ((Bytes)lease.Value.ToString("x", CultureInfo.InvariantCulture)).Span];
 
     /// <summary>
-    /// Returns read options that list a caller's key and the keys that may block it. The fence is the create revision
-    /// of the caller's key, or 0 to read from the end of the queue.
+    /// Returns read options that list a caller's key in the lock's queue, and the keys that may block it. <paramref
+    /// name="fence"/> is the create revision of the caller's key, or 0 to start from the newest key.
     /// </summary>
     public GetOptions Listing(long fence) => Mode.CountsAllKeys
         ? Oldest with { Limit = 2, Order = SortOrder.Descending, MaxCreateRevision = fence, KeysOnly = true }

@@ -3,7 +3,7 @@ namespace Quorate.Client;
 /// <summary>Retry helpers for locks and leases, which can survive an outage longer than the call timeout.</summary>
 internal static class Outage
 {
-    /// <summary>The pause between two attempts.</summary>
+    /// <summary>The delay before a failed lock or lease call is retried.</summary>
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan CleanupWait = TimeSpan.FromMilliseconds(500);
@@ -13,7 +13,10 @@ internal static class Outage
         or QuorateErrorReason.Unreachable or QuorateErrorReason.Timeout or QuorateErrorReason.TooManyRequests
         or QuorateErrorReason.TlsHandshakeFailed;
 
-    /// <summary>Waits briefly for the cleanup after a failed call, which then continues in the background.</summary>
+    /// <summary>
+    /// Waits briefly for a task that cleans up after a failed call. If the task takes longer, it continues in the
+    /// background.
+    /// </summary>
     public static Task WaitForCleanupAsync(Task cleanup) => IgnoreErrorsAsync(cleanup.WaitAsync(CleanupWait));
 
     /// <summary>Waits for a task whose failure needs no handling.</summary>

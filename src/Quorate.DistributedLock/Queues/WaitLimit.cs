@@ -1,6 +1,9 @@
 namespace Quorate.DistributedLock;
 
-/// <summary>A validated timeout with DistributedLock's meaning: zero is one attempt, and null is infinite.</summary>
+/// <summary>
+/// A validated timeout for acquiring a lock. As in the DistributedLock library, zero means try once, and null means
+/// wait forever.
+/// </summary>
 internal readonly struct WaitLimit
 {
     private const int FirstAttemptMsMin = 1000;

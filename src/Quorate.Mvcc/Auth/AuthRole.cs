@@ -45,9 +45,9 @@ internal sealed class AuthRole : INamed
         : _writable ??= new KeyCoverage(_permissions, access);
 
     /// <summary>
-    /// Returns a copy of the role with a permission granted. As in etcd, only the first existing permission with the
-    /// same key is checked. It is replaced if its range end also matches; otherwise the new permission is added, even
-    /// if that creates a duplicate.
+    /// Returns a copy of the role with a permission granted. The new permission replaces the first one that has the
+    /// same start key, if their range ends also match. Otherwise it is added. As in etcd, later permissions with that
+    /// start key are not compared, so duplicates are possible.
     /// </summary>
     public AuthRole Grant(KeyPermission permission)
     {

@@ -37,7 +37,10 @@ public enum CommandFaultCode : byte
     /// <summary>An operation of a transaction is empty.</summary>
     NoOperation = 10,
 
-    /// <summary>A commit, compaction pin or key reservation is invalid. The message says why.</summary>
+    /// <summary>
+    /// A transaction's request to commit, to protect a revision from compaction, or to reserve keys is invalid. The
+    /// message says why.
+    /// </summary>
     InvalidTransaction = 11,
 }
 

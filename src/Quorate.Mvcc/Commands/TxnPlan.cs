@@ -115,7 +115,7 @@ internal sealed class TxnPlan
 
     /// <summary>An operation, or the start of a transaction.</summary>
     /// <param name="Kind">Its kind in <see cref="CommandFormat"/>.</param>
-    /// <param name="Body">Where an operation is in the outermost transaction's body.</param>
+    /// <param name="Body">For an operation, its byte range within the encoded outermost transaction.</param>
     /// <param name="Succeeded">Whether a transaction's compares hold.</param>
     /// <param name="Count">The number of operations in a transaction's chosen branch.</param>
     public readonly record struct Step(byte Kind, Range Body, bool Succeeded = false, int Count = 0);

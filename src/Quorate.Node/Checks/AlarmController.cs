@@ -9,8 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class AlarmController(ILogger logger) : IProposalWaiter
 {
-    // How many health check rounds a hash mismatch without a majority may last before it raises the alarm. A member
-    // that could break the tie may be restarting.
+    // How many health check rounds to wait before raising CORRUPT when the members' hashes differ and none has a
+    // majority. The wait gives a restarting member time to return and break the tie.
     private const int DeadlockRoundsMax = 20;
     private (long KeptBytes, long LiveBytes) _size;
     private bool _hasGrownByPuts;
@@ -18,8 +18,8 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
     private int _underWay;
 
     /// <summary>
-    /// Records the store's size and whether puts have increased it, which decide whether the quota raises NOSPACE.
-    /// Followers record this too, so that they can check the quota as soon as they become the leader.
+    /// Records the inputs of the quota check: the store's size, and whether puts have increased it. Followers record
+    /// them too, so that a new leader can check the quota immediately.
     /// </summary>
     public void Note(ReadView view)
     {
@@ -93,8 +93,8 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
                 && (cluster.HasRoom || cluster.Of(member) is { IsShortOfRoom: false }));
     }
 
-    // Raises NOSPACE when puts grow the state to any member's quota, whichever member received them, as in etcd.
-    // Deletes also grow the state until they are compacted, but they raise no alarm.
+    // Raises NOSPACE when puts make the store reach any member's quota. As in etcd, it does not matter which member
+    // received the puts. Deletes also grow the store until they are compacted, but they raise no alarm.
     private void WatchQuotas(ClusterVitals cluster, List<AlarmCommand> commands)
     {
         if (_hasGrownByPuts && cluster.All.FirstOrDefault(vitals => _size.KeptBytes >= vitals.QuotaBytes) is { } full)

@@ -26,7 +26,7 @@ public enum ChangeRefusal : byte
     /// </summary>
     NotReady = 6,
 
-    /// <summary>Too many requests are waiting for the disk, a quorum or apply; try again.</summary>
+    /// <summary>Too many requests are waiting to be persisted, committed or applied; try again.</summary>
     Overloaded = 7,
 
     /// <summary>No member has that id.</summary>

@@ -25,7 +25,8 @@ public sealed class HostRunner : IAsyncDisposable
     // The threads that read values from disk for watchers. The watch thread owns the list, and starts them on demand.
     private readonly List<PumpThread> _watchReaders = [];
 
-    // Whether the node loop has committed a small batch to apply inline. Only the thread running that loop uses this.
+    // Whether the node loop has committed a small batch of entries that it should apply on its own thread. Only the
+    // thread that runs the node loop accesses this field.
     private bool _isApplyDue;
 
     private HostRunner(NodeHost host, MemberOptions options, TimeProvider time)

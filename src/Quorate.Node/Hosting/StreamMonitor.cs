@@ -43,7 +43,8 @@ internal sealed class StreamMonitor
     public TimeSpan Interval { get; }
 
     /// <summary>
-    /// Counts one elapsed interval, and ends the calls that the member has been unable to serve for too long.
+    /// Call once per <c>Interval</c>. Ends long-lived calls if the member has gone too long without being able to serve
+    /// them.
     /// </summary>
     public void Check()
     {
@@ -148,6 +149,8 @@ internal sealed class StreamSignal(CancellationToken token)
     /// <summary>Cancelled when the calls must end.</summary>
     public CancellationToken Token => token;
 
-    /// <summary>Why the calls must end. Valid once the token is cancelled.</summary>
+    /// <summary>
+    /// Why the member can no longer serve the long-lived calls. Valid once <c>Token</c> is cancelled.
+    /// </summary>
     public StreamEnd Reason { get; set; } = StreamEnd.Replaced;
 }

@@ -38,7 +38,7 @@ internal sealed class GroupBackground(
         loop.Wake();
     }
 
-    /// <summary>Queues a peer's directory id to be persisted.</summary>
+    /// <summary>Queues a background write that saves the id of a peer's data directory.</summary>
     public void Note(PeerNote note) => loop.Note(note, inbox);
 
     /// <summary>Advances the timeouts by one tick.</summary>

@@ -38,7 +38,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     };
 
     /// <summary>
-    /// Validates and plans a change. <paramref name="found"/> is the node that responded to the probe, if any.
+    /// Validates and plans a membership change. <paramref name="found"/> is the handshake of the node that responded at
+    /// the requested peer URLs, if they were probed.
     /// </summary>
     public ChangePlan Plan(MemberChange change, PeerHello? found, NodeId newId) => change switch
     {
@@ -91,7 +92,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         {
             if (member is { IsAnnounced: false } && member.Directory == UInt128.Zero)
             {
-                // Plan nothing until all missing directory ids are known, so that one log entry records them all.
+                // Return no plan until every member's data directory id is known, so that a single log entry records
+                // them all.
                 if (known(member.Id) is not { } directory)
                 {
                     return null;
@@ -113,8 +115,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     private ChangePlan PlanAdd(
         string name, IReadOnlyList<string> urls, bool staysLearner, NodeId replaces, PeerHello found, NodeId newId)
     {
-        // A node that is already a member cannot be added as a new one. The exception is a node that is bootstrapping
-        // again under its old member id: it may replace that member.
+        // A node that is already a member cannot be added as a new one. Exception: a node that is bootstrapping again
+        // with its old member id may replace its own old entry in the member list.
         if (FindKnown(found) is { } known && !(known.Id == replaces && found.State == NodeState.FirstStart))
         {
             return replaces == NodeId.None || known.Replaces == replaces
@@ -140,8 +142,9 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
 
         if (_roster.Members.FirstOrDefault(member => member.IsAnnounced && SharesUrl(member, urls)) is { } announced)
         {
-            // A member was added at this address before it started, and the responding node becomes that member. Ignore
-            // a request to replace that same member, because it would replace itself.
+            // This address belongs to a member that was added but has not started yet. The responding node becomes that
+            // member. If the request also names it as the member to replace, ignore that: a member cannot replace
+            // itself.
             var heirOf = announced.Id == replaces ? NodeId.None : replaces;
             var asked = announced with { StaysLearner = staysLearner, Replaces = heirOf };
             return PlanContact(asked, found, name);
@@ -181,7 +184,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         ? null
         : _roster.Members.FirstOrDefault(member => member.Name == name && member.Id != replaced);
 
-    // Finds the configuration's entry for the node that responded, which may already be a member or be joining.
+    // Finds the member entry of the node that sent this handshake. Returns null if the node is neither a member nor
+    // already joining.
     private MemberInfo? FindKnown(PeerHello found) =>
         _roster.Members.FirstOrDefault(member => IsThatMember(found, member));
 
@@ -196,8 +200,8 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         return PlanMove(known, urls, hasAnswered: true);
     }
 
-    // Plans an address change. If member A responds at the address recorded for member B, then B cannot be there, so A
-    // gets the address. B is recorded at A's old address until B reports its own. This lets members swap addresses.
+    // Plans a change of a member's address. Two members can swap addresses: if A responds at B's recorded address, B
+    // must have moved. A then gets that address, and B gets A's old one until B reports its new address.
     private ChangePlan PlanMove(MemberInfo member, IReadOnlyList<string> urls, bool hasAnswered)
     {
         if (IsSame(member.PeerUrls, urls))

@@ -5,8 +5,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Handles all peer communication: it dials peers, validates handshakes, keeps one link per peer for sending, and
-/// passes incoming messages to the sink. The transport does the I/O, so the simulator can run this class unchanged.
+/// Handles all peer communication. It dials peers, validates handshakes, and keeps one connection (link) per peer for
+/// sending. Incoming messages go to a registered receiver (sink). All I/O goes through <c>IPeerTransport</c>, so the
+/// simulator can run this class unchanged.
 /// </summary>
 /// <remarks>
 /// It measures time only by <see cref="Tick"/>, and is deterministic on a single thread. It never holds its lock while
@@ -69,7 +70,10 @@ public sealed partial class PeerHub
     /// <summary>Creates the object through which a Raft group sends messages to its peers.</summary>
     public GroupLink LinkOf(GroupId group) => new(this, group, _options.Self);
 
-    /// <summary>Starts accepting connections, and reports process-wide events to the sink.</summary>
+    /// <summary>
+    /// Starts accepting connections. Events that are not specific to one Raft group are reported to <paramref
+    /// name="sink"/>.
+    /// </summary>
     public void Listen(IPeerSink sink)
     {
         _sink = sink;
@@ -271,7 +275,10 @@ public sealed partial class PeerHub
         return session;
     }
 
-    /// <summary>Closes every link, so that peers learn this node's new state from the next handshake.</summary>
+    /// <summary>
+    /// Closes every peer connection after this node's state has changed. Peers learn the new state from the handshake
+    /// when they reconnect.
+    /// </summary>
     internal void MeetAgain()
     {
         PeerSession[] sessions;
@@ -286,7 +293,8 @@ public sealed partial class PeerHub
         }
     }
 
-    // A removed member keeps its links long enough to learn of its removal from the leader.
+    // Closes the connections to removed members after a grace period, which gives the leader time to notify them of
+    // their removal.
     private void EndFarewells()
     {
         foreach (var link in Volatile.Read(ref _links))
@@ -389,7 +397,10 @@ public sealed partial class PeerHub
         }
     }
 
-    /// <summary>Records the term and index that a message reports as durable. Call it before sending.</summary>
+    /// <summary>
+    /// If an outgoing message reports that this node has persisted a term and log index, records them. Call this before
+    /// sending the message.
+    /// </summary>
     internal void Promise(GroupId group, Message message)
     {
         if (Promises.Of(message) is { } durable)

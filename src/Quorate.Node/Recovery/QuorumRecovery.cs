@@ -12,11 +12,11 @@ namespace Quorate.Node;
 public static class QuorumRecovery
 {
     /// <summary>Executes a recovery plan.</summary>
-    /// <param name="directory">The directory to recover. It must have been locked since it was inspected.</param>
+    /// <param name="directory">The directory to recover. It must have stayed locked ever since its inspection.</param>
     /// <param name="plan">The validated and confirmed plan.</param>
     /// <param name="random">Where the new ids come from.</param>
-    /// <param name="at">The current time, for the recovery note.</param>
-    /// <param name="program">The version of this program, for the recovery note.</param>
+    /// <param name="at">The current time, which is saved in the record of this recovery.</param>
+    /// <param name="program">The version of this program, which is saved in the record of this recovery.</param>
     /// <param name="log">The settings of the new log.</param>
     /// <returns>A summary of the new cluster.</returns>
     /// <exception cref="RecoveryRefusedException">The log was written by a newer program.</exception>

@@ -9,7 +9,7 @@ internal enum Access
     /// <summary>Requires the root role, because the call changes the cluster or cannot be undone.</summary>
     Admin,
 
-    /// <summary>Like <see cref="Admin"/>, for setting up and shutting down a whole cluster.</summary>
+    /// <summary>Requires the root role, because the call sets up or shuts down a whole cluster.</summary>
     Setup,
 
     /// <summary>Like <see cref="Setup"/>, but also allows a node with a peer certificate.</summary>

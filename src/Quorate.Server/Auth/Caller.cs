@@ -17,8 +17,8 @@ internal sealed record Caller(Credentials Credentials)
     public string? User { get; init; }
 
     /// <summary>
-    /// The auth revision at which the user's token or password was checked. It is <c>ulong.MaxValue</c> for a client
-    /// certificate, which stays valid across auth changes: it identifies whichever user has the name in it.
+    /// The auth revision at which the user's token or password was checked. For a client certificate, it is
+    /// <c>ulong.MaxValue</c>: a certificate only supplies a user name, so auth changes never make it outdated.
     /// </summary>
     public ulong AuthRevision { get; init; }
 

@@ -20,7 +20,10 @@ internal sealed class BackupHistory(IEnumerable<SavedBackup> backups)
         .Skip(Enumerable.Range(0, _all.Length).LastOrDefault(IsRollback, -1) + 1)
         .SkipLast(1);
 
-    /// <summary>The superseded backups that are not among the newest <paramref name="keep"/> backups.</summary>
+    /// <summary>
+    /// Returns the backups that may be deleted: those in <c>Superseded</c> that are not among the newest <paramref
+    /// name="keep"/> backups.
+    /// </summary>
     public IEnumerable<SavedBackup> Beyond(int keep) => Superseded.SkipLast(keep - 1);
 
     public BackupHistory With(SavedBackup backup) => new([.. _all, backup]);

@@ -26,6 +26,8 @@ internal interface IBackupDestination : IDisposable
 
     void Delete(string name, CancellationToken cancellationToken);
 
-    /// <summary>Deletes what interrupted saves have left behind, for the names that the predicate accepts.</summary>
+    /// <summary>
+    /// Deletes the partial data of each interrupted backup whose name satisfies <paramref name="isAbandoned"/>.
+    /// </summary>
     void DeleteUnfinished(Func<string, bool> isAbandoned, CancellationToken cancellationToken);
 }

@@ -9,12 +9,12 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Counts completed writes and reads. For a slow or traced request, it reconstructs afterwards where the time went.
-/// Other requests cost only a clock read.
+/// Counts completed writes and reads. After a slow or traced request completes, it breaks the latency down into phases.
+/// For other requests, it only reads the clock.
 /// </summary>
 /// <param name="member">Supplies the timeline of commits and applies.</param>
 /// <param name="outages">Explains why a request has failed.</param>
-/// <param name="rejections">Counts the writes that exceed the limit of a prefix.</param>
+/// <param name="rejections">Counts the writes that were rejected for exceeding a limit set on a key prefix.</param>
 /// <param name="slow">The duration above which a request is logged.</param>
 /// <param name="time">The member's clock.</param>
 /// <param name="logger">Logs slow requests.</param>
@@ -85,7 +85,9 @@ internal sealed class RequestMonitor(
         }
     }
 
-    /// <summary>Records that a read was confirmed or rejected.</summary>
+    /// <summary>
+    /// Counts a read, and records whether its read index was confirmed. Stale reads need no confirmation.
+    /// </summary>
     public void Confirmed(in ReadOutcome outcome, in KeySpan keys, CallOptions options)
     {
         OnKeys(options.Caller, keys);

@@ -11,8 +11,8 @@ internal sealed class TimeoutCauses(IHostedMember member, MemberOptions settings
         ? refusal with { Cause = Find(member.Raft, settings.Ticks(waited)) }
         : refusal;
 
-    // A timeout is blamed on a failed leader if a new term began within two election timeouts after the request did.
-    // Replacing a leader can take that long, so the old leader was probably already down when the request began.
+    // Blames a leader failure if the current term began less than two election timeouts after the request started.
+    // Replacing a leader can take that long, so the old leader was probably already down when the request started.
     private TimeoutCause Find(RaftStatus raft, int waited)
     {
         var sinceElection = raft.TicksInTerm;

@@ -38,7 +38,10 @@ internal static class BoltFormat
 
     public readonly record struct PageHead(long Id, PageKind Kind, ushort Count, uint Overflow);
 
-    /// <summary>The offset of the key counts from the element itself; the value follows the key.</summary>
+    /// <summary>
+    /// Locates one key and value in a leaf page. The key starts <c>Offset</c> bytes after the start of this element,
+    /// and the value follows the key.
+    /// </summary>
     public readonly record struct LeafElement(uint Flags, uint Offset, uint KeyBytes, uint ValueBytes);
 
     public readonly record struct BranchElement(uint Offset, uint KeyBytes, long Child);

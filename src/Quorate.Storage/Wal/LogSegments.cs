@@ -56,7 +56,9 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         }
     }
 
-    /// <summary>Records the entries of a WAL frame that has become durable in each Raft group's entry table.</summary>
+    /// <summary>
+    /// Called when a WAL frame is durable. Records its log entries in their Raft groups' entry tables.
+    /// </summary>
     public void Apply(FramePlan plan)
     {
         lock (Gate)
@@ -102,8 +104,8 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     }
 
     /// <summary>
-    /// Removes and returns the oldest WAL segment. Returns null if a Raft group still needs it, it has readers, or the
-    /// parameters rule it out.
+    /// Removes and returns the oldest WAL segment. Returns null if a Raft group still needs it, it has readers, it must
+    /// remain as a spare, or it cannot be reused at the requested length.
     /// </summary>
     /// <param name="spares">
     /// How many unneeded segments must remain for reuse. Treated as 0 while a segment must be erased. Also treated as 0
@@ -116,8 +118,8 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         {
             spares = IsErasing || segments.Exists(static segment => segment.IsDamaged) ? 0 : spares;
 
-            // Keep no spares if a checkpoint may have a hard link to one of the WAL segments. Reusing that segment
-            // would overwrite the checkpoint's values.
+            // Keep no old WAL segments for reuse while a checkpoint may have a hard link to any segment. Reusing a
+            // hard-linked file would overwrite the checkpoint's values.
             spares = segments.Exists(static segment => segment.MayBeLinked) ? 0 : spares;
             if (segments.Count <= spares || segments[spares].Id >= OldestNeeded())
             {

@@ -47,7 +47,8 @@ public sealed class Wal : IDisposable
     }
 
     /// <summary>
-    /// Whether recovery found any frame. Every log is created with one, so a log without frames is lost, not empty.
+    /// Whether recovery found any frame. A frame is written when a log is created, so an existing log without frames
+    /// has lost its data.
     /// </summary>
     public bool HasFrames { get; }
 
@@ -61,9 +62,9 @@ public sealed class Wal : IDisposable
     public bool NoRoom => _maker.NoRoom || _isFrameStalled || _postponed is not null;
 
     /// <summary>
-    /// Whether the caller should write a seal (a frame without records) when the log is idle. After a seal, recovery
-    /// cannot mistake damage to the preceding frame for a torn write. A seal also lets an idle log move to a new
-    /// segment when the current one must be erased.
+    /// Whether the caller should write a seal (a frame without records) when the log is idle. A seal proves that the
+    /// preceding frame was fully written, so recovery cannot mistake damage to that frame for a torn write. Writing a
+    /// seal also moves an idle log off a segment that must be erased.
     /// </summary>
     public bool SealNeeded { get => field || LeavesSegmentEarly; private set; }
 
@@ -72,9 +73,9 @@ public sealed class Wal : IDisposable
     /// </summary>
     internal bool IsErasing => _segments.IsErasing || _maker.HasUnfinishedFile;
 
-    // Whether to switch to the next segment before the current one is full, so that it can be trimmed and erased (see
-    // BeginErasing). Each segment gets at least one frame first. Segments that were preallocated before erasing began
-    // are left early too, because a recycled file still holds old data.
+    // Whether to move to the next WAL segment early because the current one must be erased (see BeginErasing). The
+    // current one must hold at least one frame first. This also applies to segments that were only preallocated when
+    // erasing began, because they may be recycled files that still hold old data.
     private bool LeavesSegmentEarly =>
         _segment.Id < _segments.FirstClean && _position > _segment.FirstFrame && _maker.HasPrepared;
 
@@ -231,8 +232,8 @@ public sealed class Wal : IDisposable
 
     /// <summary>
     /// Reserves a WAL segment so that a checkpoint can hard-link its file. A reserved segment is never recycled.
-    /// Returns false if the segment must not be hard-linked. Even then, the call asks the WAL to make its next segments
-    /// suitable for hard-linking. Background thread only.
+    /// Returns false if the segment must not be hard-linked. As a side effect, every call requests that upcoming
+    /// segments be created with <c>IsLinkable</c> set. Background thread only.
     /// </summary>
     internal bool TryReserveForLink(WalSegment segment)
     {

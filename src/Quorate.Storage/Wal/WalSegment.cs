@@ -77,7 +77,8 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
 internal readonly record struct SegmentForm(int Block, bool Recycled)
 {
     /// <summary>
-    /// Whether a checkpoint may keep the file through a hard link. Such a file is preallocated without writing zeros.
+    /// Whether a checkpoint is allowed to hard-link this WAL segment's file. If so, the file is preallocated without
+    /// writing zeros.
     /// </summary>
     public bool IsLinkable { get; init; }
 }

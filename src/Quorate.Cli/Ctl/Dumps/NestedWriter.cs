@@ -34,8 +34,8 @@ internal static partial class NestedWriter
         yaml.Emit(new StreamEnd());
     }
 
-    // A name cannot have both a value and children, so if "a" has a value, "a/b" is written as a flat name next to it.
-    // Names under "<<" stay flat too, because YAML treats that as a merge key.
+    // Nests keys by their slashes, so "a/b" becomes property "b" of object "a". If "a" has a value of its own, it
+    // cannot be an object, so "a/b" stays one property name. So does "<</b", because "<<" is YAML's merge key.
     private static JsonNode Nest(IEnumerable<Setting> settings, int depth)
     {
         var children = new OrderedDictionary<string, JsonNode?>();

@@ -13,7 +13,7 @@ namespace Quorate.Cli.Ctl.Mirroring;
 /// <param name="operationsMax">The most operations in a transaction.</param>
 internal sealed class MirrorWriter(ClientCall destination, int prefixBytes, byte[] newPrefix, long operationsMax)
 {
-    // Below the default request limit of 1.5 MiB.
+    // Keeps each transaction below the server's default request size limit of 1.5 MiB.
     private const int TxnBytesMax = 1 << 20;
 
     public async Task WriteAsync(IEnumerable<WatchEvent> changes, CancellationToken cancellationToken)

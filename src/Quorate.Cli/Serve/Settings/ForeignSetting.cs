@@ -13,13 +13,14 @@ internal sealed record ForeignSetting(string Name)
     public ForeignDemand? Demand { get; init; }
 
     /// <summary>
-    /// For an ignored setting that selects where data is written, a warning that says where Quorate writes it.
+    /// A warning that says where Quorate actually writes the data. Set for ignored settings that choose a storage
+    /// location in etcd.
     /// </summary>
     public string? Warning { get; init; }
 
     /// <summary>
-    /// The values of this setting that ask for what Quorate does anyway. An empty value and <c>false</c> are always
-    /// treated that way, and need not be listed.
+    /// The values that are safe to ignore, because they match how Quorate already behaves. An empty value and
+    /// <c>false</c> are always safe, and need not be listed.
     /// </summary>
     public IReadOnlyList<string> Neutral { get; init; } = [];
 

@@ -12,7 +12,7 @@ namespace Quorate.Cli.Serve.Settings;
 /// settings or on the flag style, and checks the rules that involve several settings. It reports all errors at once.
 /// </summary>
 /// <param name="raw">The parsed settings.</param>
-/// <param name="draft">What the flag style implies.</param>
+/// <param name="draft">The defaults and requirements of the flag style in use, such as etcd's or raftdb's.</param>
 /// <param name="hostName">The name of this machine, if it can be looked up.</param>
 /// <param name="environment">The variables of the process.</param>
 internal sealed class ServeSettingsReader(
@@ -58,8 +58,8 @@ internal sealed class ServeSettingsReader(
         }
     }
 
-    // Determines the advertised peer URLs, which involves looking up the node's name in --initial-cluster. Call this
-    // before deriving a default name from the peer address, because the lookup would not find a derived name.
+    // Determines the advertised peer URLs, by default from this node's entry in --initial-cluster. The entry is found
+    // by name, so call this before the default name is replaced with one derived from the peer address.
     private void ResolvePeerUrls()
     {
         const string flag = "initial-advertise-peer-urls";
@@ -99,8 +99,8 @@ internal sealed class ServeSettingsReader(
             $"{raw.SourceOf("name")} is longer than {NameBytesMax} bytes");
         raw.Require(!name.Any(char.IsControl), $"{raw.SourceOf("name")} has a control character, such as a line break");
 
-        // An assumed name is overridden by the name stored in the data directory. A default name is assumed. So is a
-        // name given with surrounding whitespace, because an existing directory may have stored it untrimmed.
+        // Prefer the name stored in the data directory if the user gave no name. Also prefer it if the given name had
+        // surrounding whitespace, because an existing directory may have stored that name untrimmed.
         _node.NameIsAssumed = raw.Find("name") is not { } given
             || (given.Written != given.Text && !given.Written.Any(char.IsControl));
     }

@@ -38,8 +38,9 @@ internal sealed class RaftdbSpelling : Spelling
         draft.IsNamedByAddress = true;
         draft.GuessesHost = true;
 
-        // Allow remote calls to /join, /setup and /shutdown only if a raftdb-style flag was given. A command line with
-        // only etcd's flags and a DIR argument also gets here, and must not expose those endpoints.
+        // Allow remote calls to /join, /setup and /shutdown only if a raftdb-style flag was given. This method also
+        // runs for etcd's flags plus a positional data directory, and such a command line must not expose those
+        // endpoints.
         draft.AllowsRemoteSetup = given.FirstOf(Flags) is not null;
         RefuseStartList(given, draft);
     }

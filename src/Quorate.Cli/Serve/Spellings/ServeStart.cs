@@ -12,8 +12,8 @@ internal sealed class ServeStart
 {
     private static readonly string[] Prefixes = [Variables.OwnPrefix, Variables.EtcdPrefix];
 
-    // The settings that identify a node. If a flag or environment variable sets any of them, the node ignores the
-    // environment variables that it accepts for compatibility with balsa.
+    // The settings that identify a node. Quorate also accepts the environment variables of another key/value store,
+    // balsa, but ignores them if a flag or variable sets any of these settings.
     private static readonly string[] SaysWhoItIs =
         ["name", "data-dir", "listen-client-urls", "listen-peer-urls", "initial-cluster", SettingTable.ConfigFileFlag];
 

@@ -14,7 +14,7 @@ internal sealed class RaftNarrator(string name)
     // repeats are suppressed until a leader is known.
     private readonly HashSet<(Type Kind, NodeId Peer, Term Term, bool Granted)> _explained = [];
 
-    // While this node leads: the first entry whose commit has not been explained yet.
+    // The first log index that ExplainCommits has not reported yet. Set only while this node is the leader.
     private LogIndex? _unexplained;
     private LogIndex _firstOfTerm;
 

@@ -56,8 +56,8 @@ internal sealed class RaftTracer(string name, TimeProvider time, Action<TraceLin
         {
             _committedAt = fact is RaftFact.CommitAdvanced ? TraceLine.Now : _committedAt;
 
-            // Appends and commits occur on every write, so trace the node's state for only a few of them per second.
-            // Trace it immediately, so that it stays in order with the traced Raft messages.
+            // Every write causes an append and a commit, so only a few of these events per second are traced. For
+            // those, trace the node's state right away, to keep it in order with the traced Raft messages.
             if (_facts.Sample(fact.GetType(), SamplesPerSecond) > 0)
             {
                 TraceState(core);
@@ -80,8 +80,8 @@ internal sealed class RaftTracer(string name, TimeProvider time, Action<TraceLin
 
         if (_narrator.HasCommits(core.Commit) && _facts.Sample(typeof(RaftNarrator), perSecondMax: 1) > 0)
         {
-            // This summary of recent commits may be written up to a second late. Timestamp it with the last commit's
-            // time, so that the timeline does not show the commits after a fault that they preceded.
+            // This summary of recent commits may be written up to a second late, so give it the time of the last
+            // commit. Otherwise, commits made just before a fault could appear after that fault on the timeline.
             var commits = _narrator.ExplainCommits(core.Commit, ReadConfig(core));
             write(new TraceLine(name) { At = _committedAt, Event = commits });
         }

@@ -84,7 +84,7 @@ internal sealed class KeyArguments(ByteNotation notation)
             : throw new CommandException("the key must not be empty");
     }
 
-    /// <summary>The range from KEY to MAXKEY, or the prefix KEY if there is no MAXKEY.</summary>
+    /// <summary>Returns the range from KEY to MAXKEY. Without MAXKEY, it covers all keys that start with KEY.</summary>
     public KeyRange Range(ParseResult parsed, Argument<string?> key, Argument<string?> maxKey)
     {
         var first = Find(parsed, key) ?? [];

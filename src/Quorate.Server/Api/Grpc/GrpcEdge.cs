@@ -171,8 +171,8 @@ internal sealed class GrpcEdge(
     private static bool IsEtcds(ServerCallContext context) =>
         !context.Method.StartsWith("/quorate.", StringComparison.Ordinal);
 
-    // Any request that is not known to be a read counts as a write, so that a write that may have taken effect is never
-    // reported as having had none.
+    // Treats every request as a write unless it is known to be a read. If a write were mistaken for a read, its error
+    // could wrongly tell the client that nothing was changed.
     private static bool MayWrite(object request) => request switch
     {
         RangeRequest or LeaseTimeToLiveRequest or LeaseLeasesRequest or LeaderRequest or MemberListRequest
@@ -251,8 +251,8 @@ internal sealed class GrpcEdge(
         var elapsed = time.GetElapsedTime(call.StartedAt);
         if (GrpcCallers.FindCaller(context) is { } caller)
         {
-            // Streams, locks and campaigns mostly wait for other clients, so their duration is left out of the load
-            // that is recorded for the caller.
+            // Streams, Lock calls and Campaign calls mostly wait for other clients. Do not count their duration in the
+            // caller's usage statistics.
             var waits = call.Request is null or LockRequest or CampaignRequest
                 || call.Stats.Name is "Observe" or "Watch";
             elapsed -= caller.Usage.Delay;

@@ -33,7 +33,7 @@ internal sealed class GrpcPipeline : IAsyncDisposable
         container.AddRouting();
         container.AddGrpc(grpc => (grpc.MaxReceiveMessageSize, grpc.MaxSendMessageSize) = (messageBytesMax, null));
 
-        // Replaces the default providers, which do not limit the decompressed size.
+        // Replace gRPC's default compression providers, which do not limit the decompressed size of a request.
         container.PostConfigure<GrpcServiceOptions>(
             grpc => grpc.CompressionProviders = [new GzipRequests(messageBytesMax)]);
         _container = container.AddSingleton(wire).AddSingleton<IServiceMethodProvider<WireMethods>>(wire)

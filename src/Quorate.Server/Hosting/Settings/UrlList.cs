@@ -5,8 +5,8 @@ namespace Quorate.Server;
 /// <summary>Lists of URLs, separated by commas.</summary>
 internal static class UrlList
 {
-    /// <summary>Parses a list. Returns an error message, or null if it is valid.</summary>
-    /// <remarks>A trailing slash is dropped: the cluster's identity is computed from these texts.</remarks>
+    /// <summary>Parses comma-separated URLs. Returns an error message, or null if the list is valid.</summary>
+    /// <remarks>Trailing slashes are dropped so as not to affect the cluster id, which is derived from URLs.</remarks>
     public static string? TryParse(string text, out IReadOnlyList<string> urls)
     {
         var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);

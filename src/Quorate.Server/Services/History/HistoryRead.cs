@@ -2,7 +2,10 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Services;
 
-/// <summary>A deferred copy of the selected key versions, with the number of bytes that it will need.</summary>
+/// <summary>
+/// A function that copies the key versions that a history read has selected, and the number of bytes to reserve before
+/// running it.
+/// </summary>
 internal sealed record PendingCopy<T>(long Bytes, Func<T> Run);
 
 /// <summary>

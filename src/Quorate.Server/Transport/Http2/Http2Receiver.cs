@@ -6,7 +6,8 @@ namespace Quorate.Server.Transport.Http2;
 /// <summary>Processes one connection's frames in order, and dispatches its requests to handlers (RFC 9113).</summary>
 internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
 {
-    // The largest request body that is buffered for the gRPC fast path. Larger requests gain little from that path.
+    // The largest request body that is buffered for the fast path, which bypasses Grpc.AspNetCore. Larger requests gain
+    // little from that path.
     private const int DirectBytesMax = 64 << 10;
 
     private readonly Http2Sender _sender = client.Sender;

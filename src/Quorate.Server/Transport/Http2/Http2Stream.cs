@@ -34,10 +34,10 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>The request body buffered so far for the fast-path handler, <see cref="Direct"/>.</summary>
     public List<byte>? Gathered { get; set; }
 
-    /// <summary>Streams the body to the general handler.</summary>
+    /// <summary>The pipe that streams the request body to its handler when the gRPC fast path is not used.</summary>
     public RequestPipe? Body { get; set; }
 
-    /// <summary>The request body of a streaming fast-path call.</summary>
+    /// <summary>The request body of a streaming gRPC call that bypasses Grpc.AspNetCore.</summary>
     public InlineBody? Inline { get; set; }
 
     /// <summary>Whether the headers of the response were sent.</summary>
@@ -49,30 +49,32 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>The bytes charged to the memory budget for the call's overhead, excluding headers and body.</summary>
     public int CallCharged { get; set; }
 
-    /// <summary>The memory reservation for the <see cref="Held"/> bytes, once the request body is large.</summary>
+    /// <summary>The memory reserved for the request's headers and body. Set only once the body is large.</summary>
     public MemoryReservation? LargeBody { get; set; }
 
-    /// <summary>The memory reservation for a large response, held until the response is passed to the sender.</summary>
+    /// <summary>The memory reserved for a large response until <c>Http2Sender</c> takes it over.</summary>
     public MemoryReservation Response { get; } = new(account);
 
     /// <summary>Whether the request body exceeded the memory budget. If so, the rest of it is discarded.</summary>
     public bool IsOverBudget { get; set; }
 
-    /// <summary>The deadline of a fast-path call.</summary>
+    /// <summary>The deadline of a gRPC call on the fast path, which bypasses Grpc.AspNetCore.</summary>
     public DateTime Deadline { get; init; } = DateTime.MaxValue;
 
     /// <summary>Whether a handler is still running for this request.</summary>
     public bool IsHandled { get; set; }
 
-    /// <summary>The stream's send window minus the initial window size.</summary>
+    /// <summary>
+    /// The stream's flow-control window for sending, stored as an offset from the initial window size.
+    /// </summary>
     public long Credit { get; set; }
 
     /// <summary>Response bytes that are waiting for flow control or for the socket.</summary>
     public ByteChain Unsent { get; } = new();
 
     /// <summary>
-    /// This stream's share of the connection's send backlog at the last update: its unsent bytes, and whether the
-    /// response was complete.
+    /// What was last counted for this stream in the connection's total of unsent data: the number of bytes, and whether
+    /// the response was complete at that time.
     /// </summary>
     public (long Bytes, bool IsWhole) Counted { get; set; }
 

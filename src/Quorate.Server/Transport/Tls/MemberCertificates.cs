@@ -1,8 +1,8 @@
 namespace Quorate.Server;
 
 /// <summary>
-/// The identities that members have presented at their peer URLs. An identity is a subject with its SANs, so it
-/// survives a renewal while the peer connection stays open. Thread-safe.
+/// Remembers the identity (subject and SANs) of each certificate that a member has presented at its peer URL. A renewed
+/// certificate with the same identity is recognized without a new peer handshake. Thread-safe.
 /// </summary>
 internal sealed class MemberCertificates
 {
@@ -15,7 +15,9 @@ internal sealed class MemberCertificates
     public static bool HaveSameIdentity(PresentedCertificate one, PresentedCertificate other) =>
         IdentityOf(one) == IdentityOf(other);
 
-    /// <summary>Records a verified certificate. At the limit, the one seen least recently is dropped.</summary>
+    /// <summary>
+    /// Records a verified certificate's identity. If the list is full, drops the least recently seen identity.
+    /// </summary>
     public void Add(PresentedCertificate certificate)
     {
         var identity = IdentityOf(certificate);

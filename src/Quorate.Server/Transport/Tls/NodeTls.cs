@@ -28,7 +28,7 @@ internal sealed class NodeTls : IDisposable
     private readonly Lock _checking = new();
     private Dictionary<string, DateTimeOffset> _warnedAt = [];
 
-    /// <summary>Starts watching the files and expiry dates of two contexts.</summary>
+    /// <summary>Starts checking the client and peer certificate files periodically for changes and expiry.</summary>
     public NodeTls(TlsContext client, TlsContext peer, ILogger logger, TimeProvider time)
     {
         (Client, Peer, _logger, _time) = (client, peer, logger, time);
@@ -146,8 +146,8 @@ internal sealed class NodeTls : IDisposable
                 : (isClient ? asClient : null, failure);
         }
 
-        // The certificate is already accepted for a client. A DNS lookup of its names would only decide whether it also
-        // identifies a peer, so defer the lookup until a request needs to know.
+        // The caller is already accepted as a client. Deciding whether it is also a peer needs a DNS lookup of the
+        // names in its certificate. Defer that lookup until a request depends on the result.
         return (asClient with { PeerLookup = new(() => Task.Run(LookUpAsync, CancellationToken.None)) }, null);
 
         async Task<VerifiedCertificate> LookUpAsync() =>
@@ -237,9 +237,9 @@ internal sealed class NodeTls : IDisposable
             && Client.Verifier.CheckRevocation(certificate) is null;
     }
 
-    // Whether the holder of a node certificate may act on behalf of other users. IsNodeCertificate is not enough,
-    // because many CAs also give clients serverAuth and a SAN. The certificate must also have passed an allowlist of
-    // peer names, or have the identity of a known member.
+    // Whether a certificate belongs to a cluster member, which may act on behalf of users. IsNodeCertificate cannot
+    // prove that, because many CAs also give client certificates serverAuth and a SAN. So the certificate must also
+    // have passed an allowlist of peer names, or have the subject and SANs of a known member.
     private bool IsMemberCertificate(PresentedCertificate certificate) =>
         Peer.Options.AllowedCommonNames.Count + Peer.Options.AllowedHostnames.Count > 0
         || Peer.Members.Contains(certificate)

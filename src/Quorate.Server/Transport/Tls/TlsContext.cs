@@ -36,7 +36,8 @@ internal sealed class TlsContext
         _suites = TlsProtocols.Policy(options);
         _certificate = Load(role.CertFlag, options.CertFile, role.KeyFlag, options.KeyFile, _suites);
 
-        // Pass no cipher suites: they restrict the key type of a server certificate, but not of a client certificate.
+        // Load the client certificate without checking it against the cipher suites. They restrict only the key type of
+        // a server certificate.
         _clientCertificate =
             Load(role.ClientCertFlag, options.ClientCertFile, role.ClientKeyFlag, options.ClientKeyFile, suites: null);
         Verifier = new CertificateVerifier(role, options, logger, time);
@@ -218,15 +219,18 @@ internal sealed class TlsContext
         }
     }
 
-    /// <summary>Performs the client's side of a handshake with a given certificate and check.</summary>
+    /// <summary>
+    /// Performs the client's side of a handshake. Presents <paramref name="certificate"/>, and validates the server's
+    /// certificate with <paramref name="check"/>.
+    /// </summary>
     /// <exception cref="TlsException">The handshake failed, which has been logged.</exception>
     public async Task<SslStream> ConnectAsync(
         Stream stream, string host, List<SslApplicationProtocol>? protocols,
         Func<SslStreamCertificateContext?> certificate, Func<PresentedCertificate, TlsFailure?> check,
         CancellationToken cancellationToken)
     {
-        // The handshake threads serve remote addresses in turn. All outgoing handshakes share the placeholder address
-        // IPAddress.None, which no incoming connection has.
+        // Handshakes are scheduled round-robin by remote address. Outgoing handshakes all use the placeholder
+        // IPAddress.None, which keeps them separate from every incoming connection.
         using var handshake = new Handshake(stream, IPAddress.None, Role, Limits.Timeout, _time, cancellationToken);
         try
         {
@@ -264,7 +268,7 @@ internal sealed record HandshakeLimits
     /// <summary>How long a handshake may take, including the wait for its first byte.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The limit on incoming connections that have not completed their handshake.</summary>
+    /// <summary>The maximum number of incoming connections whose handshake is in progress or has not begun.</summary>
     public int AcceptedMax { get; init; } = 8192;
 
     /// <summary>

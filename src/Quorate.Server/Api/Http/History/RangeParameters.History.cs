@@ -4,7 +4,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Server.Api.Http;
 
-/// <content>The parameters of the history routes, which select a single key as <c>/key</c> does.</content>
+/// <content>Parses the parameters of history routes. A single key is specified as in the <c>/key</c> route.</content>
 internal sealed partial class RangeParameters
 {
     private static readonly string[] Bounds = ["prefix", "start", "end"];
@@ -87,8 +87,8 @@ internal sealed partial class RangeParameters
     }
 
     /// <summary>
-    /// Returns the preview token from a dry run. An empty one is rejected, so that an unset shell variable cannot
-    /// disable the check for changes since that dry run.
+    /// Returns the <c>preview</c> parameter: a token from a dry run, used to check that nothing has changed since. An
+    /// empty value is rejected, so that an unset shell variable cannot disable that check.
     /// </summary>
     public byte[] ToPreview()
     {
