@@ -71,7 +71,8 @@ public sealed class MemoryLimit : IDisposable
         const int dontNeed = 4;
         foreach (var path in Directory.EnumerateFiles(directory, "*", SearchOption.AllDirectories))
         {
-            // File.OpenHandle takes an advisory lock, which would conflict with the node's locks.
+            // Call open(2) directly. File.OpenHandle takes an advisory lock, which would conflict with the node's
+            // locks.
             using var file = new SafeFileHandle(Open(path, flags: 0), ownsHandle: true);
             if (File.Exists(path) && Advise(file, offset: 0, length: 0, dontNeed) is not 0 and var error)
             {

@@ -126,9 +126,9 @@ public sealed partial record QuorateClientOptions
     public TimeSpan KeyWatchLifetime { get => _keyWatchLifetime; init => _keyWatchLifetime = value; }
 
     /// <summary>
-    /// Called when disposing a lock, a leadership or a lease fails to release it, because <c>DisposeAsync</c> does not
-    /// throw. If the cluster is unavailable, the client keeps retrying until it is disposed itself. The default writes
-    /// a <see cref="System.Diagnostics.Trace"/> warning.
+    /// Called when <c>DisposeAsync</c> fails to release a lock, a leadership or a lease. That method does not throw, so
+    /// the error is reported here. If the cluster is unavailable, the release is retried until the client is disposed.
+    /// The default callback writes a <see cref="System.Diagnostics.Trace"/> warning.
     /// </summary>
     public Action<QuorateException> OnReleaseFailed { get; init; } =
         static error => System.Diagnostics.Trace.TraceWarning(error.Message);

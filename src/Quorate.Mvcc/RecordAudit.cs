@@ -17,8 +17,8 @@ public sealed class RecordAudit
     private long _next;
 
     /// <summary>Begins an audit of all records up to the view's revision.</summary>
-    /// <param name="view">The state now.</param>
-    /// <param name="earlier">This replica's last complete run, or null.</param>
+    /// <param name="view">A view of the current state.</param>
+    /// <param name="earlier">This replica's last complete audit, to compare hashes with; null if none.</param>
     public RecordAudit(ReadView view, RecordAudit? earlier)
     {
         ArgumentNullException.ThrowIfNull(view);
@@ -38,7 +38,7 @@ public sealed class RecordAudit
     /// <summary>The compact revision for which this audit's hashes are valid.</summary>
     public Revision CompactRevision { get; }
 
-    /// <summary>The hashes so far, by revision.</summary>
+    /// <summary>The audit's running hash at selected revisions that it has passed.</summary>
     public HashMarks Marks { get; private set; } = HashMarks.None;
 
     /// <summary>Whether the audit has read all records.</summary>
@@ -54,7 +54,7 @@ public sealed class RecordAudit
     /// Hashes about <c>bytesMax</c> more bytes of records, stopping only between revisions. The view may be newer than
     /// the one that the audit began with.
     /// </summary>
-    /// <returns>False when the run is over: complete, or overtaken by a compaction or a snapshot.</returns>
+    /// <returns>False if the audit is complete, or cannot continue because of a compaction or a snapshot.</returns>
     public unsafe bool Step(ReadView view, int bytesMax)
     {
         ArgumentNullException.ThrowIfNull(view);
@@ -85,8 +85,9 @@ public sealed class RecordAudit
             }
             else if (view.Root.Floors.Keeps(record))
             {
-                // Only a retention policy keeps this record, so it can expire without a new compaction. Hashing it
-                // could make two audits at the same compact revision disagree. Read it only to verify its checksums.
+                // This record survived compaction only because of a retention policy, so it can expire between two
+                // audits that must produce the same hash. Leave it out of the hash, but read it to verify its
+                // checksums.
                 _ = values.Read(record);
             }
         }

@@ -91,10 +91,9 @@ internal sealed class RaftGroup : IDisposable
         Apply = new ApplyLoop(_context, waiters, state, checkpoints, snapshots, ranges, Watches) { Leases = Leases };
         Repairer.Progressed = Apply.Retry;
 
-        // Create the node loop's components in dependency order, then the loop.
-        // cameBack means that the node was already a member at startup, so its recorded address may be out of date.
-        // That includes a bootstrapping member with peers, whose address may have changed before it first contacted
-        // them.
+        // Create the node loop's components in dependency order, then the loop. cameBack is true if the node was
+        // already a member at startup, so the member list may have an old address for it. This can happen even while
+        // bootstrapping a cluster of several voters: the address may change before the node first contacts them.
         var cameBack = core.Last.Index > LogIndex.Zero
             && (!start.IsFirstStart || core.Config.Config.Voters.Length > 1);
         var queue = new ChangeQueue(_context, view, waiters.Proposals, hub, link, standing, process.Seams.Random);

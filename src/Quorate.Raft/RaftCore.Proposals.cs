@@ -28,9 +28,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Rejects forwarded proposals for which the node had no queue space. The sender is notified that they were not
-    /// applied, so a duplicate that arrives later must not be accepted. To detect such duplicates, the rejected
-    /// proposals are recorded in order, like accepted ones.
+    /// Rejects forwarded proposals because the node's queue is full, and notifies the sender that they were not
+    /// applied. The proposals are still recorded as seen, in order. Otherwise, a duplicate message could get them
+    /// applied after all.
     /// </summary>
     public void RefuseForwards(Message.ForwardedProposals request)
     {

@@ -56,9 +56,9 @@ public sealed partial class RaftCore
             : new EntryRange(first, _log.LastWithin(first, room, last));
     }
 
-    // Returns the last index that the leader should write to its disk now. Entries that are still being batched need no
-    // fsync yet, because they cannot commit until a follower has them. They are written when first sent to a voter, so
-    // the disk and the network work in parallel.
+    // Returns the last index that the leader should write to its disk now. Entries not yet sent to a voter can wait,
+    // because they cannot commit until a follower has them. Each entry is written when it is first sent to a voter, so
+    // the leader's fsync overlaps with replication.
     private LogIndex LastToWrite(RoleState.Leader leader)
     {
         var sent = LogIndex.Zero;

@@ -8,8 +8,8 @@ namespace Quorate.Storage;
 /// <code>
 /// | group u32 | kind u8 | 0 u8 x 3 | term | index | member | nonce | sequence | length u32 | payload | crc32c u32 |
 /// </code>
-/// Little endian, other numbers u64; the checksum covers all before it. Made once by the leader, the same on every
-/// node: these bytes go to the log, to the peers and to apply, and are never encoded again.
+/// Numbers are little endian, and u64 unless marked. The checksum covers all preceding bytes. The leader encodes each
+/// entry once, and every node stores, sends and applies those same bytes.
 /// </summary>
 public static class EntryRecord
 {
@@ -38,8 +38,8 @@ public static class EntryRecord
     }
 
     /// <summary>
-    /// Reads the record that <paramref name="source"/> begins with; false unless it is whole, of a known kind, and
-    /// its checksum is right. <see cref="EntryHeader.Length"/> says where it ends.
+    /// Reads the first record in <paramref name="source"/>. Returns false if it is truncated, is not a Raft entry, or
+    /// fails its checksum. <see cref="EntryHeader.Length"/> determines where the record ends.
     /// </summary>
     public static bool TryRead(
         ReadOnlySpan<byte> source, out GroupId group, out EntryHeader header, out ReadOnlySpan<byte> payload)

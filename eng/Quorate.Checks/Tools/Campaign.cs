@@ -8,8 +8,8 @@ internal sealed class Campaign(string folder, string target)
 {
     public const string Harness = "Quorate.Fuzz.dll";
 
-    // An input that runs for this long counts as a hang. The limit lets the harness restart on a busy machine, but is
-    // shorter than any of the server's own timeouts.
+    // AFL reports a hang if one input takes this long. This is long enough for the fuzzed process to restart on a busy
+    // machine, and shorter than all of the server's own timeouts.
     private const int HangMilliseconds = 8000;
 
     // Slightly more than the largest HTTP/2 frame.
@@ -67,8 +67,8 @@ internal sealed class Campaign(string folder, string target)
             RedirectStandardOutput = true,
             Environment =
             {
-                // Skip AFL's check that the executable is instrumented: the assemblies are, but dotnet is not. Their
-                // coverage map has a fixed size.
+                // Skip AFL's check that the executable is instrumented: the assemblies are, but dotnet itself is not.
+                // Tell AFL the fixed size of the coverage map that the assemblies write to.
                 ["AFL_SKIP_BIN_CHECK"] = "1",
                 ["AFL_MAP_SIZE"] = "65536",
 

@@ -9,10 +9,11 @@ namespace Quorate.Cli.Common;
 /// </summary>
 internal static class Duration
 {
-    /// <summary>Describes the valid values, to follow "is not" in an error message.</summary>
+    /// <summary>The text that completes an error message of the form "VALUE is not ...".</summary>
     public const string Expected = "a duration such as 250ms, 5s or 1m30s (at most 7d)";
 
-    // Well below the timers' limit of about 24 days, because some timers are set to the sum of several timeouts.
+    // The longest timeout accepted. Some timers are set to the sum of several timeouts, and that sum must stay below
+    // the timer limit of about 24 days.
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromDays(7);
 
     /// <summary>Parses a timeout.</summary>

@@ -26,7 +26,8 @@ internal static class ShellLine
             return $"\"{TerminalText.Escape(word).Replace("\"", "\"\"")}\"";
         }
 
-        // Only $'...' quoting can show a control character as a printable escape that the shell converts back.
+        // Use $'...' quoting for a word with control characters. It is the only shell quoting that lets them be written
+        // as printable escapes.
         return word.Any(TerminalText.IsUnsafe)
             ? $"$'{string.Concat(word.EnumerateRunes().Select(Escaped))}'"
             : $"'{word.Replace("'", "'\\''")}'";

@@ -78,7 +78,7 @@ internal sealed class YamlReader
         YamlNode root = new YamlNode.Value(1, null);
         while (_parser.TryConsume<DocumentStart>(out var start))
         {
-            // Empty documents, as after a trailing "---", do not count.
+            // Only one document is allowed, but empty ones are ignored, such as the one after a trailing "---".
             var node = ReadNode(depth: 0);
             _parser.Consume<DocumentEnd>();
             if (node is not YamlNode.Value { Text: null })

@@ -29,7 +29,7 @@ internal static class ClientArguments
             }
             else if (command.Name == "endpoint" && args[at] == "--cluster")
             {
-                // etcdctl defines this flag on "endpoint", for all its subcommands.
+                // As in etcdctl, --cluster may come between "endpoint" and its subcommand.
                 shared.Add(args[at++]);
             }
             else if (command.Subcommands.FirstOrDefault(
@@ -58,7 +58,9 @@ internal static class ClientArguments
                 : [word];
     }
 
-    /// <summary>A normalized word without any password in it, for messages that repeat the command line.</summary>
+    /// <summary>
+    /// Hides the value of a <c>--flag=value</c> argument if it is a secret, so that the argument can be printed.
+    /// </summary>
     public static string Redact(string word) =>
         word.Split('=', 2) is [var name, _] && IsSecretFlag(name) ? $"{name}=..." : word;
 

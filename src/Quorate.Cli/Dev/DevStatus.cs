@@ -6,7 +6,9 @@ namespace Quorate.Cli.Dev;
 /// <summary>The part of a node's state that <c>dev</c> shows.</summary>
 internal sealed record DevStatus(string Role, ulong Term, ulong Commit, ulong Applied)
 {
-    /// <summary>The leader's view of its followers. Empty on other nodes, and if only metrics are available.</summary>
+    /// <summary>
+    /// The status of each follower. Empty if this node is not the leader, or if its status was read from metrics.
+    /// </summary>
     public IReadOnlyList<FollowerStatus> Followers { get; init; } = [];
 
     public static DevStatus Of(NodeStatus status) =>

@@ -13,7 +13,7 @@ internal sealed class PlainFront(TextWriter output) : IDevFront
 
     public void Show(DevPicture picture)
     {
-        // Redirected output gets no table. The nodes' log lines show what changes.
+        // Do not print the cluster's status table to a file or pipe. The nodes' log lines already show the changes.
     }
 
     public string? Press(ConsoleKeyInfo key) => null;

@@ -90,8 +90,8 @@ internal sealed class ReplCompletion(ReplCommands commands, ReplSession session)
         var found = new List<Bytes>();
         while (found.Count < KeysMax)
         {
-            // Tab completion inserts the common prefix of the listed keys, which could be too long if the list is
-            // truncated. Fill the last slot with the range's last key, so that the prefix fits the omitted keys too.
+            // If there are too many keys to list, end the list with the last matching key. Tab inserts the common
+            // prefix of the listed keys, and a prefix of both the first and the last key also fits all omitted keys.
             var next = new ScanOptions { Limit = 1, KeysOnly = true, IsReverse = found.Count == KeysMax - 1 };
             if (await view.ScanAsync(keys, next, cancellationToken).FirstOrDefaultAsync(cancellationToken)
                 is not { Key: var key })

@@ -152,8 +152,8 @@ internal sealed class CancellationSignal(ILogger logger) : IDisposable
             return Task.CompletedTask;
         }
 
-        // If no dedicated thread is available, fall back to CancelAsync. It cancels the token at once, and needs the
-        // pool only for callbacks.
+        // Run the token's callbacks on a dedicated thread. If none is available, use CancelAsync, which still cancels
+        // the token at once but runs the callbacks on the thread pool.
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         return CallbackThreads.TryRun(Cancel) ? done.Task : source.CancelAsync();
 

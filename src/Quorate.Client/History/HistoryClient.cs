@@ -128,8 +128,8 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             (at, edit, call) => at.CopyAsync(new(request) { Options = edit }, call), options, cancellationToken);
     }
 
-    // Every edit is sent with the preview token from a dry run. Applying the edit invalidates that token, so a retry
-    // cannot apply the edit twice, even if the cluster has forgotten the request id.
+    // Runs a revert, copy or move. The request always carries a token obtained from a dry run. Applying the edit
+    // invalidates that token, so a retry cannot apply it twice, even if the cluster has forgotten the request id.
     private async Task<EditAnswer> EditAsync(
         Call<WireOptions, EditResponse> edit, EditOptions options, CancellationToken cancellationToken)
     {

@@ -4,10 +4,15 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Quorate.Client;
 
-/// <summary>Adds the failures of the application's Quorate configuration to the cluster's health.</summary>
+/// <summary>
+/// A health check that reports both the cluster's health and any failure to load application settings from it.
+/// </summary>
 internal sealed class ConfigurationHealthCheck(IHealthCheck cluster, IConfigurationStatus[] sources) : IHealthCheck
 {
-    /// <summary>Creates the check. An application that only reads configuration need not register a client.</summary>
+    /// <summary>
+    /// Creates the health check. If no service key is given and no default client is registered, it uses the client of
+    /// the first Quorate configuration source.
+    /// </summary>
     public static IHealthCheck Create(IServiceProvider services, object? serviceKey)
     {
         IConfigurationStatus[] sources = [.. IConfigurationStatus.FindAll(services.GetService<IConfiguration>())];

@@ -75,7 +75,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         }
     }
 
-    // Renews until the stream ends. Returns whether to open another one at once, with a new token.
+    // Renews leases until the keep-alive stream ends. Returns whether to reopen it at once with a new auth token.
     private async Task<bool> RenewAtAsync(Endpoint endpoint, PeriodicTimer ticks, int refreshes)
     {
         Login? login = null;

@@ -107,7 +107,7 @@ internal sealed class Candidates(IKvClient kv, IWatchClient watch, ILeaseClient 
         long? freeAt = waits ? null : 0;
         if (!waits && options.Lease is null)
         {
-            // Read first, so that polling a lock that is taken writes nothing, not even a lease.
+            // Check whether the lock is taken before granting a lease, so that polling a held lock causes no writes.
             var listed = await kv.GetAsync(target.Keys, target.Listing(fence: 0), cancellationToken)
                 .ConfigureAwait(false);
             if (target.IsTaken(listed))

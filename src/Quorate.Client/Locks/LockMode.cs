@@ -29,15 +29,16 @@ internal sealed record LockMode(Bytes Value, Func<IEnumerable<KeyValue>, KeyValu
     public static LockMode Read { get; } =
         new("read", static (others, own) => Older(others, own).Where(IsWriter).TakeLast(1));
 
-    /// <summary>An upgradeable read lock, which waits for all older keys except those of plain readers.</summary>
+    /// <summary>
+    /// An upgradeable read lock. It waits for everyone ahead of it in the queue, except plain readers.
+    /// </summary>
     public static LockMode Upgradeable { get; } =
         new("upgradeable", static (others, own) => Older(others, own).Where(key => !IsReader(key)).TakeLast(1));
 
     /// <summary>
-    /// An upgradeable lock that is being upgraded to a write lock. It waits for the readers that may hold the lock:
-    /// those that wrote their keys before the upgrade and are not queued behind a writer. Such a reader may itself be
-    /// waiting for the upgrade. To break that deadlock, the reader rewrites its key, which makes the key newer than the
-    /// upgrade.
+    /// A read lock that is being upgraded to a write lock. It waits for each reader that wrote its key before the
+    /// upgrade and is not queued behind a writer, because that reader may hold the lock. If that reader is in fact
+    /// waiting for the upgrade, it avoids a deadlock by writing its key again. The upgrade then stops waiting for it.
     /// </summary>
     public static LockMode Upgraded { get; } = new(Write.Value, static (others, own) => others
         .TakeWhile(key => !IsWriter(key)).Where(key => IsReader(key) && key.ModRevision < own.ModRevision).TakeLast(1));

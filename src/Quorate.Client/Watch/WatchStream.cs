@@ -30,7 +30,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    // This lock is shared with the successor streams, because watches move between the streams.
+    // Shared with the additional streams that are opened for new auth tokens, because watches move between streams.
     private Lock _gate = new();
     private int _depth;
     private WatchStream? _successor;

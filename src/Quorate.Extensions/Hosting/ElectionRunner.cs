@@ -106,9 +106,9 @@ internal sealed class ElectionRunner(
         var lease = await client.Lease.KeepNewAsync(options.LeaseDuration, stopping.Token).ConfigureAwait(false);
         _isFailing = false;
 
-        // The leader's service may still be running after the host's shutdown timeout, and resigning then would let a
-        // second leader start. So mark the lease as lost at that timeout, which keeps the client from resigning when it
-        // is disposed. Other candidates must then wait for the lease to expire.
+        // Treat the lease as lost once the host's shutdown timeout expires, so that disposing the client does not
+        // resign. This leader's work may still be running then, and resigning would let a second leader start alongside
+        // it. Other candidates must instead wait for the lease to expire.
         using var lost = new CancellationSignal(KeptLease.SignalOf(lease), _deadline);
         try
         {

@@ -13,7 +13,10 @@ internal static class UserIds
     /// <summary>The feature level from which each user has separate request ids and transaction ids.</summary>
     public const uint Level = 6;
 
-    /// <summary>The request id under which the result of an authorized command is stored.</summary>
+    /// <summary>
+    /// Returns the id under which a request's result is stored. If per-user ids apply, this is a hash of the request id
+    /// and the user's name. Otherwise it is the request id itself.
+    /// </summary>
     public static UInt128 ScopeRequest(WriteBatch batch, ReadOnlySpan<byte> principal, UInt128 id) =>
         Applies(batch, principal) ? Hash(principal, id) : id;
 
@@ -55,8 +58,8 @@ internal static class UserIds
     // Never returns 0, because a transaction id of 0 means "no transaction".
     private static ulong Scope(ReadOnlySpan<byte> principal, ulong id) => Math.Max(1, (ulong)Hash(principal, id));
 
-    // The hash must be cryptographic, because users choose their ids and could otherwise forge a collision.
-    // Authorization has already bounded the name's length.
+    // The hash must be cryptographic. Otherwise, a user could choose an id that collides with another user's. The
+    // stackalloc is safe, because authorization has already limited the length of the user's name.
     private static UInt128 Hash(ReadOnlySpan<byte> principal, UInt128 id)
     {
         const int IdBytes = 16;

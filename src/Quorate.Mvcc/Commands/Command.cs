@@ -86,7 +86,7 @@ public sealed record CommitCommand : Command
     public IReadOnlyList<KeySpan> Removes { get; init; } = [];
 
     /// <summary>
-    /// The keys, values and leases to put, without options. If a key is put twice, the later put wins.
+    /// The puts to apply. Each has only a key, a value and a lease. If a key is put twice, the later put wins.
     /// </summary>
     public IReadOnlyList<PutCommand> Puts { get; init; } = [];
 
@@ -107,11 +107,11 @@ public sealed record CommitCommand : Command
 /// </summary>
 /// <param name="TransactionId">The claiming transaction; not 0.</param>
 /// <param name="Revision">
-/// The revision that the transaction reads. If none, the revision at which this command is applied.
+/// The revision that the transaction reads, or 0 for the store's revision when this command is applied.
 /// </param>
 /// <param name="TimeToLiveMs">The time after which the leader releases the claim.</param>
 /// <param name="Label">The transaction's name.</param>
-/// <param name="Spans">What is reserved; none for a pin.</param>
+/// <param name="Spans">The key ranges to reserve; empty to pin the revision instead.</param>
 public sealed record ClaimCommand(
     ulong TransactionId, Revision Revision, long TimeToLiveMs, string Label, IReadOnlyList<KeySpan> Spans) : Command
 {
@@ -119,7 +119,9 @@ public sealed record ClaimCommand(
     public bool IsPin => Spans.Count == 0;
 }
 
-/// <summary>Releases a transaction's claims: its compaction pin and its key reservation.</summary>
+/// <summary>
+/// Releases a transaction's claims: the keys that it has reserved, and the revision that it protects from compaction.
+/// </summary>
 /// <param name="TransactionId">The transaction.</param>
 /// <param name="GrantedAt">Releases only the claim granted at this log index; 0 releases all.</param>
 public sealed record ReleaseCommand(ulong TransactionId, ulong GrantedAt = 0) : Command;

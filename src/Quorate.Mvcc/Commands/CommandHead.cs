@@ -4,21 +4,22 @@ using System.Text;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// A command's header, with its principal and request id; see docs/format/commands.md. An empty one has 3 bytes.
+/// A command's header, with its optional user and request id; see docs/format/commands.md. The smallest header has 3
+/// bytes.
 /// </summary>
 /// <param name="Principal">The requesting user, or null.</param>
 /// <param name="AuthRevision">
 /// The auth revision at which the request was authorized. Used only with a principal.
 /// </param>
 /// <param name="Session">The client's session; 0 for none.</param>
-/// <param name="Request">Its number in the session; meaningful with a session.</param>
+/// <param name="Request">The request's number within the session. Unused without a session.</param>
 public readonly record struct CommandHead(
     string? Principal = null, ulong AuthRevision = 0, ulong Session = 0, ulong Request = 0)
 {
     /// <summary>
-    /// A log index from before the client first sent this write, or 0. If it is not 0, the header has a write id
-    /// instead of a request id: <see cref="Session"/> is then the client's slot in the deduplication table
-    /// <see cref="WriteSlots"/>, and <see cref="Request"/> is a sequence number in that slot.
+    /// A log index from before the client first sent this write, or 0. A nonzero value means that retries are
+    /// deduplicated by <see cref="WriteSlots"/> instead of by request id. <see cref="Session"/> then identifies the
+    /// client's slot in that table, and <see cref="Request"/> is the write's sequence number in the slot.
     /// </summary>
     internal ulong Floor { get; init; }
 
@@ -27,7 +28,7 @@ public readonly record struct CommandHead(
         + (Session == 0 ? 0 : 2 * sizeof(ulong))
         + (Floor == 0 ? 0 : sizeof(ulong));
 
-    /// <summary>Whether a command has a write id.</summary>
+    /// <summary>Whether an encoded command has a write id, which is used to deduplicate retries.</summary>
     internal static bool HasWriteId(ReadOnlySpan<byte> source) =>
         source.Length >= CommandFormat.HeadBytes && (source[2] & CommandFormat.WriteIdFlag) != 0;
 

@@ -7,8 +7,10 @@ namespace Quorate.Mvcc;
 /// detects a token that was issued for another request. A client can still forge a token, so its revisions and keys
 /// must be validated like any other input.
 /// </summary>
-/// <param name="From">The revision at which a listing or diff starts, or an edit's target revision.</param>
-/// <param name="To">The revision at which a diff ends, a listing continues, or a preview was made.</param>
+/// <param name="From">
+/// The first revision of a change listing or diff. For a preview, the edit's target revision.
+/// </param>
+/// <param name="To">The last revision of a diff, the next revision of a listing, or the revision of a preview.</param>
 /// <param name="State">For a listing, how many changes at <c>To</c> were returned. For a preview, its digest.</param>
 /// <param name="Key">The key at which to continue.</param>
 internal readonly record struct HistoryToken(long From, long To, long State, ReadOnlyMemory<byte> Key = default)

@@ -2,7 +2,10 @@ using System.Runtime.CompilerServices;
 
 namespace Quorate.Mvcc;
 
-/// <summary>A cursor over one version of the key index, in key order. That version must stay pinned.</summary>
+/// <summary>
+/// A cursor over one version of the key index, in key order. The caller must keep that version's memory from being
+/// freed while the cursor is in use.
+/// </summary>
 internal unsafe struct KeyCursor
 {
     private const int DepthMax = 16;
@@ -16,7 +19,7 @@ internal unsafe struct KeyCursor
     /// <summary>Whether the cursor is at an entry, rather than before the first or after the last.</summary>
     public readonly bool IsAtEntry => _leaf is not null;
 
-    /// <summary>The leaf's value at the cursor.</summary>
+    /// <summary>The value that the index stores for the key at the cursor.</summary>
     public readonly ulong Value => _leaf->Values[_at];
 
     /// <summary>A cursor at the first entry whose key is not below <paramref name="key"/>.</summary>
@@ -70,8 +73,8 @@ internal unsafe struct KeyCursor
     }
 
     /// <summary>
-    /// Skips the rest of this leaf, stopping early at <paramref name="end"/>. Returns the number of skipped entries
-    /// that are not tombstones, using only the index.
+    /// Skips the rest of the current leaf node, but not beyond <paramref name="end"/>. Returns the number of live keys
+    /// skipped; <c>passed</c> also counts tombstones. No records are read.
     /// </summary>
     public int PassLeaf(in KeyCursor end, out int passed)
     {

@@ -7,7 +7,7 @@ namespace Quorate.Mvcc;
 /// <param name="Keys">The number of keys.</param>
 internal readonly record struct PrefixUsage(long Bytes, long Keys)
 {
-    /// <summary>The usage of one version; nothing for null or a tombstone.</summary>
+    /// <summary>The space that one version of a key uses; zero for null or a tombstone.</summary>
     public static unsafe PrefixUsage Of(Record* record) =>
         record is null || record->IsTombstone ? default : new((long)record->KeyLength + record->ValueLength, 1);
 

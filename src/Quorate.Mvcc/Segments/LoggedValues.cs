@@ -3,7 +3,7 @@ namespace Quorate.Mvcc;
 /// <summary>Records the location in the Raft log of each large value written since the last checkpoint.</summary>
 internal sealed class LoggedValues(StateMachineOptions options)
 {
-    // A value is large if its size is at least the segment size divided by this. The threshold is 16 KiB by default.
+    // Only values of at least SegmentBytes / LargeShare bytes are tracked. That is 16 KiB by default.
     private const int LargeShare = 1024;
 
     private readonly int _bytesMin = options.LinksAllValues ? 1 : options.SegmentBytes / LargeShare;

@@ -37,7 +37,9 @@ internal struct MetaRow
     /// <inheritdoc cref="StoreRoot.LastStampMs"/>
     public long LastStampMs { get; set; }
 
-    /// <summary>The zero-based numbers of the rows to write. An optional field gets a row only if it is set.</summary>
+    /// <summary>
+    /// The rows to write, one per metadata field, numbered from 0. Optional fields that are not set are omitted.
+    /// </summary>
     public readonly IEnumerable<int> Rows => Enumerable.Range(0, BumpMarker == 0 ? LimitsTag : BumpMarkerTag)
         .Concat(LastStampMs == 0 ? [] : [LastStampTag - 1]);
 

@@ -35,8 +35,8 @@ public sealed class StateSnapshot : IDisposable
     public MemberTable Members => _view.Members;
 
     /// <summary>
-    /// Writes the next bytes, about <paramref name="bytesMax"/> of them: one record is never split, and a call that
-    /// only passes over compacted records writes none.
+    /// Writes about <paramref name="bytesMax"/> more bytes of the snapshot, without splitting a record. A call may
+    /// write nothing if all the records that it scans are compacted.
     /// </summary>
     /// <returns>False when nothing is left; such a call has written nothing.</returns>
     public bool WriteNext(IBufferWriter<byte> target, int bytesMax)

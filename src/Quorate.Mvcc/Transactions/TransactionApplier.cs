@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Applies transaction commits. It also grants and releases a transaction's key reservation and its pin, which protects
-/// a revision from compaction.
+/// Applies the commands of client transactions. They commit a transaction, reserve keys, protect a revision from
+/// compaction, or release such a reservation or protection.
 /// </summary>
 internal static class TransactionApplier
 {

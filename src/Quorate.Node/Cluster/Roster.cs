@@ -6,15 +6,15 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// The member list of a configuration, including announced members, and the ids of removed members. Immutable. It is
-/// stored as the attachment of a <see cref="ClusterConfig"/>:
+/// The member list of a configuration, and the ids of removed members. The list includes members that are registered
+/// but not started ("announced"). Immutable. It is stored as the attachment of a <see cref="ClusterConfig"/>:
 /// <code>
 /// | version 2 | count u16 | members | count u16 | removed ids u64 |
 /// member: | id u64 | flags u8 | directory u128 | replaces u64 | name | count u16 | urls |
 /// flags:  1 announced, 2 stays learner
 /// little endian; text = length u16, UTF-8
 /// </code>
-/// Sorted by member id, so that equal rosters are equal bytes.
+/// Sorted by member id, so that equal rosters have the same encoding.
 /// </summary>
 public sealed class Roster
 {
@@ -43,9 +43,9 @@ public sealed class Roster
     public IReadOnlyList<NodeId> Removed { get; }
 
     /// <summary>
-    /// Reads the member list attached to a configuration. Returns the voters, the learners, and the members that are
-    /// registered but not started. The attached list may still name members that left at the end of the last joint
-    /// configuration; those are skipped.
+    /// Reads the member list attached to a configuration. The result has the voters, the learners, and the members that
+    /// are registered but not started. It omits members that are still listed but have left the configuration, as
+    /// happens when joint consensus ends.
     /// </summary>
     public static Roster Of(ClusterConfig config)
     {

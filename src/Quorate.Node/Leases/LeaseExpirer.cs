@@ -10,8 +10,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
 {
-    // Expiry is delayed by this margin. A client counts the TTL from the response, which a follower sends some time
-    // after the leader has applied the renewal.
+    // Leases expire this much later than their TTL, because the client starts counting later than the leader. The
+    // leader starts when it applies a renewal; the client starts when it gets the response, possibly from a follower.
     private const int MarginMs = 50;
 
     // The maximum number of pending expiry proposals. Client writes are rejected when too many entries wait to be
@@ -63,8 +63,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
         var state = store.Root;
         var (leases, checkpoints) = (state.Tables.Leases, state.Tables.LeaseCheckpoints);
 
-        // Rebuild the queue in a new term or after an outage. Also rebuild it when it holds mostly revoked leases,
-        // because only a rebuild removes a revoked lease before its expiry time.
+        // Rebuild the expiry queue in a new term, after a cluster outage, or when most queued leases have been revoked.
+        // A revoked lease would otherwise stay queued until its expiry time.
         var outageMs = clock.IsRunning ? clock.TakeOutageMs(checkpoints) : 0;
         if (isNewTerm || outageMs >= 1000 || _queue.Count > (2 * leases.Leases.Count) + SpareEntries)
         {
@@ -92,8 +92,8 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
 
     private void BeginScan(LeaseTable leases, long outageMs) => (_queue, _scan) = (new(), (leases, 0, outageMs));
 
-    // Continues to rebuild the expiry queue by adding the next batch of leases. After an outage at least as long as its
-    // TTL, a lease gets its full TTL again, because its holder may need that long to reconnect.
+    // Adds the next batch of leases to the expiry queue that is being rebuilt. If the cluster was unavailable for a
+    // lease's whole TTL, that TTL starts over, because the holder may need that long to reconnect.
     private void Scan(StoreRoot state, List<byte[]> commands)
     {
         var (leases, next, outageMs) = _scan;

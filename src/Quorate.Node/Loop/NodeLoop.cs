@@ -264,8 +264,8 @@ internal sealed partial class NodeLoop
         }
     }
 
-    // After a restart on a full disk, a sole voter cannot hold an election, which needs two disk writes. It commits its
-    // log without one, so that it can still serve reads.
+    // After a restart on a full disk, a sole voter cannot elect itself, because an election needs two disk writes. It
+    // commits its existing log without an election, so that it can still serve reads.
     private bool TryCommitWithoutSpace() => _log.NoSpace && _membership.TakesPart && _core.TryCommitAsSoleVoter();
 
     private void ProposeConfigs()

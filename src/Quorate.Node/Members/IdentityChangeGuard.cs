@@ -6,7 +6,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class IdentityChangeGuard(GroupContext context, CoreView core)
 {
-    // After this many election timeouts the change is abandoned. A cluster that is adding this node will retry.
+    // An identity change is abandoned after this many election timeouts. If a cluster requested the change in order to
+    // add this node, that cluster will ask again.
     private const int TimeoutsMax = 3;
     private Action<bool>? _told;
     private long _ends;

@@ -38,9 +38,9 @@ internal sealed class SegmentFaults(ulong id, string path)
     }
 
     /// <summary>
-    /// The file's worst known damage. A damaged value without an intact copy ranks worst, because it prevents rewriting
-    /// the file. A damaged index ranks next, and requires a rewrite. To allow that rewrite, values that are lost on
-    /// every member are ignored while the index is damaged.
+    /// The file's worst known damage. <c>Value</c> means that a value without an intact copy prevents rewriting the
+    /// file. Otherwise, <c>Index</c> means that the index is damaged and the file must be rewritten. Values that every
+    /// member has lost do not prevent the rewrite of a file with a damaged index.
     /// </summary>
     public SegmentDamage Damage
     {

@@ -5,9 +5,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Tracks which segment files in a snapshot directory are open, and which are damaged. Thread-safe. Its lock is never
-/// held during disk I/O, because an I/O thread needs the lock when it closes the last view of a file, and must not
-/// block.
+/// Tracks which of the store's segment files are open, and which are damaged. Thread-safe. The lock is never held
+/// during disk I/O, because network I/O threads must not block on it. They take it when they close the last read view
+/// that uses a file.
 /// </summary>
 internal sealed class SegmentStore : IRecordStore
 {
@@ -96,7 +96,10 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    /// <summary>Gives a new segment a hard link to a WAL file. Returns null if that is not possible.</summary>
+    /// <summary>
+    /// Hard-links a WAL file, so that a new store segment can use the values in it without copying them. Returns null
+    /// if the link cannot be created.
+    /// </summary>
     public SegmentLink? TryLink(ulong id, ValueLink source)
     {
         var path = SegmentLink.ValuesPathOf(PathOf(id));
@@ -130,7 +133,9 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    /// <summary>The ids of all segments that have any file.</summary>
+    /// <summary>
+    /// Lists the ids of the segments on disk. A segment may have several files; any one is enough to list it.
+    /// </summary>
     public List<ulong> ListFiles() =>
         [.. Files.List(_directory.Location).Select(SnapshotFormat.SegmentIdOf).OfType<ulong>().Distinct()];
 
@@ -144,7 +149,7 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    /// <summary>Deletes the files of a segment that nothing has open and no checkpoint lists.</summary>
+    /// <summary>Deletes a segment's files. The segment must not be open or listed in any checkpoint.</summary>
     public void Delete(ulong id)
     {
         string[] paths = [PathOf(id), SegmentLink.MapPathOf(PathOf(id)), SegmentLink.ValuesPathOf(PathOf(id))];
@@ -152,8 +157,9 @@ internal sealed class SegmentStore : IRecordStore
     }
 
     /// <summary>
-    /// Removes the given number of bytes from the end of a file that is being deleted. Returns false, and changes
-    /// nothing, if no bytes would remain. A linked WAL file is never shortened, because the WAL may still use it.
+    /// Truncates a segment file that is being deleted by the given number of bytes. Returns false, and changes nothing,
+    /// if no bytes would remain. If the segment has a hard link to a WAL file, that file is left alone, because the WAL
+    /// may still use it.
     /// </summary>
     public bool TryShorten(ulong id, int bytes)
     {
@@ -210,7 +216,7 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    /// <summary>Whether a segment has a linked WAL file.</summary>
+    /// <summary>Whether a store segment keeps values in a hard-linked WAL file.</summary>
     public bool IsLinked(ulong id) => SegmentLink.Exists(Files, PathOf(id));
 
     private SegmentLink? OpenLink(ulong id)
@@ -230,8 +236,8 @@ internal sealed class SegmentStore : IRecordStore
         }
         catch (DamageException) when (IgnoresLostLinks)
         {
-            // Substitute an empty file for the segment's lost WAL file. Keep the LinkMap if it was readable: even the
-            // values in the segment's own file cannot be located without it.
+            // The WAL file that this segment links to is lost, so substitute an empty file. Keep the map of value
+            // locations if it was readable, because it is also needed to find the values in the segment's own file.
             return map is null ? null : new SegmentLink(new MemoryFile(values), map);
         }
     }

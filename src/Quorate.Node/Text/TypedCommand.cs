@@ -23,9 +23,9 @@ public static class TypedCommand
     /// The command that replaces a member with a running node. It must be sent to a member other than the one being
     /// replaced.
     /// </summary>
-    /// <param name="old">The member.</param>
-    /// <param name="peerUrls">Where the node is reached.</param>
-    /// <param name="name">The node's name, where it is not the member's.</param>
+    /// <param name="old">The member to replace.</param>
+    /// <param name="peerUrls">The new node's peer URLs.</param>
+    /// <param name="name">The new node's name, if it differs from the old member's.</param>
     public static string Replace(string old, IReadOnlyList<string> peerUrls, string name = "") =>
         $"quorate member replace {Word(old)} --peer-urls {Urls(peerUrls)}"
         + (name.Length > 0 && name != old ? $" --name {Word(name)}" : "");

@@ -159,23 +159,23 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
         }
         else if (!_wal.NoRoom)
         {
-            // Request a segment only if the disk is not full. On a full disk, every tick already retries the
-            // allocation.
+            // Request another WAL file, unless the disk is full. In that case, allocation is already retried every
+            // tick.
             SegmentWanted?.Invoke();
         }
     }
 
     /// <summary>
-    /// Retries a write that failed because the disk was full. Otherwise, if the log is idle, seals it by appending an
-    /// empty frame. The caller holds the lock.
+    /// Retries a write that failed because the disk was full. If there is no such write and the WAL has become idle,
+    /// appends an empty frame (a seal). The caller holds the lock.
     /// </summary>
     internal void Tick()
     {
         if (_stalled is { } stalled)
         {
-            // Reject proposals only if a Raft group has writes waiting for disk space. The failed write may be just the
-            // empty frame that an idle log appends. In that case, keep accepting proposals: a leader with a full disk
-            // transfers leadership only after one of its group's writes has become overdue.
+            // Reject proposals only if a Raft group has a write waiting for disk space. A leader with a full disk
+            // transfers leadership only when such a write is overdue. So if only an idle log's empty frame has failed,
+            // the leader must accept a proposal, or it would never start that transfer.
             _noRoom = _groups.Exists(static group => group.HasWrites);
             if (++_stalledTicks == RetryTicks)
             {

@@ -8,10 +8,11 @@ namespace Quorate.Server;
 /// addresses, members and holders of a trusted certificate. It also allows clients of etcd's API, so that etcd's tools
 /// work from other machines.
 /// </summary>
-/// <param name="member">Lists the members.</param>
+/// <param name="member">The local member, which provides the member list.</param>
 /// <param name="isOpen">Allows every caller.</param>
 /// <param name="allowsRemoteSetup">
-/// Allows joining, setting up and shutting down from any host, as raftdb, hraftd and EASC do, but not from a web page.
+/// Allows join, setup and shutdown requests from any host, but not from a web page. This is for compatibility with the
+/// Raft stores raftdb, hraftd and EASC.
 /// </param>
 internal sealed class AdminGuard(IHostedMember member, bool isOpen, bool allowsRemoteSetup)
 {

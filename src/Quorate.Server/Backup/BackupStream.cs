@@ -15,7 +15,7 @@ internal static class BackupStream
     /// Returns the backup file in pieces, each with the number of bytes remaining. The file's layout is computed first,
     /// from the key and value lengths, which are in memory.
     /// </summary>
-    /// <exception cref="DamageException">A value cannot be read. The file has no checksum then.</exception>
+    /// <exception cref="DamageException">A value cannot be read. The output ends without its SHA-256.</exception>
     public static IEnumerable<(byte[] Bytes, long Remaining)> Of(ReadView view, CancellationToken cancellationToken) =>
         Of(isOutline => BackupSchema.BucketsOf(view, isOutline, cancellationToken));
 
@@ -32,8 +32,8 @@ internal static class BackupStream
         }
     }
 
-    // `buckets` is called twice. Given false, it returns the bbolt buckets to write. Given true, it returns an outline
-    // that is used to lay out the file, in which only the lengths of the entries matter.
+    // buckets(false) returns the bbolt buckets to write. buckets(true) returns placeholders with the same entry
+    // lengths, from which the file's layout is computed in advance.
     private static IEnumerable<(byte[] Bytes, long Remaining)> Of(Func<bool, BoltBucket[]> buckets)
     {
         var file = new BoltWriter(buckets(false), buckets(true));

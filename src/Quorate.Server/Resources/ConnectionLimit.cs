@@ -60,7 +60,7 @@ internal sealed class ConnectionLimit(MemoryBudget budget, int max)
 /// <summary>The result of admitting or rejecting a connection, with the connection's memory account.</summary>
 internal sealed class Admission(MemoryAccount account, Failure? rejection, Action? leave) : IDisposable
 {
-    /// <summary>The connection's account in the memory budget.</summary>
+    /// <summary>Tracks how much of the memory budget this connection uses.</summary>
     public MemoryAccount Account => account;
 
     /// <summary>

@@ -1,7 +1,8 @@
 namespace Quorate.Server;
 
 /// <summary>
-/// Pauses background threads while urgent work is in progress, for at most a tenth of the time. Thread-safe.
+/// Pauses background threads while urgent work is in progress. The pauses add up to at most 10% of elapsed time.
+/// Thread-safe.
 /// </summary>
 /// <param name="time">The clock.</param>
 /// <param name="pauseMax">The longest pause.</param>

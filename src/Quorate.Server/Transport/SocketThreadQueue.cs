@@ -5,8 +5,9 @@ using Quorate.Node;
 namespace Quorate.Server;
 
 /// <summary>
-/// Runs brief work on an I/O thread, after the sockets that are already readable. .NET has no such hook, so the queue
-/// signals itself through a pipe, which the same epoll loop serves in order. See docs/adr/0035-shared-turns.md.
+/// Runs brief work on an I/O thread, once that thread has handled the sockets that are already readable. .NET has no
+/// API for this, so the queue writes a byte to a pipe. The thread's epoll loop handles that pipe after those sockets,
+/// and runs the work then. See docs/adr/0035-shared-turns.md.
 /// </summary>
 internal sealed class SocketThreadQueue : IDisposable
 {
@@ -31,9 +32,7 @@ internal sealed class SocketThreadQueue : IDisposable
             ? new()
             : null;
 
-    /// <summary>
-    /// Queues work for the I/O thread, which runs all queued items as one batch (a <see cref="Burst"/>). Thread-safe.
-    /// </summary>
+    /// <summary>Queues work for the I/O thread, which runs all queued items as one batch. Thread-safe.</summary>
     public void Enqueue(IThreadPoolWorkItem work)
     {
         _work.Enqueue(work);

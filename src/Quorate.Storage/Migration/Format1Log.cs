@@ -4,8 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Reads the log of directory format 1 without changing it. Tells a torn write from damage by the rules of
-/// docs/format/wal.md, which are the same in every format.
+/// Reads the WAL of a data directory in format version 1, without changing it. It distinguishes torn writes from
+/// corruption by the same rules as later versions; see docs/format/wal.md.
 /// </summary>
 internal sealed class Format1Log : IDisposable
 {
@@ -138,8 +138,8 @@ internal sealed class Format1Log : IDisposable
                 (path, position, torn) = (segment.File.Path, at, null);
             }
 
-            // An empty segment marks the end of the log. The first segment is an exception: it may be empty only
-            // because the first frame did not fit in it.
+            // An empty WAL segment marks the end of the log, unless it is the first segment. That one may have been
+            // skipped because the first frame did not fit in it.
             hasEnded |= at == Block && segment != _segments[0];
             var (later, remains) = SearchTail(image, at);
             if (later is { } proof)
@@ -164,7 +164,10 @@ internal sealed class Format1Log : IDisposable
             path, position, $"batch {_end.Number + 1} is missing or damaged, but it was acknowledged: {proof}");
     }
 
-    /// <summary>Finds an intact copy of the frame that begins at an offset and continues the hash chain.</summary>
+    /// <summary>
+    /// Finds the log's next frame, which belongs at offset <c>start</c>. An intact copy at a later offset is accepted
+    /// too. The frame must contain the hash of the previous frame.
+    /// </summary>
     private Format1Frame? FindNext(SegmentImage image, int start)
     {
         for (var at = start; at < image.Bytes.Length; at += Block)

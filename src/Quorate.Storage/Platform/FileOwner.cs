@@ -8,7 +8,8 @@ internal readonly partial record struct FileOwner(uint User, uint Group)
     private const int WorkingDirectory = -100;
     private const uint UserAndGroup = 0x8 | 0x10;
 
-    // struct statx in 32-bit words. Unlike struct stat, it is the same on every architecture.
+    // The size of struct statx and the offsets of its uid and gid, in 32-bit words. Unlike struct stat, its layout is
+    // the same on every architecture.
     private const int StatusWords = 64, UserWord = 5, GroupWord = 6;
 
     /// <summary>Returns null if the owner cannot be determined.</summary>

@@ -67,10 +67,10 @@ public sealed class SnapshotReader : IDisposable
     public void Dispose() => _file.Dispose();
 
     /// <summary>
-    /// Checks the next blocks, at least one and up to <paramref name="bytesMax"/> bytes; false when all were checked.
-    /// Blocks that were read in order from the start are not read again.
+    /// Verifies the checksums of the next blocks: up to <paramref name="bytesMax"/> bytes, but at least one block.
+    /// Returns false once all blocks are verified. Skips the blocks that a sequential read has already verified.
     /// </summary>
-    /// <exception cref="DamageException">One is damaged.</exception>
+    /// <exception cref="DamageException">A block is damaged.</exception>
     public bool VerifyNext(long bytesMax)
     {
         var blocks = SnapshotFormat.BlocksOf(ContentLength);

@@ -7,6 +7,6 @@ namespace Quorate.Storage;
 /// from; see docs/raft/lost-log.md.
 /// </summary>
 /// <param name="HardState">The newest term and vote that the member ever relied on.</param>
-/// <param name="LastHeld">No entry that it has acknowledged is more up to date than this.</param>
+/// <param name="LastHeld">An upper bound, by term and index, on the entries that the member acknowledged.</param>
 /// <param name="Config">The last configuration that can still be read, or null.</param>
 public sealed record LogRemains(HardState HardState, EntryId LastHeld, ConfigEntry? Config);

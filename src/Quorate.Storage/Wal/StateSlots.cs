@@ -4,7 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The content of a state slot: the number and hash of a durable frame, and each group's state as of that frame.
+/// One record of the <c>slots</c> file: the number and hash of a durable WAL frame, and each Raft group's state as of
+/// that frame.
 /// </summary>
 internal readonly record struct SlotState(ulong Number, ulong Hash, GroupState[] Groups);
 
@@ -30,9 +31,9 @@ internal readonly record struct GroupState(GroupId Group, EntryId Last, HardStat
 }
 
 /// <summary>
-/// A small file next to the WAL that records a durable frame, so that a log that ends before that frame is known to be
-/// damaged. Its two blocks (slots) are written alternately: when the term or vote changes and when the log becomes
-/// idle, always after the frame is durable. See docs/format/wal.md.
+/// A small file that detects a truncated WAL. It names a WAL frame that is already durable, so a log that ends before
+/// that frame must be damaged. The file is updated when the term or vote changes and when the log becomes idle. Updates
+/// alternate between its two blocks (slots). See docs/format/wal.md.
 /// </summary>
 internal sealed class StateSlots : IDisposable
 {
@@ -62,7 +63,7 @@ internal sealed class StateSlots : IDisposable
     /// </summary>
     public bool AreWhole { get; private init; }
 
-    /// <summary>Whether one of the two blocks contains something other than a valid slot.</summary>
+    /// <summary>Whether one of the file's two slots was damaged: neither valid nor all zeros.</summary>
     public bool IsOneBad { get; private init; }
 
     private static ReadOnlySpan<byte> Magic => "QWALSLOT"u8;
@@ -92,8 +93,8 @@ internal sealed class StateSlots : IDisposable
         var firstIsNewer = first && (!second || firstSequence > secondSequence);
         var sequence = firstIsNewer ? firstSequence : secondSequence;
 
-        // The newer slot may not have been synced yet, so the older one may be the only durable copy and must not be
-        // overwritten next. Sequence numbers alternate between the slots, so skip one if both slots are valid.
+        // If both slots are valid, overwrite the newer one next: it may never have been synced, so the older one may be
+        // the only durable copy. Writes alternate between the slots by sequence number, so skip one number.
         return new StateSlots(
             files.Open(path, writable: true),
             crcStart,
@@ -119,7 +120,7 @@ internal sealed class StateSlots : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    // A block of zeros is not damage: a new file has only one slot, and its other block is zeroed.
+    // A slot that is all zeros is not damaged: in a new file, only one of the two slots has been written.
     private static bool IsBad(ReadOnlySpan<byte> blocks, int block, bool isWhole) =>
         !isWhole && blocks.Length >= (block + 1) * BlockBytes
         && blocks.Slice(block * BlockBytes, BlockBytes).ContainsAnyExcept((byte)0);

@@ -2,7 +2,10 @@ using Quorate.Raft;
 
 namespace Quorate.Storage;
 
-/// <summary>The state that recovery found in one group's log. It is durable unless the disk is full.</summary>
+/// <summary>
+/// The state that recovery found in one Raft group's log. It is durable, unless a full disk has postponed recovery's
+/// own writes; see <c>PendingSync</c>.
+/// </summary>
 public sealed class WalRecovered
 {
     /// <summary>Term and vote.</summary>

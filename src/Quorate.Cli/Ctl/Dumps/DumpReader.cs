@@ -77,10 +77,10 @@ internal sealed class DumpReader
     }
 
     /// <summary>
-    /// Prints the warnings from validating the file. If the import will also delete the keys that the file lacks, this
-    /// method throws when the file is incomplete or its format was only guessed.
+    /// Prints the file's validation warnings. If <c>deletingFlag</c> is set, throws when the file is incomplete or its
+    /// format was only guessed, because the import could then delete keys by mistake.
     /// </summary>
-    /// <param name="deletingFlag">The flag that deletes the keys that the file lacks, if it was given.</param>
+    /// <param name="deletingFlag">The flag that deletes stored keys missing from the file; null if not given.</param>
     public void Accept(string? deletingFlag)
     {
         if (deletingFlag is not null && _notes.Incomplete is { } cause)

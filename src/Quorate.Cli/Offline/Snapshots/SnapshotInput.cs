@@ -26,7 +26,10 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
 
     public static bool IsPath(string source) => source != "-" && !BackupUrl.IsUrl(source);
 
-    /// <summary>Runs a command on the snapshot, and names the source in any error about its content.</summary>
+    /// <summary>
+    /// Opens the snapshot and passes it to <c>use</c>. If the content is invalid, the error says where the snapshot was
+    /// read from.
+    /// </summary>
     public int Use(Func<BackupFile, int> use)
     {
         try

@@ -33,9 +33,9 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
             failure = await ProbeAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        // Without a TLS alert, the TLS failure is only a guess. An HTTP/1.1 write may then have been applied, so keep
-        // its original error. Over HTTP/2, silence proves that nothing was applied, because a server sends its SETTINGS
-        // frame before it handles any request.
+        // Without a TLS alert, TLS is only the suspected cause. An HTTP/1.1 write may still have been applied, so keep
+        // its original error. HTTP/2 has no such risk: a server sends SETTINGS before it handles any request, so a
+        // server that sent nothing has applied nothing.
         return failure is null || (failure.IsInferred && fault is HttpFault { IsWrite: true })
             ? fault
             : new TlsFault(failure, IsHttp: fault is HttpFault);
@@ -89,7 +89,7 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
         }
         catch (TlsFailure)
         {
-            // A certificate or an alert proves that the server speaks TLS.
+            // The handshake failed, but the server sent a certificate or a TLS alert, so it does use TLS.
         }
 
         return TlsFailure.WrongScheme(address);

@@ -4,7 +4,9 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>The versions that can still be read from one segment file; see docs/format/segment.md.</summary>
+/// <summary>
+/// The key versions that can still be read from one of the store's segment files; see docs/format/segment.md.
+/// </summary>
 internal sealed class SegmentSalvage
 {
     private readonly List<Row> _rows = [];
@@ -12,8 +14,8 @@ internal sealed class SegmentSalvage
     private readonly SegmentRemains _remains;
 
     /// <summary>Reads a segment, verifies its live values, and reports its damage.</summary>
-    /// <param name="source">The directory.</param>
-    /// <param name="id">The segment.</param>
+    /// <param name="source">The data directory that is being salvaged.</param>
+    /// <param name="id">The segment file's id.</param>
     /// <param name="info">Its entry in the checkpoint's list of segments; null if that list is lost.</param>
     public SegmentSalvage(SalvageSource source, ulong id, SegmentInfo? info)
     {
@@ -175,8 +177,8 @@ internal sealed class SegmentSalvage
         return rows;
     }
 
-    /// <param name="At">Where the entry is in the index.</param>
-    /// <param name="ValueOffset">Where its value is in the file.</param>
+    /// <param name="At">The offset of a key version's entry in the segment's index.</param>
+    /// <param name="ValueOffset">The offset of its value in the segment file.</param>
     /// <param name="IsIntact">Whether the value matches its checksum.</param>
     public readonly record struct Row(int At, int ValueOffset, bool IsIntact);
 }

@@ -7,7 +7,9 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Grpc;
 
-/// <summary>The services of a node, listed once for sockets, the JSON gateway and callers in this process.</summary>
+/// <summary>
+/// The list of a node's gRPC services. Network listeners, the JSON gateway and in-process calls all use it.
+/// </summary>
 internal sealed class GrpcServices(
     ServiceLayer services, GrpcCalls calls, LeaderRelay relay, TimeProvider time, ClientLimits limits)
 {

@@ -17,7 +17,9 @@ internal sealed class HistoryService(ServiceLayer services, GrpcCalls calls) : H
     public static bool IsEdit(object? request) =>
         request is RevertRequest { Options: not { DryRun: true } } or CopyRequest { Options: not { DryRun: true } };
 
-    /// <summary>The edit that a request asks for; null if it has no target.</summary>
+    /// <summary>
+    /// Converts a revert request. Returns null if it names neither a point to revert to nor a revision to undo.
+    /// </summary>
     public static KeyEdit? ToEdit(RevertRequest request) => request.TargetCase switch
     {
         RevertRequest.TargetOneofCase.To =>

@@ -68,7 +68,8 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     public async Task StreamEncodedAsync(
         RangeRequest request, Func<EncodedRange, Task> writeAsync, ServerCallContext context)
     {
-        // Reject options that streaming does not support. An invalid request gets its validation error instead.
+        // Reject options that streaming does not support. Skip this check for an invalid request, so that the read
+        // below reports the validation error.
         if (CommandValidator.Validate(KvRequests.ToQuery(request)) is null
             && KvRequests.FindUnstreamable(request) is { } why)
         {
@@ -119,7 +120,10 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     public Services.CallOptions OptionsOfRead(ServerCallContext context, bool isSerializable) =>
         calls.OptionsOf(context, isSerializable ? ReadLevel.Stale : ReadLevel.Default, GrpcCalls.UnsentOf(context));
 
-    /// <summary>The options of a call that writes. A transaction may also read.</summary>
+    /// <summary>
+    /// Returns the call options for a write. A transaction gets the options of a linearizable read, because it may
+    /// contain reads.
+    /// </summary>
     public Services.CallOptions OptionsOfWrite(ServerCallContext context, Command command) => WithWriteId(
         command is TxnCommand ? OptionsOfRead(context, isSerializable: false) : calls.OptionsOf(context), context);
 

@@ -4,8 +4,7 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Grpc;
 
 /// <summary>
-/// The context of an in-process or fast-path call. Such a call bypasses Grpc.AspNetCore, so it has no
-/// <c>HttpContext</c>.
+/// The context of a gRPC call that bypasses Grpc.AspNetCore, such as an in-process call. It has no <c>HttpContext</c>.
 /// </summary>
 internal abstract class OwnContext : ServerCallContext
 {

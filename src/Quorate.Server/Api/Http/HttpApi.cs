@@ -218,7 +218,7 @@ internal sealed class HttpApi
         await ServeAsync(http, verb, admitted, rest, query);
     }
 
-    // Serves an admitted request, or sends the denial without reading the request body.
+    // Runs the request's handler. If the request was denied, sends the error instead, without reading the body.
     private Task ServeAsync(
         HttpContext http, Verb verb, (Caller Caller, Failure? Denial) admitted, ReadOnlySpan<char> rest,
         ReadOnlySpan<char> query)

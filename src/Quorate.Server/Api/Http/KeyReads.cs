@@ -28,7 +28,7 @@ internal sealed class KeyReads(
         var outcome = await GetAsync(key, query, options);
         if (options.Memory is { } memory && BytesFor(outcome) is var needed && !memory.TryReserve(needed))
         {
-            // Release the value while the request waits for memory, and read it again afterwards.
+            // The response does not fit in the memory budget yet. Drop the value, wait for memory, and read it again.
             outcome = default;
             memory.Resize(0);
             outcome = await memory.ReserveAsync(needed, http.RequestAborted)

@@ -38,8 +38,8 @@ internal static partial class Bcrypt
         Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"$2a${cost:D2}${new string('.', 53)}"));
 
     /// <summary>
-    /// Truncates a long password without changing its bcrypt hash. Unpaired surrogates are replaced, as they are when a
-    /// password is sent as UTF-8.
+    /// Truncates a long password. Its hash stays the same, because bcrypt uses only the first 72 bytes. Unpaired
+    /// surrogates are replaced, as they are when a password is sent as UTF-8.
     /// </summary>
     public static string Significant(string password) => Encoding.UTF8.GetString(
         Encoding.UTF8.GetBytes(password, 0, Math.Min(password.Length, PasswordBytesMax + 1)));

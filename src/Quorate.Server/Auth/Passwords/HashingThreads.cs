@@ -21,7 +21,7 @@ internal static partial class HashingThreads
     private static readonly Lock Gate = new();
     private static readonly FairQueue<Job> Waiting = new(WaitingMax);
 
-    // The pool's queue holds one call of RunNext for each waiting job.
+    // Hashing jobs wait in a separate queue. For each job, this pool gets one RunNext call, which runs the next job.
     private static readonly WorkerPool Pool = new("quorate-hash", Math.Max(1, Environment.ProcessorCount / 2));
 
     [ThreadStatic]

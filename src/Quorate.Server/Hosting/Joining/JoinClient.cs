@@ -140,7 +140,8 @@ internal sealed class JoinClient(
         }
         else if (answer.Kind == JoinAnswerKind.Refused)
         {
-            // Log only rejected join requests. It is not worth logging that the contacted node has no leader either.
+            // This node is already a member and is looking for a leader. Log only rejections, not responses that merely
+            // say that the other node has no leader either.
             logger.CannotBeFound(target, answer.Words);
         }
     }

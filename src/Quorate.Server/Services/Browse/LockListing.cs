@@ -79,7 +79,8 @@ internal sealed class LockListing : IRangeSink
             KeySummary.Read(view, kv.Key.Span),
             view.Leases.TryGet(kv.Lease, out var lease) ? timeOf(lease, view) : null));
 
-        // List no contenders if the scan was cut short, because the holder may be among the keys not seen.
+        // If only some of the lock's keys were scanned, the real holder may have been missed, so list neither a holder
+        // nor waiters.
         return new LockSummary(
             Excerpt.OfKey(prefix.Span[..^1]), isWhole ? [.. contenders] : [], new KeyCount(queue._count, isWhole));
     }

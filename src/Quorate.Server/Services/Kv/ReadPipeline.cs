@@ -69,14 +69,15 @@ internal sealed class ReadPipeline(
         var error = options.IsConfirmed ? null : RecordConfirmation(readIndex, read.Needed.FirstKeys, options);
         error ??= await attempts.WaitUntilServingAsync(options);
 
-        // The store view is closed before each wait, and a new one is opened afterwards. That is safe, because the new
-        // view is at least as fresh.
+        // The read may have to wait for this member to catch up, or in the queue of expensive reads. No view stays open
+        // during a wait. Opening a new view afterwards is safe, because it is at least as fresh.
         for (bool hasCaughtUp = false, hasTurn = false; error is null;)
         {
             var age = TRead.ReportsAge ? ReadPoint.AgeOf(member, options.Level) : null;
             if (!Open(read.Needed, options.Caller).TryGet(out var view, out error))
             {
-                // A follower's permissions may be out of date, so it catches up once and checks them again.
+                // A lagging follower may have denied the read because of outdated permissions. Catch up with the leader
+                // and authorize again, but only once.
                 error = hasCaughtUp ? error : await auth.AuthorizeAsync(options.Caller, read.Needed);
                 hasCaughtUp = true;
             }

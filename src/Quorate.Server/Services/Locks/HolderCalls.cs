@@ -26,7 +26,7 @@ internal sealed class HolderCalls(
     /// <summary>Waits until the caller holds the lock or has won the election, or until it cancels.</summary>
     /// <param name="name">The name of the lock or election.</param>
     /// <param name="lease">The lease for the caller's key; 0 to have the server grant a short-lived one.</param>
-    /// <param name="value">The key's value; null to keep the current one, or for an empty one.</param>
+    /// <param name="value">The key's value. If null, an existing key keeps its value and a new key is empty.</param>
     /// <param name="newCall">Creates the options for each underlying call.</param>
     public async ValueTask<Outcome<Holding>> EnterAsync(
         ReadOnlyMemory<byte> name, long lease, ReadOnlyMemory<byte>? value, Func<CallOptions> newCall)

@@ -87,7 +87,7 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, TimeSpa
 /// <summary>The individual checks of the readiness and liveness probes.</summary>
 internal enum HealthCheck
 {
-    /// <summary>No corruption has been detected.</summary>
+    /// <summary>Passes if no data corruption has been detected.</summary>
     DataCorruption,
 
     /// <summary>A local read succeeds.</summary>

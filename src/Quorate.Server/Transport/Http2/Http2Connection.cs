@@ -114,7 +114,10 @@ internal sealed class Http2Connection
         _sender.Drain();
     }
 
-    /// <summary>Called when the member's availability changes. Calls must not overlap.</summary>
+    /// <summary>
+    /// Sends the server preface when the member starts serving clients, and drains the connection when it stops. This
+    /// method must not be called concurrently.
+    /// </summary>
     public void OnAvailability(Availability next)
     {
         if (next == Availability.Serving)
@@ -215,7 +218,7 @@ internal sealed class Http2Connection
         }
     }
 
-    // Returns false if the time slice ends before all frames are processed.
+    // Processes the received frames. Returns false if it stops early because the connection has used up its time slice.
     private bool TryTakeFrames(long since)
     {
         using var burst = Burst.Begin();

@@ -281,7 +281,7 @@ internal sealed class TcpPeerConnection : IPeerConnection
         }
         catch (ObjectDisposedException)
         {
-            // Nothing is left to shut down.
+            // The socket has already been disposed.
             return;
         }
     }

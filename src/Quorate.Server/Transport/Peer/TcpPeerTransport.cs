@@ -198,7 +198,7 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
 
     private async Task DialAsync(string peerUrl, IPeerConnectionHandler handler)
     {
-        // The handler is never called from inside Dial.
+        // Yield first, because Dial must not call the handler synchronously.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var fault = NodeUrl.Parse(peerUrl, out var url)
             ?? (url.IsTls && _options.Tls is null ? "requires TLS, which this transport is not configured for" : null);

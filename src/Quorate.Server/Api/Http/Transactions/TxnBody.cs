@@ -13,7 +13,7 @@ internal sealed class TxnBody(bool isBase64)
         ("version", CompareTarget.Version),
     ];
 
-    // In the order of CompareRelation.
+    // The comparison operators, in the same order as the members of the CompareRelation enum.
     private static readonly string[] Relations = ["=", ">", "<", "!="];
 
     /// <summary>Converts the body to a commit command.</summary>
