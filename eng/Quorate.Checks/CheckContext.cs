@@ -44,8 +44,8 @@ internal sealed class CheckContext : Arguments
     public string Folder { get; }
 
     /// <summary>
-    /// Node flags that prevent unplanned elections. Short checks run in parallel, so a process or an fsync may stall
-    /// for longer than the default election timeout. A killed leader is still replaced at once.
+    /// Node flags that raise the election timeout for checks in their short form. Those checks run in parallel, so a
+    /// stalled process or fsync could otherwise cause an election. A killed leader is still replaced at once.
     /// </summary>
     public string[] StableLeaderFlags => IsShort ? ["--election-timeout", "3000"] : [];
 
@@ -53,7 +53,7 @@ internal sealed class CheckContext : Arguments
 
     public int Number(string name, int full, int whenShort) => Number(name, Size(full, whenShort));
 
-    /// <summary>Reads <c>--only</c>, and returns the parts to run.</summary>
+    /// <summary>Returns the part of the check that <c>--only</c> selects, or all parts without that option.</summary>
     public string[] Parts(params string[] names) => Text("--only", "") switch
     {
         "" => names,

@@ -13,8 +13,8 @@ public sealed partial class Member
         ProposeAsync(encodedCommand, timeout, ownsPendingResult: false);
 
     /// <summary>
-    /// Proposes a command. If <c>ownsPendingResult</c> is true, the caller must complete and dispose
-    /// <see cref="Mvcc.ApplyResult.Pending"/>, the reads that are still needed to fill in the result.
+    /// Proposes a command. Its result may contain deferred reads, in <see cref="Mvcc.ApplyResult.Pending"/>. If
+    /// <c>ownsPendingResult</c> is true, the caller must complete and dispose them.
     /// </summary>
     internal ValueTask<ProposeOutcome> ProposeAsync(
         ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout, bool ownsPendingResult)

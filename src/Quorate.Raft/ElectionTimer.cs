@@ -3,9 +3,9 @@ namespace Quorate.Raft;
 /// <summary>Counts down to an election. Each timeout is random, so that members rarely time out together.</summary>
 internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
 {
-    // Margins for Stagger, because members' ticks are not aligned and a heartbeat reaches them at different ticks. A
-    // follower skips the first SkewTicks of its part of the timeout range. If the parts would be shorter than
-    // PartTicksMin, timeouts are not staggered.
+    // Stagger gives each follower its own part of the timeout range. The parts need margins, because members do not
+    // tick or receive heartbeats at the same moment. SkewTicks is the margin at the start of each part. If a part would
+    // be shorter than PartTicksMin, all followers use the whole range.
     private const int SkewTicks = 3, PartTicksMin = 8;
 
     // The width of the random timeout range. By default a timeout is between ElectionTicks and twice that (Raft thesis,
@@ -23,9 +23,9 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     public void Restart() => _ticksLeft = options.ElectionTicks + Draw(_spread);
 
     /// <summary>
-    /// Starts a full election timeout, staggered by rank: each follower gets its own part of the timeout range, and
-    /// picks a value early in that part. It skips the first few ticks, during which the other followers may still
-    /// consider the leader alive and would ignore a pre-vote.
+    /// Starts a full election timeout that differs from those of the other followers. The range of timeouts is divided
+    /// among the followers by rank, and each picks a value early in its own part. The first few ticks of a part are
+    /// never picked: the other followers might still consider the leader alive then, and would ignore a pre-vote.
     /// </summary>
     /// <param name="place">This member's rank among the voting followers.</param>
     /// <param name="places">The number of voting followers.</param>

@@ -25,7 +25,7 @@ public enum ProgressState : byte
     /// <summary>Sends appends without waiting for each acknowledgement.</summary>
     Replicate,
 
-    /// <summary>Waits until a snapshot has arrived.</summary>
+    /// <summary>The leader waits until the follower has received a snapshot.</summary>
     Snapshot,
 }
 
@@ -40,7 +40,7 @@ public enum ProgressState : byte
 public readonly record struct FollowerStatus(
     NodeId Id, LogIndex Match, LogIndex Next, ProgressState State, bool IsLearner, int TicksSinceContact, long LagBytes)
 {
-    /// <summary>For example, <c>n2 40→43 replicate</c>.</summary>
+    /// <summary>Formats the id, match index, next index and state, as in <c>n2 40→43 replicate</c>.</summary>
     public override string ToString() => $"{Id} {Match}→{Next} {State.ToString().ToLowerInvariant()}";
 }
 

@@ -59,7 +59,7 @@ internal sealed class ReadQueue(int readsMax)
 }
 
 /// <summary>A local read, or another member's read index request.</summary>
-/// <param name="Local">The read, when <paramref name="Asker"/> is none.</param>
-/// <param name="Asker">The member that asked, or none.</param>
+/// <param name="Local">The id of a local read. Valid only if <paramref name="Asker"/> is none.</param>
+/// <param name="Asker">The member that sent the request, or none for a local read.</param>
 /// <param name="Number">The number of that member's request.</param>
 internal readonly record struct WaitingRead(ReadId Local, NodeId Asker, ulong Number);

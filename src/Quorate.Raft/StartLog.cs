@@ -4,9 +4,9 @@ namespace Quorate.Raft;
 internal static class StartLog
 {
     /// <summary>
-    /// Builds the log at startup. If the log does not contain the snapshot's last entry, the snapshot is installed as
-    /// if it had just been received, and <paramref name="voidsLog"/> is set. The entries on disk are then obsolete, and
-    /// the installation must be recorded in the WAL.
+    /// Builds the log at startup. If the entries on disk do not match the snapshot's last entry, they are discarded and
+    /// the log restarts after the snapshot. In that case <paramref name="voidsLog"/> is true, and the caller must
+    /// record a snapshot installation in the WAL.
     /// </summary>
     public static RaftLog Build(RaftStart start, out bool voidsLog)
     {

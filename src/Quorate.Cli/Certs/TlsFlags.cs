@@ -1,6 +1,6 @@
 namespace Quorate.Cli.Certs;
 
-/// <summary>The flags that put a directory's certificates to use.</summary>
+/// <summary>Builds the command-line flags for using the TLS certificates in a directory.</summary>
 internal static class TlsFlags
 {
     /// <summary>The flags of <c>serve</c> for mutual TLS with clients and peers, in groups that fit a line.</summary>

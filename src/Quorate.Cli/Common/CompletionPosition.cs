@@ -2,9 +2,11 @@ using System.CommandLine;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>The syntactic position of the word that is being completed, on the command line or in the shell.</summary>
+/// <summary>Identifies what the word under tab completion belongs to, on the command line or in the shell.</summary>
 /// <param name="Command">The command that it belongs to.</param>
-/// <param name="Target">The argument or the option that it is for; null when none is left.</param>
+/// <param name="Target">
+/// The argument or option that takes the word; null if the command takes no more arguments.
+/// </param>
 internal readonly record struct CompletionPosition(Command Command, Symbol? Target)
 {
     /// <summary>

@@ -7,7 +7,7 @@ internal sealed record ConnectionOptions
 {
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
-    // The largest CallTimeout and the smallest SilenceMax that the client library accepts.
+    // The client library rejects a CallTimeout above LongestCall, and a SilenceMax below LeastSilence.
     private static readonly TimeSpan LongestCall = TimeSpan.FromDays(1);
     private static readonly TimeSpan LeastSilence = TimeSpan.FromSeconds(1);
 
@@ -84,8 +84,8 @@ internal sealed record ConnectionOptions
         EndpointList.TryParse(text, defaultsToTls: Tls is not null, out endpoints, out error);
 
     /// <summary>
-    /// Copies these options for endpoints that the cluster has reported. If the user chose TLS, the copy omits the
-    /// credentials when they could be sent to a plaintext endpoint that the user has not named.
+    /// Copies these options for connecting to endpoints that the cluster has reported. If the user chose TLS but the
+    /// cluster reported an additional plaintext endpoint, the copy omits the credentials.
     /// </summary>
     public ConnectionOptions ForReported(IReadOnlyList<string> endpoints) =>
         Credentials is not null && Endpoints.Any(IsTls)

@@ -2,7 +2,10 @@ using System.Text.Unicode;
 
 namespace Quorate.Cli.Common;
 
-/// <summary>Corrects what the runtime does with inherited signals and with arguments that are not UTF-8.</summary>
+/// <summary>
+/// Works around two .NET behaviors: SIGINT stays ignored if the process starts that way, and invalid UTF-8 in arguments
+/// is silently replaced.
+/// </summary>
 internal static class ProcessSetup
 {
     // Arguments that select a command that runs until it is stopped. The three flags are listed because each one starts

@@ -16,7 +16,9 @@ internal static class QuotedBytes
     /// <summary>Whether a word starts with a single or a double quote.</summary>
     public static bool IsQuoted(ReadOnlySpan<char> word) => word is ['"' or '\'', ..];
 
-    /// <summary>Whether a word starts with a quote that a word processor or a web page has made typographic.</summary>
+    /// <summary>
+    /// Whether a word starts with a curly quote, as in text pasted from a word processor or a web page.
+    /// </summary>
     public static bool IsCurly(ReadOnlySpan<char> word) => word is ['\u2018' or '\u201C' or '\u201D' or '\u201E', ..];
 
     /// <summary>Rejects curly quotes, which would silently become part of the key or value.</summary>

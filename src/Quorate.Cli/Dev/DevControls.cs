@@ -27,8 +27,8 @@ internal static class DevControls
             ("pause", _) when OperatingSystem.IsWindows() => new("pause is not supported on Windows; use isolate"),
             ("pause", { Paused: true }) => new($"{name} is already paused"),
 
-            // A starting node may not yet have asked the kernel to kill it when `dev` exits. If it were paused now, it
-            // could outlive `dev` and stay paused forever.
+            // During startup, a node asks the kernel to kill it when `quorate dev` exits. A node that is paused before
+            // that point could outlive `quorate dev` and stay paused forever.
             ("pause", { Started: false }) => new($"{name} is still starting; try again in a moment"),
             ("pause", _) => Pause(node, name),
             ("resume", { Paused: false }) => new($"{name} is not paused"),

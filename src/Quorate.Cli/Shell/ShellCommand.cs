@@ -73,7 +73,7 @@ internal sealed class ShellCommand
                 return await HostAsync(parsed, shell, client, cancellationToken);
             }
 
-            // Handle signals gracefully, so that no lock, compaction pin or partial file is left behind.
+            // On a signal, clean up before exiting: release locks, stop blocking compaction, and remove partial files.
             using var interruption = new Interruption(_context, cancellationToken);
             var greeting = new ReplGreeting($"node at {string.Join(", ", client.Endpoints)}", "to exit");
             return await shell.RunAsync(client, greeting, interruption.Token);

@@ -129,8 +129,8 @@ public sealed record NodeStatus
     public bool NoSpace { get; init; }
 
     /// <summary>
-    /// Whether the node rejects writes because of corruption, either in its own data or in a member that has not been
-    /// identified.
+    /// Whether the node rejects writes because of corruption. Either its own data is corrupt, or the cluster has
+    /// detected corruption and does not know which member has it.
     /// </summary>
     public bool Corrupt { get; init; }
 

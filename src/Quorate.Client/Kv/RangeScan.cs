@@ -65,8 +65,8 @@ internal sealed class RangeScan(RangeRequest rest) : IDisposable
         rest = rest.Clone();
         rest.Key = ByteString.CopyFrom([.. piece[^1].Key.Span, 0]);
 
-        // The scan is complete if it was for a single key or has reached its limit. Resuming would read a different key
-        // in the first case, and send a limit of 0 (unlimited) in the second.
+        // A single-key scan must not resume, because it would read a different key. A scan that has reached its limit
+        // must not resume either, because its remaining limit of 0 would mean "unlimited".
         IsOver = rest.RangeEnd.IsEmpty || rest.Limit == piece.Count;
         rest.Limit -= rest.Limit == 0 ? 0 : piece.Count;
         return piece;

@@ -27,7 +27,9 @@ internal sealed class HoldTable
         }
     }
 
-    /// <summary>Returns the holds that use this key. The caller must have locked <see cref="Gate"/>.</summary>
+    /// <summary>
+    /// Returns the held or awaited locks that use this key. The caller must have locked <see cref="Gate"/>.
+    /// </summary>
     public Hold[] Find(Bytes key) => _byKey.GetValueOrDefault(key, []);
 
     /// <summary>Removes a hold, if it is in the table.</summary>
@@ -42,7 +44,7 @@ internal sealed class HoldTable
         }
     }
 
-    /// <summary>Rejects new holds from now on, and returns the existing ones.</summary>
+    /// <summary>Closes the table to new locks, and returns the locks that are held or awaited.</summary>
     public Hold[] Close()
     {
         lock (Gate)

@@ -5,13 +5,14 @@ namespace Quorate.Client;
 /// <summary>Reads and writes one caller's key in a lock's queue. <see cref="Hold"/> manages its lifetime.</summary>
 internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target, LeaseId lease)
 {
-    // TryAcquire's conditional put fails after any put to the lock's queue, even by a reader that could share the lock.
-    // After this many failures, TryAcquire adds its key as a waiting caller would. Otherwise it could keep failing
-    // although the lock is available.
+    // TryAcquire puts its key only if no other key was put in the lock's queue meanwhile. Readers that share the lock
+    // could make that condition fail forever, although the lock is available. After this many failures, TryAcquire
+    // therefore joins the queue regardless of other keys.
     private const int ConflictsMax = 3;
 
-    // A response that takes longer than this does not prove that the lock is held. The request may have been retried
-    // and received the first attempt's stored result, and the key may have been deleted since that attempt.
+    // If the put of the lock key takes longer than this, the lock's queue is read again. A slow put may have been
+    // retried, and the server answers a retry with the first attempt's result. The key may have been deleted since, so
+    // that result does not prove that the lock is held.
     private static readonly TimeSpan ResponseAgeMax = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RecheckDelay = TimeSpan.FromSeconds(1);
 
@@ -38,7 +39,8 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     /// the lock taken.
     /// </summary>
     /// <param name="freeAt">
-    /// For a TryAcquire, a revision at which the lock was available. Null for a caller that waits.
+    /// For a TryAcquire, the revision at which the caller saw that the lock was free. Null if the caller will wait for
+    /// the lock.
     /// </param>
     /// <param name="cancellationToken">Cancels the wait. The key may be put nevertheless.</param>
     public async Task<bool> JoinAsync(long? freeAt, CancellationToken cancellationToken)
@@ -48,8 +50,8 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
         {
             cancellationToken.ThrowIfCancellationRequested();
 
-            // A TryAcquire puts its key only if no key in the queue was written since the lock was seen to be free.
-            // This comparison misses deletes, which is safe, because a free lock stays free after a delete.
+            // TryAcquire saw that the lock was free at revision freeAt. It puts its key only if no key in the lock's
+            // queue has been put since. Deletes go undetected, which is safe: a delete leaves a free lock free.
             var condition = freeAt is { } revision && conflicts < ConflictsMax
                 ? new Compare.ModRevision(target.Keys, CompareResult.Less, revision + 1)
                 : Compare.Missing(Key);
@@ -119,8 +121,8 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     }
 
     /// <summary>
-    /// Watches the caller's lock key until it is deleted. Waiting for a lease renewal to fail instead would detect the
-    /// deletion late or not at all.
+    /// Watches the caller's lock key until it is deleted. Lease renewals are no substitute for this watch: they would
+    /// reveal the deletion late or not at all.
     /// </summary>
     public async Task WaitForDeletionAsync(CancellationToken cancellationToken)
     {
@@ -169,8 +171,8 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     }
 
     /// <summary>
-    /// Deletes the key, even if its put was never confirmed. Once this method has returned, the key can safely be
-    /// created again: no concurrent or delayed delete from this ticket can remove the new key.
+    /// Deletes the caller's lock key, even if the put that created it got no response. Afterwards the key can safely be
+    /// created again: a delayed copy of this delete cannot remove the new key, whose create revision differs.
     /// </summary>
     public async Task DeleteAsync(CancellationToken cancellationToken)
     {

@@ -1,7 +1,10 @@
 namespace Quorate.Client;
 
 /// <summary>The limits of a user. Each member enforces them separately.</summary>
-/// <remarks>In a change, null keeps a setting and zero clears it. In a response, null means not set.</remarks>
+/// <remarks>
+/// In a request, null leaves a limit unchanged and zero removes it. In a response, null means that the limit is not
+/// set.
+/// </remarks>
 public sealed record UserPolicySettings
 {
     /// <summary>Gets the limit on the request rate.</summary>

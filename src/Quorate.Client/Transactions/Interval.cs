@@ -63,7 +63,7 @@ internal readonly record struct Interval(Bytes First, Bytes End)
         End.IsEmpty ? KeyRange.From(First)
         : IsOneKey ? new KeyRange(First, Bytes.Empty)
 
-        // An interval that ends at the lowest key is empty, but KeyRange would read that end as "no upper bound".
+        // An End of "\0", the lowest key, makes the interval empty. In a KeyRange it would mean "no upper bound".
         : End == KeyRange.All.End ? default
         : KeyRange.Between(First, End);
 

@@ -21,7 +21,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
     /// <summary>The buffered responses.</summary>
     public ChannelReader<WatchAnswer> Answers => _answers.Reader;
 
-    /// <summary>The watch ID on the stream. It changes each time the watch is created there.</summary>
+    /// <summary>The watch's ID on its stream. The ID changes each time the client recreates the watch.</summary>
     public long Id { get; set; }
 
     /// <summary>The watch's state on its stream.</summary>
@@ -30,7 +30,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
     /// <summary>The stream that carries the watch.</summary>
     public WatchStream? Stream { get; set; }
 
-    /// <summary>How often the watch's token was rejected since the watch was last created.</summary>
+    /// <summary>How many times the auth token was rejected since a member last confirmed this watch.</summary>
     public int Refreshes { get; set; }
 
     /// <summary>Whether a member has ever confirmed the watch's creation.</summary>

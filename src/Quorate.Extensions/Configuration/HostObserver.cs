@@ -9,8 +9,9 @@ namespace Quorate.Extensions.Configuration;
 
 /// <summary>Finds the logger factory of the host that uses a configuration provider.</summary>
 /// <remarks>
-/// A provider is created before the service container and has no access to it. Every host builder publishes its host
-/// in a diagnostic event, so failures are logged without a second registration that an application could forget.
+/// A provider is created before the service container, so it cannot get a logger from there. This class gets the host
+/// from the diagnostic event that every host builder publishes. The application therefore needs no extra registration
+/// to have configuration failures logged.
 /// </remarks>
 internal sealed class HostObserver
     : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>, IDisposable

@@ -52,7 +52,7 @@ public sealed class QuorateConfigurationSource : IConfigurationSource
     public Action<QuorateLoadExceptionContext>? OnLoadException { get; set; }
 
     /// <summary>Gets or sets the factory for the logger, whose category is <c>Quorate.Configuration</c>.</summary>
-    /// <value>The default is that of the host that is built with this configuration, or that of the client.</value>
+    /// <value>The default is the logger factory of the application's host, or that of the client.</value>
     public ILoggerFactory? LoggerFactory { get; set; }
 
     /// <inheritdoc/>

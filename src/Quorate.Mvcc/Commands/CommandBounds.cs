@@ -6,8 +6,8 @@ namespace Quorate.Mvcc;
 /// </summary>
 /// <param name="BytesMax">The maximum size of a command in bytes, including its header.</param>
 /// <param name="TxnOperationsMax">
-/// The maximum number of compares, or of operations per branch. A nested transaction's limit is reduced by the
-/// number that its parent uses.
+/// The maximum number of compares in a transaction, and of operations in each of its branches. A nested transaction
+/// gets only the part of this limit that its parent has not used.
 /// </param>
 public sealed record CommandBounds(int BytesMax, int TxnOperationsMax)
 {

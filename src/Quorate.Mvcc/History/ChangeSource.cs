@@ -1,16 +1,19 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Finds the retained changes of a set of keys, newest revision first. The view must stay open.</summary>
+/// <summary>
+/// Finds the changes to a set of keys that compaction has not removed, newest revision first. The caller must keep its
+/// read view open while it uses the results.
+/// </summary>
 internal static class ChangeSource
 {
-    // The estimated cost of reading one key's history through the index, as a number of scanned records. It is used to
-    // choose between the index and a scan.
+    // Looking up one key's history in the index costs about as much as scanning this many records. This estimate
+    // decides whether to use the index or a scan.
     private const int VisitsPerKey = 8;
 
     /// <summary>
-    /// Lists the changes to the keys in <c>scope</c>, going backward from revision <c>until</c>. A visited version that
-    /// is compacted or out of scope yields a null change, so that the caller can count and limit the work. Uses the key
-    /// index if the scope has few keys, and otherwise scans all records.
+    /// Lists the changes to the keys in <c>scope</c>, going backward from revision <c>until</c>. It uses the key index
+    /// if there are few keys, and otherwise scans all records. Records that are compacted or belong to other keys are
+    /// returned with a null change, so that the caller can count them toward its work limit.
     /// </summary>
     public static IEnumerable<(long Revision, KeptVersion? Change)> Visit(
         ReadView view, SpanSet scope, long until, int visitsMax) =>
@@ -27,8 +30,8 @@ internal static class ChangeSource
         Volatile.Read(ref change.Record->SupersededAt) != change.Revision;
 
     /// <summary>
-    /// Walks back from a version to its key's last put or delete at or before a revision, or to null if there is none.
-    /// Adds the number of steps to <c>visits</c>.
+    /// Follows a key's versions backward, and returns the newest one at or before <c>revision</c>, or null if there is
+    /// none. Adds the number of versions skipped to <c>visits</c>.
     /// </summary>
     public static KeptVersion? Rewind(KeptVersion? version, long revision, ref long visits)
     {
@@ -40,8 +43,8 @@ internal static class ChangeSource
         return version;
     }
 
-    // Uses the index to find each key's last change at or before a revision. Returns null if that would visit too many
-    // keys or versions, unless the scope has only one key.
+    // Uses the index to find each key's last change at or before revision `until`. Gives up and returns null if the
+    // cost exceeds visitsMax. It never gives up on a single key.
     private static PriorityQueue<KeptVersion, long>? FindNewest(ReadView view, SpanSet scope, long until, int visitsMax)
     {
         var (newest, visits) = (new PriorityQueue<KeptVersion, long>(), 0L);
@@ -83,8 +86,8 @@ internal static class ChangeSource
         }
     }
 
-    // Scans the records from newest to oldest. Within a revision that has many changes, it reads them in the order of
-    // writing instead. That is usually key order, so the caller can cheaply select the revision's lowest keys.
+    // Scans the revisions from newest to oldest. The changes within a large revision are read in write order, which is
+    // usually key order. That makes it cheap for the caller to select the revision's lowest keys.
     private sealed class Scanner(ReadView view, SpanSet scope, long until, int largeChanges)
     {
         private readonly RecordSequence _records = view.Root.Records;

@@ -21,8 +21,8 @@ internal static class UndoCheck
             return undo.Keys is null && HasHiddenKeys(view, revision) ? new(HistoryError.HiddenKeys, revision) : null;
         }
 
-        // The revision is compacted, but it can still be undone if a history policy has kept all its changes. A change
-        // to a key that the caller may not read is treated as not kept.
+        // The revision is compacted, but it can still be undone if a history policy has kept all its changes and the
+        // caller may read all the changed keys.
         var history = view.History;
         var kept = history.Changes(revision, revision + 1).Where(one => history.FloorOf(one.Key, []) < revision);
         if (kept.Select(CountIfLast).FirstOrDefault() is > 0 and var count && count == kept.LongCount())

@@ -34,7 +34,9 @@ internal sealed class PinTable
         }
     }
 
-    /// <summary>Fills <paramref name="pins"/> with the numbers of the batches being read, ascending.</summary>
+    /// <summary>
+    /// Fills <paramref name="pins"/> with the store versions that readers are using, as ascending write batch numbers.
+    /// </summary>
     public void Collect(List<long> pins)
     {
         pins.Clear();
@@ -76,13 +78,13 @@ internal sealed class PinTable
         return low < pins.Count && pins[low] < retiredIn;
     }
 
-    /// <summary>A slot that a reader owns.</summary>
+    /// <summary>The table entry in which one reader records the version of the store that it is reading.</summary>
     internal readonly struct Slot(long[] pins, int at)
     {
         /// <summary>Records that the reader now reads another write batch, with a full memory fence.</summary>
         public void Move(long batch) => Interlocked.Exchange(ref pins[at], batch);
 
-        /// <summary>Gives the slot back, with a full fence.</summary>
+        /// <summary>Frees this slot for another reader. Acts as a full memory fence.</summary>
         public void Release() => Interlocked.Exchange(ref pins[at], 0);
     }
 

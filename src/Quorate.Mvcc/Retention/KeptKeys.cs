@@ -8,7 +8,9 @@ internal sealed class KeptKeys(KvReader reader, HistoryFloors floors)
 {
     public KvReader Reader => reader;
 
-    /// <summary>The published state being read; null when reading the writer's unpublished state.</summary>
+    /// <summary>
+    /// The read view's state of the store; null if this instance reads the writer's latest state instead.
+    /// </summary>
     public StoreRoot? Root { get; init; }
 
     /// <summary>Returns the key version in a record, or null if the record is null or has been compacted.</summary>

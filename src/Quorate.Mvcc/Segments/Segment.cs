@@ -26,13 +26,16 @@ internal sealed record Segment(
     public long DiskBytes => Info.FileBytes + (File.UnusedLinkedBytes ?? 0);
 
     /// <summary>
-    /// Whether the segment predates the last purge and may still hold purged values. They can remain in versions that
-    /// are only marked as dead, or in the unused parts of a WAL file that the segment hard-links.
+    /// Whether this segment was written before the last purge and may still contain values that the purge must erase.
+    /// Such values can remain in two places: in key versions that were marked as dead but not erased, and in the unused
+    /// parts of a hard-linked WAL file.
     /// </summary>
     public bool MayHoldPurged(ulong firstCleanId) =>
         Info.Id < firstCleanId && (Info.Dead.Length > 0 || File.UnusedLinkedBytes is not null);
 
-    /// <summary>The zero-based position in this segment of the key version with the given row number.</summary>
+    /// <summary>
+    /// Converts a key version's store-wide number (<c>Record.Row</c>) to its zero-based position in this segment.
+    /// </summary>
     public int OrdinalOf(long row)
     {
         var ordinal = Rows is null ? row - FirstRow : Array.BinarySearch(Rows, row);

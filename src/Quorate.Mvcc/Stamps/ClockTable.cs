@@ -18,7 +18,9 @@ internal sealed record CorrectClockCommand(long LastStampMs, long NowMs) : Comma
 /// </summary>
 internal sealed class ClockTable : ReplicatedTable
 {
-    /// <summary>Timestamps that are at most this far ahead are not corrected; the clock is left to catch up.</summary>
+    /// <summary>
+    /// Revision timestamps up to this far in the future are not corrected, because the clock soon catches up.
+    /// </summary>
     public const long ToleranceMs = 60_000;
 
     // 2026-01-01. No release wrote timestamps before that date, so a clock that shows an earlier one is wrong.
@@ -29,8 +31,8 @@ internal sealed class ClockTable : ReplicatedTable
     // earlier timestamp to confirm that the clock jumped.
     private const long FirstToleranceMs = 2 * DayMs;
 
-    // A gap between timestamps of up to this length is assumed to be real time in which the store was idle. A longer
-    // gap may be a clock jump, so EarliestReturn does not count it as elapsed time.
+    // The longest gap between revision timestamps that is assumed to be idle time. A longer gap may be a clock jump, so
+    // it is left out when estimating how much real time has passed.
     private const long IdleMsMax = 30 * DayMs;
 
     private const int GapsMax = 32;
@@ -38,7 +40,7 @@ internal sealed class ClockTable : ReplicatedTable
     private const byte GapRow = 1, CapRow = 2;
     private const int RowBytes = 1 + (2 * sizeof(long));
 
-    // Both arrays are sorted: each field ascends from one element to the next.
+    // _gaps and _caps are each in ascending order by both tuple fields.
     private readonly (long FromMs, long ToMs)[] _gaps;
     private readonly (long Revision, long UnixMs)[] _caps;
 
@@ -75,8 +77,8 @@ internal sealed class ClockTable : ReplicatedTable
 
     /// <summary>
     /// Whether the clock seems to have jumped forward and then been set back. A jump leaves a gap between revision
-    /// timestamps. The current time must lie within such a gap, and far enough into it to account for the time that has
-    /// passed since the jump.
+    /// timestamps, and a corrected clock falls inside that gap. The clock must also show at least the gap's start plus
+    /// the time that has passed since the jump.
     /// </summary>
     public bool HasReturned(long lastStampMs, long nowMs)
     {
@@ -160,13 +162,13 @@ internal sealed class ClockTable : ReplicatedTable
         (long Revision, long UnixMs)[] caps = [.. _caps.Where(cap => cap.UnixMs < nowMs), (revision, nowMs)];
         if (caps.Length > CapsMax)
         {
-            // Merge the two oldest corrections, which loses some precision. Dropping one instead could make timestamps
-            // decrease from one revision to the next.
+            // There are too many clock corrections, so merge the two oldest at some loss of precision. Dropping one
+            // instead could make timestamps decrease from one revision to the next.
             caps = [(caps[1].Revision, caps[0].UnixMs), .. caps[2..]];
         }
 
-        // Shorten the recorded gap to end at the corrected time, instead of deleting it. The clock may be set back
-        // further, and HasReturned detects that only if the new time lies within a recorded gap.
+        // Keep the timestamp gap that the clock jump left, but end it at the corrected time. The clock may be set back
+        // again, and HasReturned detects that only if the new time lies within a recorded gap.
         var fromMs = _gaps.Last(gap => gap.FromMs <= nowMs).FromMs;
         return new ClockTable([.. _gaps.Where(gap => gap.FromMs < fromMs)], caps).Advance(fromMs, nowMs);
     }

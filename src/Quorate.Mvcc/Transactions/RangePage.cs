@@ -1,6 +1,9 @@
 namespace Quorate.Mvcc;
 
-/// <summary>Copies of the first keys of a range, up to a count limit and about 1 MiB, but at least one key.</summary>
+/// <summary>
+/// A copy of the first key-values in a range. A page is limited by a key count and to about 1 MiB, but the first
+/// key-value is included whatever its size.
+/// </summary>
 public sealed class RangePage : IRangeSink
 {
     private const int BytesMax = 1 << 20;
@@ -19,7 +22,7 @@ public sealed class RangePage : IRangeSink
     /// <summary>The keys, in the order asked for.</summary>
     public IReadOnlyList<KeyValue> Kvs => _kvs;
 
-    /// <summary>Whether the range has more.</summary>
+    /// <summary>Whether the range has more keys after this page.</summary>
     public bool More { get; internal set; }
 
     /// <summary>Reads the first page of a query in key order.</summary>

@@ -19,8 +19,8 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     // followers.
     private const long MemoryWalBytes = 96 << 20;
 
-    // Up to this many unflushed bytes do not count toward the memory alarm. A spike in writes holds them only briefly,
-    // until the next checkpoint.
+    // Up to this many bytes that are waiting for a checkpoint do not count toward the memory alarm. A spike in writes
+    // uses that memory only briefly, because the next checkpoint frees it.
     private const long BurstBytesMax = 64 << 20;
 
     private const int WarningPercent = 80;
@@ -124,9 +124,9 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         return Math.Max(limit / 6, (limit - reserved) / 2);
     }
 
-    // Raises the alarm threshold if only the tombstones of the latest delete keep memory usage above it. Compaction can
-    // free those tombstones only after another write, but the alarm blocks puts. A threshold just above the current
-    // usage lets a put through and breaks that deadlock.
+    // Breaks a deadlock after a large delete. The delete's tombstones can keep memory usage above the alarm threshold.
+    // Compaction frees them only after another write, but the alarm blocks puts. In that case, this returns a threshold
+    // just above the current usage, which lets a put through.
     private long ComputeExtendedBytes(StateMachineStats store, bool isCompacted, long usual)
     {
         var extended = _usedBytes + usual - Relief(usual);

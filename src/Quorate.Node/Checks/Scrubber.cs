@@ -12,8 +12,8 @@ namespace Quorate.Node;
 /// <remarks>Each scan is an iterator that does a bounded step, then yields the number of ticks to pause.</remarks>
 internal sealed class Scrubber : IDisposable
 {
-    // The record scan saves its position once per this many steps, so that it can resume after a restart. A pass with
-    // fewer steps is cheap enough to start over.
+    // The scan of the store's records saves its position every this many steps, so that it can resume after a restart.
+    // A shorter scan is cheap enough to repeat from the start.
     private const int StepsPerSave = 10;
 
     // The file scan verifies this many bytes per tick, which is 6 MiB a second at the default settings.
@@ -22,8 +22,8 @@ internal sealed class Scrubber : IDisposable
     // One step verifies only a few log entries, because each may require reading a whole page.
     private const int LogStepEntries = 16;
 
-    // The pause between file scans is this many times the usual pause (RestTicks), to limit disk load. If the last scan
-    // took longer than the usual pause, the scan's duration is multiplied instead.
+    // To limit disk load, the pause after a file scan is this factor times the scan's duration, and at least this
+    // factor times RestTicks.
     private const int FileRestFactor = 3;
 
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
@@ -126,9 +126,9 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    // Verifies all records once, and yields the position reached after each step. The pass also hashes the records, for
-    // comparison with the previous pass. After a compaction, a restart or a failed read, that hash is invalid, so the
-    // rest of the pass verifies only checksums.
+    // Verifies all records once, and yields its position after each step. It also hashes the records, for comparison
+    // with the previous pass. If a compaction, a restart or a failed read interrupts the hashing, the remaining records
+    // are verified only against their checksums.
     private IEnumerable<long> RunPass()
     {
         var next = _progress.Next;

@@ -18,7 +18,9 @@ internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink l
     private (NodeId To, ValueId[] Ids) _sent = (NodeId.None, []);
     private volatile ValueCopy[]? _response;
 
-    /// <summary>The response to the last request, unverified; null until it arrives.</summary>
+    /// <summary>
+    /// The copies of values that a peer sent for the last request, not yet verified; null until they arrive.
+    /// </summary>
     public ValueCopy[]? Response => _response;
 
     /// <summary>A request or a response has arrived.</summary>
@@ -100,9 +102,9 @@ internal sealed class ValueExchange(StateInUse state, LogRanges log, GroupLink l
         }
     }
 
-    // Also looks for the values in log entries that are not applied yet. A member that is waiting for a snapshot never
-    // applies its last entries, but they may hold the only intact copy of a value that the leader needs in order to
-    // send that snapshot.
+    // Looks for the requested values in log entries that are not applied yet. This avoids a deadlock: the leader may
+    // need to repair a value before it can send this member a snapshot. The only intact copy may be in this member's
+    // last entries, which it does not apply while it waits for the snapshot.
     private void AddUnapplied(ValueId[] ids, ValueCopy[] copies)
     {
         using var view = state.OpenView();

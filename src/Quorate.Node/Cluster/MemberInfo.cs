@@ -5,7 +5,8 @@ namespace Quorate.Node;
 /// <summary>A member as recorded in the cluster configuration.</summary>
 /// <param name="Id">Its member id.</param>
 /// <param name="Name">
-/// Its name, unique in the cluster; at most 256 bytes of UTF-8. Empty for a member that was announced and has not run.
+/// Its name, unique in the cluster; at most 256 bytes of UTF-8. Empty for a member that has been registered but has
+/// never started.
 /// </param>
 /// <param name="PeerUrls">The URLs of its peer listener, resolved on each connection attempt.</param>
 public sealed record MemberInfo(NodeId Id, string Name, IReadOnlyList<string> PeerUrls)
@@ -23,7 +24,7 @@ public sealed record MemberInfo(NodeId Id, string Name, IReadOnlyList<string> Pe
     /// <summary>Whether automatic promotion is disabled for this learner.</summary>
     public bool StaysLearner { get; init; }
 
-    /// <summary>The member that this one replaces once it has caught up, or none.</summary>
+    /// <summary>The old member to remove once this member has caught up, or none.</summary>
     public NodeId Replaces { get; init; }
 
     /// <summary>Compares by value, including the order of the URLs.</summary>

@@ -11,7 +11,7 @@ internal sealed class LogRanges(LogStore store)
     // allocation needs fresh memory.
     private const int ReadBytesMax = 48 * 1024;
 
-    /// <summary>Whether a WAL segment with damaged entries cannot be removed until a newer snapshot is taken.</summary>
+    /// <summary>Whether a newer snapshot is needed before a damaged WAL file can be deleted.</summary>
     public bool HoldsUpDamaged => store.HoldsUpDamaged;
 
     /// <summary>

@@ -1,9 +1,9 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// The clock that expires leases, and the compaction pins and key reservations of transactions. It prefers real elapsed
-/// time to counting ticks. After a process pause, the tick count lags until the missed ticks are replayed, so a
-/// tick-based clock would give the entries applied meanwhile a time in the past.
+/// The clock for expiring leases, and the claims with which transactions block compaction or reserve keys. It uses real
+/// elapsed time if available, because the tick count lags after a process pause. Until the missed ticks were replayed,
+/// a tick-based clock would give newly applied entries a time in the past.
 /// </summary>
 /// <param name="time">The clock; null for a member that is driven by ticks alone.</param>
 /// <param name="ticks">The member's ticks.</param>

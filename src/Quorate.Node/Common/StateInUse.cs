@@ -34,8 +34,8 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     public StateMachine Machine => Volatile.Read(ref _machine);
 
     /// <summary>
-    /// The latest published state of the store, for reading its tables. Do not read keys through it: unlike a read
-    /// view, it does not keep their memory alive.
+    /// The store's latest state that is visible to readers. Use it only to read the replicated tables. To read keys,
+    /// open a read view, which keeps their memory from being freed.
     /// </summary>
     public StoreRoot Root => Look(static store => store.Board.Current);
 

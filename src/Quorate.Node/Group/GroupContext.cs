@@ -19,7 +19,8 @@ internal sealed record GroupContext(
     public LoopClock Clock { get; } = new();
 
     /// <summary>
-    /// The waiters to complete at the end of this node loop iteration. Only that loop adds to them.
+    /// The waiting requests to complete at the end of the node loop's current iteration. Only the node loop adds
+    /// requests.
     /// </summary>
     public Completions Completions { get; } = new(Dispatcher);
 

@@ -48,8 +48,8 @@ internal sealed class GroupLeases
         var state = _store.Root;
         _clock.Advance(state, _status.Raft);
 
-        // Only the leader expires leases, and only after it has applied an entry of its own term. Before that, it may
-        // not have applied every checkpoint of the lease clock, which it needs to compute lease ages.
+        // Only the leader expires leases. It computes their ages from clock readings that are replicated in the log. It
+        // is sure to have all those readings only after it has applied an entry of its own term.
         if (_core.Leader != _context.Self || state.Applied.Term != _core.Term.Value)
         {
             _expirer.Deactivate();

@@ -26,7 +26,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     /// <summary>Remembers the name from a peer's handshake, which may not be in the configuration yet.</summary>
     public void Met(NodeId id, string name) => _met[id] = name;
 
-    /// <summary>Forgets the name from a peer's handshake when its link goes down.</summary>
+    /// <summary>Forgets the name that a peer sent in its handshake. Called when the peer disconnects.</summary>
     public void Parted(NodeId id) => _met.Remove(id);
 
     /// <summary>Logs that the leader is correcting revision timestamps that are this far in the future.</summary>
@@ -163,8 +163,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     public void Joins(Invitation invitation) => logger.Joins(invitation, invitation.From);
 
     /// <summary>
-    /// Logs the response time of a member that is new or has a new address. A time above the heartbeat interval is
-    /// logged as slow, because such a member may never keep up with the leader.
+    /// Logs how long a peer took to respond after it was added or changed its address. The peer is logged as slow if
+    /// that exceeds the heartbeat interval, because it may never keep up with the leader.
     /// </summary>
     public void Reached(PeerHello found, uint milliseconds, TimeSpan heartbeat)
     {
@@ -178,9 +178,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
         }
     }
 
-    /// <summary>
-    /// Logs that a member that was registered before it started has now responded, but cannot be added.
-    /// </summary>
+    /// <summary>Logs why a member that was registered in advance cannot join, now that it is running.</summary>
     public void CannotTakeIn(IReadOnlyList<string> urls, string why) =>
         logger.CannotTakeIn(string.Join(',', urls), why);
 

@@ -19,8 +19,8 @@ internal sealed class MembershipState(PeerNotes notes, StateInUse store)
     }
 
     /// <summary>
-    /// This node's membership state, which may lag by one node loop iteration. Whether the node has data is read
-    /// directly from the store, so a client whose write succeeded never sees the node reported as empty.
+    /// This node's membership state, which may lag by one node loop iteration. The change from <c>Alone</c> to
+    /// <c>AloneWithData</c> does not lag, so a client never sees the node reported as empty after a successful write.
     /// </summary>
     public NodeState State
     {
@@ -33,7 +33,7 @@ internal sealed class MembershipState(PeerNotes notes, StateInUse store)
     /// </summary>
     public bool HasLeft => _state is NodeState.Removed or NodeState.WentBack;
 
-    /// <summary>Whether a client write or a compaction has been applied.</summary>
+    /// <summary>Whether a client write or a compaction has been applied, or a user or role exists.</summary>
     public bool HoldsData => store.HoldsData;
 
     /// <summary>The cluster's feature level, as applied on this member.</summary>

@@ -72,7 +72,9 @@ public readonly record struct ReadOutcome(bool Confirmed, RefusalReason? Refused
 /// <summary>Waits for a proposal or a read.</summary>
 public interface IWaiter
 {
-    /// <summary>Whether the continuation takes only microseconds, so that any thread may run it inline.</summary>
+    /// <summary>
+    /// Whether the waiter's completion callback takes only microseconds, so that any thread may run it inline.
+    /// </summary>
     bool IsBrief => false;
 }
 
@@ -82,8 +84,8 @@ public interface IWaiter
 public interface IProposalWaiter : IWaiter
 {
     /// <summary>
-    /// Whether the waiter completes and disposes <see cref="ApplyResult.Pending"/>, the reads that are still needed to
-    /// fill in the command's result.
+    /// Whether the waiter is responsible for completing and disposing the result's deferred reads
+    /// (<see cref="ApplyResult.Pending"/>).
     /// </summary>
     internal bool OwnsPendingResult => false;
 

@@ -23,7 +23,9 @@ internal readonly record struct ValueCopy(CopyStatus Status, byte[] Bytes);
 /// <summary>Whether a member has a value. The numbers are part of the peer protocol.</summary>
 internal enum CopyStatus : byte
 {
-    /// <summary>The member has not applied that revision, or its store is temporarily unavailable.</summary>
+    /// <summary>
+    /// The member has not applied the requested value's revision, or its store is temporarily unavailable.
+    /// </summary>
     Unknown = 0,
     Intact = 1,
     Damaged = 2,

@@ -4,9 +4,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Lists the byte ranges of a store segment that are kept in its linked WAL file. That file is a hard link to a WAL
-/// file, or a copy of one, and lets the segment reuse values that the WAL already holds. The segment's own file holds
-/// the other bytes, without gaps. See docs/format/segment.md.
+/// Maps byte ranges of a segment (a file of stored values) to offsets in a WAL file. A segment can reuse values that
+/// the WAL already holds by keeping a hard link to that WAL file, or a copy of it. The segment's own file holds its
+/// remaining bytes, without gaps. See docs/format/segment.md.
 /// </summary>
 /// <param name="fileBytes">The disk space that the linked file takes.</param>
 internal sealed class LinkMap(int fileBytes)
@@ -18,7 +18,9 @@ internal sealed class LinkMap(int fileBytes)
     private readonly List<int> _starts = [];
     private readonly List<(int Length, int FileOffset, int LinkedBefore)> _extents = [];
 
-    /// <summary>The number of the segment's bytes that are stored in its linked WAL file.</summary>
+    /// <summary>
+    /// How many of the segment's bytes are stored in a WAL file instead of in the segment's own file.
+    /// </summary>
     public int LinkedBytes { get; private set; }
 
     /// <summary>The number of bytes in the linked WAL file that the segment does not use.</summary>

@@ -90,8 +90,8 @@ internal sealed class SharedPump : IThreadPoolWorkItem
         }
     }
 
-    // Runs the work function for up to max units. Returns the units done if it reached that limit, or 0 if it finished
-    // all work. It also returns 0 if another thread is running the function; that thread then checks for more work.
+    // Does up to max units of work. Returns the number done if it stopped at that limit, so that work may remain.
+    // Returns 0 if no work is left, or if another thread is already working and will pick up the rest.
     private int TryPump(int max)
     {
         if (!TryEnter())

@@ -48,7 +48,7 @@ internal sealed class EntryRecords
     {
         _unchanged = _unchanged.Last == _last ? _unchanged : (_last, now);
 
-        // Shrink only if all entries are committed, because CopyTail needs the uncommitted ones in memory.
+        // Free the cached entries only if all are committed, because CopyTail reads uncommitted entries from memory.
         if (now - _unchanged.Since >= _idleTicks && _core.Commit >= _last)
         {
             _arena.Shrink();
@@ -82,7 +82,7 @@ internal sealed class EntryRecords
     }
 
     /// <summary>
-    /// Realigns the records with the core's log after a received snapshot has replaced all or part of it.
+    /// Discards the stored entries that no longer match the Raft core's log after a snapshot was installed.
     /// </summary>
     public void Align()
     {

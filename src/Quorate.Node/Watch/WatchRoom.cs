@@ -14,7 +14,8 @@ public sealed class WatchRoom(long max)
     private long? _fullAt;
 
     /// <summary>
-    /// Whether events must be rejected. If so, a later <see cref="Return"/> reports when there is space again.
+    /// Whether the buffer is full, so that new events must be rejected. A later call to <see cref="Return"/> returns
+    /// true once the buffer accepts events again.
     /// </summary>
     /// <param name="isScarce">Whether memory is scarce, which lowers the limit to a sixteenth.</param>
     public bool IsFull(bool isScarce = false)
@@ -27,7 +28,7 @@ public sealed class WatchRoom(long max)
         }
     }
 
-    /// <summary>Accounts for a buffered response.</summary>
+    /// <summary>Adds a response's size to the buffered total.</summary>
     public void Take(long size)
     {
         lock (_gate)

@@ -8,8 +8,8 @@ namespace Quorate.Server;
 internal readonly record struct Credentials(IPAddress? Address)
 {
     /// <summary>
-    /// The header that marks a request forwarded by a member. Its value is the user in the original client's
-    /// certificate, or that client's address.
+    /// The header that a member adds when it forwards a client's request. It identifies the client, either by the user
+    /// name in its certificate or by its address.
     /// </summary>
     public const string ForwardedHeader = "quorate-forwarded";
 
@@ -38,7 +38,9 @@ internal readonly record struct Credentials(IPAddress? Address)
     /// </summary>
     public bool IgnoresCertificate { get; init; }
 
-    /// <summary>The value of <see cref="ForwardedHeader"/>, which anyone can send.</summary>
+    /// <summary>
+    /// The value of <see cref="ForwardedHeader"/>. It is unverified: any client can send this header.
+    /// </summary>
     public string? Forwarded { get; private init; }
 
     /// <summary>The client address claimed in <see cref="Forwarded"/>. It is not verified.</summary>

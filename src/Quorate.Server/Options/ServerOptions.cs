@@ -42,11 +42,14 @@ public sealed class ServerOptions
     public bool InsecureAdmin { get; init; }
 
     /// <summary>
-    /// Accepts <c>POST /join</c>, <c>/setup</c> and <c>/shutdown</c> from any host, as raftdb, hraftd and EASC do.
+    /// Whether any host may call <c>POST /join</c>, <c>/setup</c> and <c>/shutdown</c>. This is for compatibility with
+    /// other Raft stores: raftdb, hraftd and EASC.
     /// </summary>
     internal bool AllowsRemoteSetup { get; init; }
 
-    /// <summary>The domain of <c>--discovery-srv</c>, which peer certificates from public CAs must name.</summary>
+    /// <summary>
+    /// The value of <c>--discovery-srv</c>. A peer certificate from a public CA must name this domain.
+    /// </summary>
     internal string? DiscoveryDomain { get; init; }
 
     /// <summary>The file system of a test node, which survives the node's restarts.</summary>
@@ -63,7 +66,9 @@ public sealed class ServerOptions
     /// <summary>Wraps the peer transport, so that a test cluster can partition its nodes.</summary>
     internal Func<Node.IPeerTransport, Node.IPeerTransport>? WrapTransport { get; init; }
 
-    /// <summary>The URL of the Raft view, if <c>quorate dev</c> started this node. The dashboard links to it.</summary>
+    /// <summary>
+    /// The URL of the Raft visualization page, if <c>quorate dev</c> started this node. The dashboard links to it.
+    /// </summary>
     internal string? DevDashboardUrl { get; init; }
 
     /// <summary>

@@ -16,7 +16,9 @@ public sealed class RealFileSystem : IFileSystem, ILinkingFileSystem
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    /// <summary>Whether files and directories that root creates are given to the owner of their parent.</summary>
+    /// <summary>
+    /// Whether new files and directories get the owner of their parent directory when the process runs as root.
+    /// </summary>
     internal bool InheritsOwner { get; init; }
 
     bool ILinkingFileSystem.IsSupported => LinuxFiles.IsSupported;
@@ -110,8 +112,8 @@ public sealed class RealFileSystem : IFileSystem, ILinkingFileSystem
         }
     }
 
-    // An unreadable parent cannot be synced. Sync the directory itself instead, which on some file systems also makes
-    // its name durable.
+    // Makes a directory's name durable by syncing its parent. If permission to read the parent is denied, syncs the
+    // directory itself, which has the same effect on some file systems.
     private void SyncName(string path, string parent)
     {
         try

@@ -126,7 +126,7 @@ internal static class SnapshotFormat
         return bytes;
     }
 
-    /// <summary>Reads the footer and checks that the file has the length that it says.</summary>
+    /// <summary>Reads the footer, and checks the file's actual length against the length recorded there.</summary>
     public static (long ContentLength, uint BlocksChecksum) ReadFooter(IFile file, int headerLength, uint crcStart)
     {
         var at = file.Length - FooterBytes;

@@ -69,7 +69,9 @@ internal static class MemberPrinter
             $"Member {answer.Member?.Id} {deed} cluster {node?.ClusterId ?? "unknown"}");
     }
 
-    /// <summary>As etcdctl: ID, status, name, peer URLs, client URLs, learner.</summary>
+    /// <summary>
+    /// Formats a member as etcdctl does: ID, status, name, peer URLs, client URLs, and whether it is a learner.
+    /// </summary>
     public static string Line(MemberDetails member) => TerminalText.Escape(string.Join(", ", EtcdCells(member)));
 
     private static string[] EtcdCells(MemberDetails member) =>

@@ -76,8 +76,9 @@ internal static partial class CsvDump
         }
     }
 
-    // Returns the bytes as text, or null if they need base64. Text needs base64 too if it has carriage returns, which
-    // editors convert, or if a spreadsheet that uses another separator would split it and run one part as a formula.
+    // Returns the bytes as text, or null if they need base64. Two kinds of text also need it. One has carriage returns,
+    // which editors may convert. The other contains a formula, which a spreadsheet could run if it split the text at a
+    // separator other than the comma.
     private static string? TextOf(Bytes bytes) =>
         PlainText.Of(bytes.Span) is { } text && !text.Contains('\r') && !EmbeddedFormula().IsMatch(text) ? text : null;
 

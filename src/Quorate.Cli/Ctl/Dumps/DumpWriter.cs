@@ -4,7 +4,7 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>Writes the keys of one revision in any format, and shows the progress.</summary>
+/// <summary>Exports the keys as of one revision in the given file format, and shows the progress.</summary>
 internal sealed class DumpWriter(ClientCall call, DumpFormat format)
 {
     /// <summary>

@@ -67,7 +67,8 @@ internal static class DbCommand
             return new SnapshotInput(context, path).Use(backup => use(backup.Versions));
         }
 
-        // Opening a directory may run recovery or migration. The overlay keeps their writes away from the real files.
+        // Opening a data directory may write to it, for recovery or migration. OverlayFileSystem keeps the real files
+        // unchanged.
         using var directory = OfflineCommand.Open(
             new OverlayFileSystem(new RealFileSystem()), path, "stop the node, or inspect a backup of it");
         var survey = DirectorySurvey.Read(directory);

@@ -37,7 +37,9 @@ internal sealed class SettingDraft
     /// <summary>Whether a node with a wildcard listener advertises the machine's host name.</summary>
     public bool GuessesHost { get; set; }
 
-    /// <summary>Whether clients are served on a loopback port that is saved in the data directory.</summary>
+    /// <summary>
+    /// Whether the node listens for clients on loopback, and saves the port number in its data directory for reuse.
+    /// </summary>
     public bool KeepsClientPort { get; set; }
 
     /// <summary>The default request timeout; null for the server's default.</summary>

@@ -25,7 +25,9 @@ internal sealed class SettingSources(params SettingLayer[] layers)
         return null;
     }
 
-    /// <summary>Whether a setting is given in an earlier layer than another setting.</summary>
+    /// <summary>
+    /// Whether the setting <c>name</c> comes from a source with higher precedence than the setting <c>other</c>.
+    /// </summary>
     public bool Overrides(string name, string other) =>
         layers.TakeWhile(layer => layer(other) is null).Any(layer => layer(name) is not null);
 
@@ -37,7 +39,10 @@ internal sealed class SettingSources(params SettingLayer[] layers)
         return OfVariable(variable, environment);
     };
 
-    /// <summary>A variable without the quotes that <c>docker run --env-file</c> keeps; null if it is empty.</summary>
+    /// <summary>
+    /// Reads an environment variable; null if it is empty. Strips surrounding quotes, because
+    /// <c>docker run --env-file</c> leaves them in the value.
+    /// </summary>
     public static RawSetting? OfVariable(string variable, Func<string, string?> environment)
     {
         var raw = new RawSetting(environment(variable) ?? "", variable);

@@ -5,8 +5,9 @@ using Quorate.Node;
 namespace Quorate.Cli.Serve.Supervised;
 
 /// <summary>
-/// Connects a node to the <c>quorate dev</c> process that started it: the trace goes to standard output, and commands
-/// come from standard input. Only the parent holds these pipes, so no port of the node exposes either.
+/// Connects a node to the <c>quorate dev</c> process that started it. The node writes trace events to standard output
+/// and reads commands from standard input. Only the parent holds these pipes, so neither events nor commands are
+/// exposed on a network port.
 /// </summary>
 internal sealed class SupervisorLink
 {

@@ -10,7 +10,7 @@ namespace Quorate.Server.Api.Dashboard;
 /// accepted its event.
 /// </summary>
 /// <param name="http">The request.</param>
-/// <param name="closing">Cancelled when the stream ends, which releases the sources that are waiting.</param>
+/// <param name="closing">Cancelled when the stream ends, which unblocks any waiting senders.</param>
 internal sealed class EventStream(HttpContext http, CancellationToken closing) : IDisposable
 {
     private static readonly TimeSpan ClosingGrace = TimeSpan.FromSeconds(1);
@@ -40,8 +40,8 @@ internal sealed class EventStream(HttpContext http, CancellationToken closing) :
 
             Encoding.UTF8.GetBytes("\n\n", body);
 
-            // Cancelling a flush resets the connection. So when the stream closes, give the flush a grace period first:
-            // only a client that has stopped reading then gets a reset.
+            // When the stream closes, cancel this flush only after a grace period, because cancelling resets the
+            // connection. That way, only a client that has stopped reading gets a reset.
             using var stalled = new CancellationTokenSource();
             using var grace = closing.Register(() => stalled.CancelAfter(ClosingGrace));
             await body.FlushAsync(stalled.Token);
@@ -56,7 +56,8 @@ internal sealed class EventStream(HttpContext http, CancellationToken closing) :
     public Task SendErrorAsync(string type, Failure failure) =>
         SendAsync(type, json =>
         {
-            // Record the error for the audit log. This needs no lock, because only one event is written at a time.
+            // Attach the error to the request, for the audit log. No lock is needed, because SendAsync runs these
+            // callbacks one at a time.
             http.Features.Set(ApiError.Of(failure));
             json.WriteRawValue(ApiError.Of(failure).ToJson());
         });

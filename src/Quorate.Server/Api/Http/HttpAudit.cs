@@ -33,7 +33,8 @@ internal static class HttpAudit
             return;
         }
 
-        // A password check that the client abandoned, or that the hashing queue dropped, counts as a failed login.
+        // Also audit a login as failed if its password check never finished, because the client disconnected or the
+        // password hashing queue was full.
         var credentials = HttpCallers.CredentialsOf(http);
         var isAbandoned = status == StatusCodes.Status499ClientClosedRequest;
         var isUnchecked = (isAbandoned || status == StatusCodes.Status429TooManyRequests)

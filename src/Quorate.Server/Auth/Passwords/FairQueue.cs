@@ -7,7 +7,8 @@ namespace Quorate.Server;
 internal sealed class FairQueue<T>(int capacity)
     where T : class
 {
-    // A tree of root, sources, users and items. Only the root can be empty.
+    // A tree with three levels below the root: request sources, their users, and each user's items. A source or user is
+    // removed when it has no items.
     private readonly Node _root = new(parent: null, key: "");
     private readonly Dictionary<T, Node> _leaves = [];
 

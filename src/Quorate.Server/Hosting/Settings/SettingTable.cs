@@ -52,7 +52,8 @@ internal static class SettingTable
     ]);
 
     /// <summary>
-    /// The settings that are available in every flag style, and for a node started in <c>quorate shell</c>.
+    /// The settings that every command-line syntax accepts, such as etcd's. They also apply to a node that is started
+    /// in <c>quorate shell</c>.
     /// </summary>
     public static IReadOnlyList<SettingGroup> Common { get; } =
     [

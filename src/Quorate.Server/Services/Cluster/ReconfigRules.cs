@@ -5,9 +5,9 @@ using static Quorate.Server.Services.AdminReasons;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// The checks that etcd makes before a membership change. As in etcd, a member that was added as a voter counts as one
-/// at once, even if it cannot vote yet. Tools rely on these errors to know when to wait before the next change. Safety
-/// does not depend on these checks, because the leader validates every change again.
+/// The checks that etcd makes before a membership change. Tools rely on the resulting errors to know when to wait
+/// before the next change. As in etcd, the checks treat a newly added voter as a voter even before it can vote. Safety
+/// does not depend on them, because the leader validates every change again.
 /// </summary>
 internal static class ReconfigRules
 {
@@ -15,7 +15,9 @@ internal static class ReconfigRules
     public static bool IsLearner(MemberStatus status, NodeId id) =>
         status.Find(id)?.StaysLearner ?? status.Raft.Config.IsLearner(id);
 
-    /// <summary>Returns an error unless a majority would be started and connected after adding a voter.</summary>
+    /// <summary>
+    /// Checks that a majority of the voters would still be running and connected after one more is added.
+    /// </summary>
     public static Failure? CheckGrowth(MemberStatus status, bool isLearner)
     {
         // Skip the checks for a single voter, or a one-node cluster could never grow.

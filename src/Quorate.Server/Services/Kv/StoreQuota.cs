@@ -48,8 +48,9 @@ internal sealed class StoreQuota(
             {
                 var (size, cost, alarms) = Measure(command);
 
-                // Reject the write now, so that it takes no WAL space before the state machine rejects it. A write with
-                // a request id is exempt: it may be a retry, whose original result the state machine must return.
+                // The state machine would reject this write because of the NOSPACE alarm, so reject it before it takes
+                // WAL space. A write with a request id is exempt: it may be a retry, and must then get its original
+                // result from the state machine.
                 if (alarms.StopsPuts && options.RequestId.IsEmpty && IsShortage(alarms))
                 {
                     return await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) ?? Failures.OfSize;
@@ -62,9 +63,10 @@ internal sealed class StoreQuota(
                         return denial;
                     }
 
-                    // The write exceeds the quota. If it probably also exceeds a key prefix's limit, admit it: the
-                    // state machine then rejects it without a cluster-wide alarm. If it succeeds after all, the store
-                    // overshoots the quota, as it can with concurrent writes, and the next put raises the alarm.
+                    // The write exceeds the store's quota, which normally raises a cluster-wide alarm. If it probably
+                    // also exceeds a key prefix's limit, let the state machine reject it for that instead, with no
+                    // alarm. Should the write succeed, the next put raises the alarm. That overshoot is acceptable,
+                    // because concurrent writes can cause it too.
                     if (size < max && cost == requestCost && MayExceedPrefixLimit(command))
                     {
                         return 0;
@@ -107,8 +109,8 @@ internal sealed class StoreQuota(
         }
     }
 
-    // Whether a self-clearing NOSPACE alarm is active. Alarms that need an operator are ignored, because this member
-    // may not yet have applied the operator's disarm, and a put sent right after that disarm must succeed.
+    // Whether a self-clearing NOSPACE alarm is active. Alarms that an operator must disarm are ignored here. A put sent
+    // right after the disarm must succeed, even if this member has not applied the disarm yet.
     private static bool IsShortage(AlarmTable alarms) =>
         alarms.Alarms.Any(alarm => alarm.Kind == AlarmKind.NoSpace && alarms.ClearsItself(alarm));
 
@@ -130,8 +132,8 @@ internal sealed class StoreQuota(
         return (view.Stats.KeptBytes, StoreCost.Of(command, view), view.Alarms);
     }
 
-    // Reserves quota for a write, if it fits. The check misses no earlier reserved write: its bytes stay in _reserved
-    // until it has been applied, and by then they are in the store's size.
+    // Reserves quota for a write, if it fits. Earlier reservations always count toward the quota: in _reserved until
+    // their write is applied, and in the store's size afterwards.
     private bool TryReserve(long bytes, long max)
     {
         lock (_gate)

@@ -29,7 +29,7 @@ internal enum LoadGroup
 }
 
 /// <summary>
-/// A request cost attributed to one user, address or key prefix. The total is the sum of all rows with the same group
-/// and name.
+/// The cost of some requests of one user, address or key prefix. Several instances may have the same group and name;
+/// add them up to get the total.
 /// </summary>
 internal readonly record struct LoadRow(LoadGroup Group, string Name, Cost Load);

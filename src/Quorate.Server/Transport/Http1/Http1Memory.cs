@@ -14,7 +14,7 @@ internal sealed class Http1Memory(Admission admission, RejectionWriter output, A
     private int _lastFlushes;
     private int _stalledSeconds;
 
-    /// <summary>The reservation for the current response.</summary>
+    /// <summary>The memory reserved for the current response.</summary>
     public MemoryReservation Response { get; } = new(admission.Account);
 
     /// <summary>
@@ -43,8 +43,8 @@ internal sealed class Http1Memory(Admission admission, RejectionWriter output, A
     }
 
     /// <summary>
-    /// Called every second. Closes the connection if it holds memory without sending anything for too long, while other
-    /// requests wait for memory.
+    /// Called every second. Closes a stalled connection to free its memory, if other requests are waiting for memory. A
+    /// connection is stalled if it holds memory but has sent nothing for too long.
     /// </summary>
     public void Tick()
     {

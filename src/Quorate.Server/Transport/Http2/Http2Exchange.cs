@@ -35,7 +35,7 @@ internal sealed class Http2Exchange(Http2Client client, Http2Stream stream, Http
         }
         catch (Exception fault)
         {
-            // An exception that no API has caught aborts only this stream.
+            // If the request handler throws, abort only this stream, not the whole connection.
             if (!stream.IsClosed)
             {
                 handlers.Logger.RequestFailed(fault, stream.Head.Method, stream.Head.Target);

@@ -17,7 +17,7 @@ internal interface IDirectMethod
     /// </summary>
     long AnnouncedLength(ReadOnlySpan<byte> start) => 0;
 
-    /// <summary>When a call that begins now expires; null for never.</summary>
+    /// <summary>Returns the deadline of a call that starts now, or null if it has none.</summary>
     DateTime? DeadlineOf(RequestHead head);
 
     /// <summary>

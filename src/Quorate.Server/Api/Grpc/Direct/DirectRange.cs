@@ -57,8 +57,8 @@ internal sealed class DirectRange(
         }
     }
 
-    // Kept separate from GetAsync because this part usually completes synchronously, in which case its async state
-    // machine is not allocated.
+    // This code usually completes synchronously. As a method separate from GetAsync, it then needs no heap allocation
+    // for its async state.
     private async Task RespondAsync(
         RangeRequest request, DirectContext context, GrpcEdge.Call call, ReadOutcome readIndex, CallOptions options)
     {

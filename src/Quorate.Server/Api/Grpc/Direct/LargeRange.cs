@@ -32,8 +32,8 @@ internal sealed class LargeRange(KvCalls store, GrpcCalls calls, DirectContext c
             var size = new SizeCounter();
             var more = calls.Settle(await reading.MeasureAsync(size)).More;
 
-            // Unless the order is by key, reading each piece sorts the whole range again, so use the largest possible
-            // pieces.
+            // The response is read in pieces. If it is sorted by anything but the key, each read sorts the whole range
+            // again, so make the pieces as large as possible.
             var pieceBytes = query.OrderBy == SortTarget.Key ? PieceBytes : BufferedBytesMax(call.Memory);
             var first = size.IsTooLarge
                 ? throw GrpcErrors.Of((await store.Values.ReserveAsync(long.MaxValue, options))!)

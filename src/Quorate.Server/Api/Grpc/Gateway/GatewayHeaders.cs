@@ -13,8 +13,8 @@ internal static class GatewayHeaders
     /// <summary>Browsers cannot set WebSocket headers, so they offer this subprotocol followed by the token.</summary>
     public const string Bearer = "Bearer";
 
-    // The memory charged per response byte. A response exists as encoded bytes, as a message, and as base64 in a buffer
-    // that grows by doubling.
+    // Each response byte counts as this many bytes of the memory budget. The gateway holds a response in three forms:
+    // encoded bytes, a message object, and base64 in a buffer that grows by doubling.
     private const int JsonWeight = 6;
 
     private static readonly (string Header, string Key)[] PassedOn =
