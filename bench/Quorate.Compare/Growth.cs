@@ -4,8 +4,8 @@ using Quorate.Eng;
 namespace Quorate.Compare;
 
 /// <summary>
-/// Measures gets, puts and key history reads as the store grows. It runs a single node of the second system in
-/// <c>Settings.Contenders</c>; the first system is the baseline.
+/// Measures gets, puts and key history reads on a single node as its store grows. Of the systems being compared
+/// (<c>Settings.Contenders</c>), it runs only the second, not the baseline.
 /// </summary>
 internal sealed class Growth(Settings settings, Report report)
 {

@@ -50,7 +50,8 @@ public readonly record struct RangeQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemor
     public long MaxCreateRevision { get; init; }
 
     /// <summary>
-    /// Whether the query may read a compacted revision that a retention policy still keeps. Not used in transactions.
+    /// Whether the query may read below the compact revision, if a retention policy has preserved the history of these
+    /// keys. Not used in transactions.
     /// </summary>
     internal bool ReadsKeptHistory { get; init; }
 

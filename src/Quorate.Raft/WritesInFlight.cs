@@ -41,8 +41,8 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
     public bool IsIdle => _unacknowledged.Count == 0;
 
     /// <summary>
-    /// Records at startup that recovery could not sync the end of the log. The recovered state becomes durable only
-    /// when the next write completes.
+    /// Called at startup if the end of the log was read from disk but could not be fsynced. The recovered state then
+    /// counts as durable only after the next write completes.
     /// </summary>
     public void AwaitSync(PendingSync pending)
     {

@@ -21,7 +21,8 @@ internal static unsafe class Crc32CLanes
 
     /// <summary>Adds bytes to a running CRC state.</summary>
     /// <remarks>
-    /// It checks for SSE 4.2 once per call. The portable version, if compiled ahead of time, checks once per word.
+    /// This is faster than <c>AppendPortably</c> when compiled ahead of time: it checks for SSE 4.2 once per call
+    /// instead of once per word.
     /// </remarks>
     public static uint Append(uint state, ReadOnlySpan<byte> bytes) =>
         Sse42.X64.IsSupported ? Append<X64>(state, bytes) : AppendPortably(state, bytes);

@@ -108,7 +108,8 @@ internal sealed class Background(CheckContext context) : ICheck
         var kv = _clients[_cluster.Nodes.ToList().IndexOf(leader)];
         await Data.PutAllAsync(kv, Enumerable.Range(0, _keys).Where(_ => Random.Shared.Next(4) > 0), round + 1);
 
-        // The delays below let each step's checkpoints finish before the next step. The first delay is also a warm-up.
+        // Pause between the measured phases, so that checkpoints from one phase finish before the next begins. The
+        // first pause also serves as a warm-up.
         using var stop = new CancellationTokenSource();
         var load = Task.Factory.StartNew(() => Load(round, stop.Token), TaskCreationOptions.LongRunning).Unwrap();
         await Task.Delay(TimeSpan.FromSeconds(3));

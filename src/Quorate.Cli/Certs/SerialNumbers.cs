@@ -5,9 +5,9 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quorate.Cli.Certs;
 
 /// <summary>
-/// Creates serial numbers from which those of a certificate's predecessors can be derived. A renewal keeps the key, so
-/// revoking a certificate must revoke its predecessors too. A renewal's serial number consists of a marker, the first
-/// certificate's random serial number, and the renewal count.
+/// Creates certificate serial numbers. Renewing a certificate keeps its key, so revoking it must also revoke the
+/// certificates that it replaced. Their serial numbers can be computed from the renewed certificate's, which consists
+/// of a marker, the first certificate's random serial number, and the renewal count.
 /// </summary>
 internal static class SerialNumbers
 {

@@ -1,6 +1,6 @@
 namespace Quorate.Client.Admin;
 
-/// <summary>The totals of one user, address or prefix.</summary>
+/// <summary>The request statistics of one of the busiest users, client addresses or key prefixes.</summary>
 public sealed class TopRow
 {
     /// <summary>The user, address or prefix. It may contain control characters.</summary>

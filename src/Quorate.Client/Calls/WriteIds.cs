@@ -11,13 +11,14 @@ namespace Quorate.Client.Calls;
 /// </summary>
 internal sealed class WriteIds
 {
-    // The most writes with an id that a client has in progress. Each takes a slot in the server's deduplication table.
-    // The limit is an eighth of that table, so that one busy client does not evict the slots of unfinished writes.
+    // The maximum number of this client's concurrent writes that carry an id. Each takes a slot in the server's
+    // deduplication table. One client may use an eighth of that table, so that it does not evict the slots of writes
+    // that are still in progress.
     private const int SlotsMax = 4096;
 
-    // How long the client caches the write id floor: a log index that the server reports and that is sent with each
-    // write id. The server may reject an id once it has evicted the record of any write after that index, so an old
-    // floor makes a rejection more likely.
+    // How long the server's Support response is cached. The response holds a log index, which the client sends with
+    // each write id. The server may reject the id if it has forgotten any write after that index. The older the cached
+    // index, the more likely that is.
     private static readonly TimeSpan SupportLifetime = TimeSpan.FromSeconds(30);
 
     private readonly SemaphoreSlim _available = new(SlotsMax);
@@ -25,7 +26,8 @@ internal sealed class WriteIds
     private volatile Support? _support;
 
     /// <summary>
-    /// A member's cached response on whether the cluster supports write ids; null if a member must be asked again.
+    /// The cached response on whether the server accepts write ids. Null if there is no recent one, in which case the
+    /// client must ask a member again.
     /// </summary>
     public Support? Recent =>
         _support is { Floor: >= 0 } known && Stopwatch.GetElapsedTime(known.At) < SupportLifetime ? known : null;

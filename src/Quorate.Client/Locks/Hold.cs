@@ -17,8 +17,8 @@ internal sealed class Hold : IHeldLock, ILeadership
     private readonly Release _release;
     private volatile Task _notified = Task.CompletedTask;
 
-    // The lock queue entries to delete on release. Besides this caller's own entry, these include the entries of
-    // callers that shared its key but failed to acquire the lock.
+    // The tickets (places in the lock's queue) to remove on release. Callers with the same lock name and lease share a
+    // key. If one of them fails to acquire the lock, another one may inherit its ticket here.
     private volatile Ticket[] _owned;
 
     /// <summary>Creates a hold. It is added to the client's table later, when it joins the queue.</summary>
@@ -93,8 +93,8 @@ internal sealed class Hold : IHeldLock, ILeadership
     /// <summary>Joins the queue, as <see cref="Ticket.JoinAsync"/> does, and starts to monitor the key.</summary>
     public async Task<bool> JoinAsync(long? freeAt, CancellationToken cancellationToken)
     {
-        // Callers with the same lock name and lease share one key. Finish their pending releases first, or this call
-        // could reuse the key just before a release deletes it.
+        // An earlier caller with the same lock name and lease may still be releasing the key that this call will use.
+        // Finish that release first, or it could delete the key after this call has joined the queue.
         foreach (var released in _table.Add(this).Where(static other => other.IsReleased))
         {
             await released.RemoveKeyAsync(cancellationToken).ConfigureAwait(false);

@@ -22,8 +22,8 @@ public sealed record TransactionOptions
     public Isolation Isolation { get; init; }
 
     /// <summary>
-    /// Gets a value indicating whether the transaction rejects writes, as it always does at the weaker isolation
-    /// levels. A read-only transaction requests its snapshot immediately.
+    /// Gets a value indicating whether the transaction rejects writes. It is always true unless the isolation level is
+    /// <c>Linearizable</c>. A read-only transaction requests its snapshot of the store as soon as it begins.
     /// </summary>
     public bool IsReadOnly { get => field || Isolation != Isolation.Linearizable; init; }
 
@@ -57,9 +57,10 @@ public sealed record TransactionOptions
 
     /// <summary>Gets a value indicating whether the transaction has priority over conflicting writers.</summary>
     /// <remarks>
-    /// Each range is reserved before it is read, and other writers wait until the commit or for
-    /// <see cref="TransactionLimits.ReservationTime"/>. Each new range costs one log entry, and advances the
-    /// transaction to a revision at which its earlier reads are still valid.
+    /// The transaction reserves each key range before reading it. Other writers to that range wait until the
+    /// transaction commits, but at most for <see cref="TransactionLimits.ReservationTime"/>. Reserving a new range
+    /// costs one log entry. It also advances the revision that the transaction reads, to one at which its earlier reads
+    /// are still valid.
     /// </remarks>
     public bool HasPriority { get; init; }
 

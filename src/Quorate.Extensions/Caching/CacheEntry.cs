@@ -17,8 +17,8 @@ internal readonly record struct CacheEntry(long ExpiresAt, long Limit, long Wind
     // Reads extend an entry at most 20 times per sliding window, so it can expire up to 1/20 of the window early.
     private const int WritesPerWindow = 20;
 
-    // For values up to this size, a read extends the expiration by rewriting the whole entry. That costs no more than
-    // renewing a lease and writing a separate expiry key.
+    // Reading an entry extends its sliding expiration. Up to this value size, that is done by rewriting the entry.
+    // Larger entries instead renew a lease and write a separate expiry key, which would be no cheaper for small ones.
     private const int RewrittenBytesMax = 256;
 
     /// <summary>

@@ -26,7 +26,7 @@ internal sealed record CheckpointRoot(IReadOnlyList<SegmentInfo> Segments, MetaR
 
     private static ReadOnlySpan<byte> Magic => "QRMCHKP1"u8;
 
-    /// <summary>Reads only the list of segments.</summary>
+    /// <summary>Reads only the list of segment files from a checkpoint's snapshot file.</summary>
     /// <returns>Null if the content is not a checkpoint, such as a full snapshot from format 3 or earlier.</returns>
     /// <exception cref="StateFormatException">The list is invalid.</exception>
     public static List<SegmentInfo>? ReadSegments(Source source)
@@ -59,7 +59,7 @@ internal sealed record CheckpointRoot(IReadOnlyList<SegmentInfo> Segments, MetaR
         return segments;
     }
 
-    /// <summary>Reads the whole root: the list of segments and the state.</summary>
+    /// <summary>Reads a checkpoint's whole snapshot file: the list of segment files, and the state.</summary>
     /// <returns>Null if the content is not a checkpoint.</returns>
     /// <exception cref="StateFormatException">It is invalid, or from a later version.</exception>
     public static CheckpointRoot? Read(Source source, StateMachineOptions options)

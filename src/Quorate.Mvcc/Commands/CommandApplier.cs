@@ -4,8 +4,8 @@ using System.Text;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Applies one committed entry to the working state: a pure function of state and entry. Whatever a client sent, it
-/// does not throw; it throws only for commands this node does not know.
+/// Applies one committed entry to the write batch. The result depends only on the state and the entry. Invalid client
+/// input never causes an exception; only a command that this build does not know does.
 /// </summary>
 internal sealed class CommandApplier(WriteBatch batch)
 {
@@ -84,8 +84,8 @@ internal sealed class CommandApplier(WriteBatch batch)
             return new ApplyResult { Error = ApplyError.RequestIdForgotten };
         }
 
-        // Errors are recorded too, so that a delayed duplicate fails as well. The exception is a write that a
-        // reservation blocked, because it will be retried.
+        // Store the result even if the write fails, so that a delayed duplicate fails too. Do not store it if a
+        // transaction has reserved the keys, because the write will then be retried.
         var result = ApplyCommand(entry);
         if (result.Error != ApplyError.Reserved)
         {
@@ -121,8 +121,9 @@ internal sealed class CommandApplier(WriteBatch batch)
         batch.HashEffect(head.Session);
         batch.HashEffect(head.Request);
 
-        // The request id was hashed with the user's name. Look up the plain id too: the first attempt may have been
-        // stored under it, before auth was enabled or before the feature level allowed per-user ids.
+        // request.Id may be a per-user id: a hash of the client's id and the user's name. Look up the client's original
+        // id too. The first attempt was stored under that id if auth was still off, or if the cluster's feature level
+        // did not allow per-user ids yet.
         if (request.Id != id && batch.Tables.Sessions.Replay(request with { Id = id }) is { IsReplayed: true } earlier)
         {
             return earlier;
@@ -178,8 +179,8 @@ internal sealed class CommandApplier(WriteBatch batch)
             return ApplyTxn(entry.Payload[headBytes..], hasPuts, entry.WantsResult);
         }
 
-        // The decoder returns false for a malformed command, and throws for one from a newer version. A transaction
-        // gets here only in those two cases, because well-formed ones were applied above.
+        // Valid transactions were already applied above; decode everything else here. TryRead returns false for a
+        // malformed command, and throws for one from a newer version.
         if (!CommandCodec.TryRead(entry.Payload, out var command, out _))
         {
             return new ApplyResult { Error = ApplyError.Malformed };
@@ -196,8 +197,10 @@ internal sealed class CommandApplier(WriteBatch batch)
         };
     }
 
-    // Whether a command is still applied during a CORRUPT alarm. Cluster housekeeping is. So are lease renewals, so
-    // that leases survive the alarm, and auth commands, as in etcd, so that an operator can log in to disarm it.
+    // Whether a command is still applied during a CORRUPT alarm. These commands are allowed:
+    // - Cluster housekeeping, such as changes to alarms and to the feature level.
+    // - Lease renewals, so that leases survive the alarm.
+    // - Auth commands, as in etcd, so that an operator can log in to disarm the alarm.
     private static bool GoesOnDespiteCorruption(ReadOnlySpan<byte> payload) =>
         CommandHead.TryRead(payload, out _, out var kind) > 0 && kind is CommandFormat.Alarm or CommandFormat.AnyAlarm
             or CommandFormat.MemberPublish or CommandFormat.FeatureLevel or CommandFormat.LeaseRenew
@@ -272,9 +275,10 @@ internal sealed class CommandApplier(WriteBatch batch)
         return ApplyError.None;
     }
 
-    // Applies a command that was added after feature level 1. Throws if this build does not know the command, or
-    // expects a higher cluster feature level for it. Members propose only commands that the cluster's level allows, so
-    // in both cases this build must be older than the proposer's.
+    // Applies a command through the replicated table that handles its kind. This covers the commands added after
+    // cluster feature level 1.
+    // Throws if the command is unknown, or is not allowed at the cluster's feature level. The proposer has already
+    // checked that level, so either failure means that this build is older than the proposer's.
     private ApplyResult ApplyToTable(byte kind, ReadOnlyMemory<byte> bytes, ulong index, ReadOnlySpan<byte> principal)
     {
         var body = bytes.Span;

@@ -6,10 +6,10 @@ namespace Quorate.Mvcc;
 /// any of them has changed.
 /// </summary>
 /// <remarks>
-/// An edit may carry the token of an earlier dry run (a preview), and this class then checks that the preview is still
-/// valid. It does not leave that to the commit's conflict check, which would fail once the preview's revision is
-/// compacted. The token includes a digest, to detect changes that leave no newer version of a key: a delete that was
-/// compacted, and the end of a lease.
+/// An edit may carry a token from an earlier dry run, and must then fail if the keys have changed since. This class
+/// checks that itself, because the commit's conflict check would always fail once the dry run's revision is compacted.
+/// Two kinds of change leave no newer key version to find: a delete that was compacted, and the end of a lease. A
+/// digest in the token detects those.
 /// </remarks>
 internal sealed class EditPlan
 {

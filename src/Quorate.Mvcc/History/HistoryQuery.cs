@@ -5,7 +5,7 @@ internal sealed record HistoryQuery(KeySpan Keys)
 {
     public const int DefaultLimit = 1000, LimitMax = 10_000;
 
-    /// <summary>The starting point. Null stands for an empty store, before all history.</summary>
+    /// <summary>The point in history at which the query starts. Null means the empty store before any write.</summary>
     public StorePoint? From { get; init; }
 
     public StorePoint To { get; init; }

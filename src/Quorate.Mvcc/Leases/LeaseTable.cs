@@ -120,9 +120,9 @@ public sealed class LeaseTable : ReplicatedTable
     internal LeaseTable Without(Lease lease) => new(_leases.RemoveAt(_leases.BinarySearch(lease, ById)));
 
     /// <summary>Returns a copy of the table in which the given leases are renewed. Unknown ids are skipped.</summary>
-    /// <param name="ids">The leases.</param>
-    /// <param name="index">The index of the renewal.</param>
-    /// <param name="renewed">Receives the lease of each id that has one.</param>
+    /// <param name="ids">The ids of the leases to renew.</param>
+    /// <param name="index">The log index of the entry that renews them.</param>
+    /// <param name="renewed">Receives each renewed lease, at the same position as its id.</param>
     internal LeaseTable Renew(IReadOnlyList<long> ids, ulong index, Span<Lease> renewed)
     {
         var leases = _leases.ToBuilder();

@@ -19,7 +19,8 @@ internal sealed class RecordChunk(int number, nint address, int capacity, long b
 
     private const int MarkCount = 64;
 
-    // Divides the chunk into equal ranges, and holds the offset of the last record that starts in each, or 0.
+    // A sparse index with one element for each equal-sized slice of the chunk. An element is the offset of the last
+    // record that starts in its slice, or 0 if there is none.
     private readonly int[] _marks = new int[MarkCount];
 
     public int Number { get; } = number;

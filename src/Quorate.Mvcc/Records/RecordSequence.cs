@@ -10,7 +10,9 @@ internal readonly record struct ChunkPart(RecordChunk Chunk, int Start, int End)
     public int Bytes => End - Start;
 }
 
-/// <summary>All records of one version of the store in revision order, as a list of chunk parts.</summary>
+/// <summary>
+/// All records of one version of the store, in revision order, as byte ranges (parts) of memory chunks.
+/// </summary>
 /// <param name="Parts">The parts. Elements from <paramref name="Count"/> on belong to later versions.</param>
 /// <param name="Count">The number of parts in this version.</param>
 /// <param name="TailEnd">The end offset of the last part in this version.</param>
@@ -27,7 +29,8 @@ internal unsafe struct RecordScan(RecordSequence records)
     /// <summary>Starts a scan at the first record whose revision is at least the given one.</summary>
     public static RecordScan From(RecordSequence records, long revision)
     {
-        // A revision's records may span two parts, so start in the last part that begins with an older revision.
+        // Find the last ChunkPart whose first record is older than the revision. The revision's records may begin in
+        // that part and continue in the next.
         var (low, high) = (0, records.Count);
         while (low < high)
         {

@@ -12,7 +12,10 @@ internal readonly struct HistoryReader(ReadView view)
     public long FloorOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
         view.Root.Floors.FindHighest(key, rangeEnd)?.Floor ?? view.CompactRevision.Value;
 
-    /// <summary>A readable revision that shows a range as it was at a time; null if that state is not known.</summary>
+    /// <summary>
+    /// Returns the revision to read in order to see a key range as it was at <c>unixMs</c>. Returns null if the
+    /// remaining history does not show the range at that time.
+    /// </summary>
     public long? RevisionAt(long unixMs, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {
         var root = view.Root;

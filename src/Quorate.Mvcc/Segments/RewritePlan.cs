@@ -12,14 +12,16 @@ internal static class RewritePlan
     /// <param name="segments">All segments.</param>
     /// <param name="segmentBytes">The size of a full segment.</param>
     /// <param name="bytesMax">About how many bytes may be copied. Segments without a live version cost nothing.</param>
-    /// <param name="firstCleanId">See <see cref="StateCheckpoint.FirstCleanId"/>.</param>
+    /// <param name="firstCleanId">
+    /// The id of the first segment written after a history purge. Older segments may still hold purged values.
+    /// </param>
     public static bool[] Choose(Segment[] segments, int segmentBytes, long bytesMax, ulong firstCleanId = 0)
     {
         var chosen = Array.ConvertAll(segments, static segment => segment.Info.LiveBytes == 0);
 
-        // Purged values can remain in a segment's dead key versions, or in its hard-linked WAL file. After a purge,
-        // every older segment that has either must be rewritten, which can take a long time. Start with those that have
-        // dead versions, because they are the most likely to hold the purged values.
+        // After a history purge, the purged values must be erased from disk. They can remain in any older segment that
+        // has obsolete (dead) key versions, or that refers to values in a WAL file. Rewriting all those segments can
+        // take a long time, so start with the likeliest: those with dead versions.
         for (var at = 0; at < segments.Length && bytesMax > 0; at++)
         {
             if (segments[at] is { Info.Dead.Length: > 0, File.Damage: not SegmentDamage.Value } segment
@@ -37,8 +39,8 @@ internal static class RewritePlan
                 end++;
             }
 
-            // Each segment in this run is small or needs a rewrite. Merge the whole run if it is long enough.
-            // Otherwise, leave the segments that are merely small.
+            // The segments from first to end are each either small or due for a rewrite. If there are at least
+            // SmallRunMin of them, merge them all. Otherwise, take only those that are due.
             var mergesAll = end - first >= SmallRunMin;
             for (var at = first; at < end && bytesMax > 0; at++)
             {

@@ -10,7 +10,7 @@ namespace Quorate.Mvcc;
 /// <param name="TailStart">The first row that is in no file.</param>
 /// <param name="TailRevision">No version in the tail is older than this revision.</param>
 /// <param name="Floors">
-/// The revisions that keys were compacted to at the last checkpoint. The files hold no older history.
+/// The compact revision of each key range at the last checkpoint. The files hold no older history.
 /// </param>
 /// <param name="Cache">Values that were read from files.</param>
 internal sealed record SegmentSet(

@@ -23,17 +23,18 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
     public int PieceBytes { get; set; } = 1 << 20;
 
     /// <summary>Adds a key version to the segment file being written.</summary>
-    /// <param name="row">Its entry in the index.</param>
+    /// <param name="row">The version's entry for the segment file's index.</param>
     /// <param name="value">Its value.</param>
-    /// <param name="number">Its <see cref="Record.Row"/>.</param>
+    /// <param name="number">The value's sequence number in the store; see <see cref="Record.Row"/>.</param>
     /// <param name="link">A copy of the value in a WAL file that may be used instead of writing it.</param>
     /// <returns>True if the segment refers to the copy in the WAL file, and false if it stores the value.</returns>
     public bool Add(in SegmentRow row, ReadOnlySpan<byte> value, long number, ValueLink? link = null)
     {
-        // Instead of copying large values, a segment can refer to them in a WAL file, but only in one such file. So a
-        // value from a second WAL file starts a new segment.
-        // Also start a new segment if this one has no WAL file yet but is over half full. Otherwise it could fill up
-        // with copied small values partway through the WAL file, and two segments would refer to that file.
+        // A segment can refer to large values in one WAL file instead of copying them. Start a new segment if this
+        // value is in a WAL file, and the current segment either:
+        // - already refers to a different WAL file, or
+        // - refers to none yet and is over half full. It could fill up before all values of this WAL file are added,
+        //   and two segments would then share that file.
         if (link is not null && link.Path != _linked.Path
             && (_linked.Path is not null || _valuesEnd + _index.Length > options.SegmentBytes / 2))
         {
@@ -116,7 +117,8 @@ internal sealed class SegmentWriter(StateMachineOptions options, Action<Segment>
         _rows.Dispose();
     }
 
-    // Writes and syncs the buffer PieceBytes at a time. The last write includes any remainder, to save an fsync.
+    // Writes and syncs the buffer in pieces of PieceBytes. A shorter piece at the end is merged into the one before it,
+    // to save an fsync.
     private void Write(ISegmentFile file, NativeBuffer<byte> buffer)
     {
         for (var rest = buffer.Span; !rest.IsEmpty;)

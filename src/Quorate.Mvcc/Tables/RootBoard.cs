@@ -51,9 +51,9 @@ internal sealed class RootBoard(KvTable table)
     }
 
     /// <summary>
-    /// Whether the store version that a reader has just marked as in use (pinned) is still the newest. If so, the
-    /// writer is sure to see the pin before it frees that version. If not, this moves the pin to the newest version,
-    /// and the caller must check again.
+    /// Called after a reader has pinned <c>root</c>, a version of the store, to keep it from being freed. Returns true
+    /// if that version is still the newest, which guarantees that the writer will see the pin in time. Otherwise pins
+    /// the newest version instead and returns false; the reader must then call this again.
     /// </summary>
     public bool IsSafe(ref StoreRoot root, PinTable.Slot slot)
     {

@@ -23,8 +23,8 @@ public static class TransactionLimits
     public const int ReservationBytesMax = 64 << 10;
 
     /// <summary>
-    /// The maximum number of concurrent key reservations. It is enforced when entries are applied, so all members must
-    /// use the same value, which makes it part of the format.
+    /// The maximum number of concurrent key reservations. This limit affects the result of applying a log entry, so it
+    /// is part of the log format and must be the same on all members.
     /// </summary>
     public const int ReservationsMax = 32;
 
@@ -34,8 +34,8 @@ public static class TransactionLimits
     public const int PinMsMax = 3_600_000;
 
     /// <summary>
-    /// The maximum number of concurrent pins, each of which protects a revision from compaction. It is enforced when
-    /// entries are applied, so all members must use the same value, which makes it part of the format.
+    /// The maximum number of concurrent pins, each of which protects a revision from compaction. This limit affects the
+    /// result of applying a log entry, so it is part of the log format and must be the same on all members.
     /// </summary>
     public const int PinsMax = 1024;
 
@@ -43,8 +43,8 @@ public static class TransactionLimits
     public const int RequestIdMs = 600_000;
 
     /// <summary>
-    /// The maximum number of remembered request ids. It is enforced when entries are applied, so all members must use
-    /// the same value, which makes it part of the format.
+    /// The maximum number of request ids remembered for detecting duplicates. This limit affects the result of applying
+    /// a log entry, so it is part of the log format and must be the same on all members.
     /// </summary>
     public const int RequestIdsMax = 200_000;
 

@@ -73,8 +73,8 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     public ConflictBook Conflicts { get; } = new();
 
     /// <summary>
-    /// Called instead of <see cref="Signal"/> for a batch so small that applying it inline is cheaper than waking
-    /// another thread. It is called from the node loop.
+    /// The node loop calls this instead of <see cref="Signal"/> when it queues a small batch. Applying such a batch on
+    /// the current thread is cheaper than waking another thread.
     /// </summary>
     public Action? BriefSignal { get; set; }
 
@@ -127,7 +127,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
     /// <summary>Queues a durable snapshot, which replaces the state before any later entry is applied.</summary>
     public void Install(SnapshotMetadata snapshot) => Enqueue(new ApplyWork(null, snapshot));
 
-    /// <summary>Requests a snapshot before the next batch, if one can be started.</summary>
+    /// <summary>Asks this loop to start a snapshot before it applies the next batch, if possible.</summary>
     public void WantSnapshot()
     {
         _checkpoints.Want();
@@ -442,7 +442,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
     private void Enqueue(in ApplyWork work)
     {
-        // Choose the signal first: once queued, the batch may be applied and reused at any time.
+        // Read IsBrief before queuing the batch. Once queued, the batch may be applied and reused at any time.
         var signal = work.IsBrief ? BriefSignal ?? Signal : Signal;
         lock (_gate)
         {
@@ -492,8 +492,8 @@ internal sealed class ApplyBatch
     public EntryRange Range { get; set; }
 
     /// <summary>
-    /// The batch's sequence number, which is reported once the batch is applied. Until then, <c>LogArena</c> does not
-    /// reuse the memory that holds the batch's records.
+    /// The batch's sequence number. The apply loop reports it to the node loop after applying the batch. Only then may
+    /// <c>LogArena</c> reuse the memory that holds the batch's records.
     /// </summary>
     public ulong Number { get; set; }
 

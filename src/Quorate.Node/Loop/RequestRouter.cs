@@ -4,8 +4,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Tracks proposals and reads until they have an outcome: it validates proposals, registers waiters, forwards to the
-/// leader and detects lost forwards. Owned by the node loop.
+/// Tracks proposals and reads until they have an outcome. It validates proposals, registers their completion callbacks,
+/// forwards them to the leader, and detects when a forwarded proposal is lost. Owned by the node loop.
 /// </summary>
 internal sealed class RequestRouter
 {
@@ -40,7 +40,7 @@ internal sealed class RequestRouter
         _termSeen = core.Term;
     }
 
-    /// <summary>Whether more requests are pending than one or two clients would cause.</summary>
+    /// <summary>Whether more than two proposals and reads are pending, which suggests several active clients.</summary>
     public bool AreMany => _waiters.Proposals.Count + _waiters.Reads.Count > Few;
 
     /// <summary>The headers of the current batch of proposals.</summary>
@@ -294,9 +294,9 @@ internal sealed class RequestRouter
         _waiters.Reads.RefuseUnapplied(why, _context.Completions);
     }
 
-    // Gives the outcome "unknown" to proposals that were forwarded to a former leader and are not in our log. It waits
-    // one election timeout after the term changes. The wait is shorter once our log has an entry of the new term,
-    // because no entry of the old leader can follow that entry.
+    // After a leader change, a proposal that was forwarded to the old leader may never reach our log. Wait one election
+    // timeout for such proposals, then report their outcome as "unknown". Shorten the wait once our log has an entry of
+    // the new term, because no entry from the old leader can follow that one.
     private void WatchForLostForwards()
     {
         var now = _context.Clock.Now;

@@ -9,13 +9,13 @@ namespace Quorate.Node;
 /// <param name="settleTicks">How long the peers' clock reports can be stale, and the time between proposals.</param>
 internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
 {
-    // Two ranges of clock readings without a jump. _steady runs from the clock's last jump until now. _passed is the
-    // value that _steady had when the clock last jumped backward.
+    // _steady is the period from the clock's last jump until now.
+    // _passed is the period of normal running that ended with the clock's last backward jump.
     private (long FromMs, long ToMs) _steady;
     private (long FromMs, long ToMs) _passed;
     private int _dueTicks;
 
-    /// <summary>The command to propose at this tick, or null.</summary>
+    /// <summary>Returns the timestamp correction to propose at this tick, or null if none is due.</summary>
     /// <param name="state">The applied state.</param>
     /// <param name="nowMs">The cluster time.</param>
     /// <param name="mayPropose">Whether this member leads, and a majority agrees on the time.</param>
@@ -26,9 +26,9 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
         _passed = stepMs < -ClockTable.ToleranceMs ? _steady : _passed;
         _steady = (Math.Abs(stepMs) > ClockTable.ToleranceMs ? nowMs : _steady.FromMs, nowMs);
 
-        // A correction undoes a forward jump of the clock, which shows as a gap between revision timestamps. Propose
-        // none if the clock was set back into a period in which it ran normally. A gap there only means that the store
-        // was idle.
+        // A gap between revision timestamps can mean that the clock jumped forward, or that the store was idle. If the
+        // clock was set back to a time that it had already passed without jumping, a gap at that time was only
+        // idleness, and must not be corrected.
         var isRepeating = nowMs >= _passed.FromMs && nowMs <= _passed.ToMs;
         if (!mayPropose || isRepeating || !state.Tables.Clock.HasReturned(state.LastStampMs, nowMs))
         {

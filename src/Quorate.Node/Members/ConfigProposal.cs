@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// A configuration to propose. The node loop passes it to the core at the right point in its iteration, and reports the
-/// result to the component that planned it.
+/// A cluster configuration to propose. The node loop passes it to the Raft core, and reports the core's result to the
+/// component that planned the change.
 /// </summary>
 /// <param name="Proposal">The id of the requested change; none for an automatic change.</param>
 /// <param name="Target">The desired final configuration.</param>

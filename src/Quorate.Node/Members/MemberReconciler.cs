@@ -9,7 +9,8 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class MemberReconciler
 {
-    // A moved member whose new address cannot be verified asks again after this many election timeouts.
+    // How many election timeouts this member waits before it asks the cluster again to record its new address. Such a
+    // request fails if the address cannot be verified.
     private const int MoveRetryTimeouts = 5;
 
     // The most heartbeat intervals between probes of a member that is registered but has not been reached yet. Without
@@ -216,8 +217,9 @@ internal sealed class MemberReconciler
         var later = Now + (MoveRetryTimeouts * _context.Options.ElectionTicks);
         if (self.PeerUrls.Order(StringComparer.Ordinal).SequenceEqual(urls.Order(StringComparer.Ordinal)))
         {
-            // The cluster has this member's actual address, so keep postponing the next automatic update. An operator
-            // who records a new address then has time to stop this member before it changes the address back.
+            // The recorded address is correct. An operator may record a new one before moving this member, and this
+            // member would automatically change it back. Restart the delay before that automatic change, so that the
+            // operator has time to stop the member.
             _nextMove = later;
         }
         else if (MemberRules.DropsTls(self.PeerUrls, urls))

@@ -10,7 +10,10 @@ internal static class ClusterMismatch
     private const string Fix =
         "Correct the flag and restart the misconfigured member; its data directory can be reused";
 
-    /// <summary>Returns null if the bootstrap flags are not the likely cause.</summary>
+    /// <summary>
+    /// Returns a message that explains why the cluster ids differ, or null if the bootstrap flags are not the likely
+    /// cause.
+    /// </summary>
     /// <param name="own">This member.</param>
     /// <param name="other">The peer, whose cluster id differs.</param>
     /// <param name="token">The token that this member was bootstrapped with; empty if it was not.</param>

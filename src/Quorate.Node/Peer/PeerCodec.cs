@@ -21,7 +21,10 @@ public static partial class PeerCodec
         return PeerFrame.End(target, start);
     }
 
-    /// <summary>Writes an append with its records. False, and nothing written, if it is too long.</summary>
+    /// <summary>
+    /// Encodes an append request and its log records. Returns false, and writes nothing, if the frame would be too
+    /// long.
+    /// </summary>
     internal static bool TryWriteAppend(
         PeerBuffer target, NodeId from, in AppendToSend append, IReadOnlyList<ReadOnlyMemory<byte>> records)
     {
@@ -39,7 +42,10 @@ public static partial class PeerCodec
         return PeerFrame.End(target, start);
     }
 
-    /// <summary>Writes forwarded proposals, payloads included. False, and nothing written, if too long.</summary>
+    /// <summary>
+    /// Encodes forwarded proposals and their payloads. Returns false, and writes nothing, if the frame would be too
+    /// long.
+    /// </summary>
     internal static bool TryWriteForward(
         PeerBuffer target, Message.ForwardedProposals forward, IReadOnlyList<ReadOnlyMemory<byte>> payloads)
     {

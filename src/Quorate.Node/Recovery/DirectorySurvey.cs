@@ -39,7 +39,7 @@ public sealed class DirectorySurvey
     /// <summary>The member's latest term, and its vote in that term.</summary>
     public HardState HardState { get; }
 
-    /// <summary>The entry before the first one in its log.</summary>
+    /// <summary>The id of the entry that precedes the first entry in the directory's log.</summary>
     public EntryId Before { get; }
 
     /// <summary>The last entry that the directory holds, in the log or in a snapshot.</summary>
@@ -52,8 +52,8 @@ public sealed class DirectorySurvey
     public EntryId Committed { get; }
 
     /// <summary>
-    /// The snapshots, newest first. As at startup, the newest has been checked for damage, but its keys' values have
-    /// not.
+    /// The snapshots, newest first. The newest has passed the same damage check as at startup. That check does not
+    /// cover the stored values.
     /// </summary>
     public IReadOnlyList<SnapshotMetadata> Snapshots { get; }
 
@@ -96,8 +96,8 @@ public sealed class DirectorySurvey
             RequireNoGap(log, newest?.Metadata, snapshots, directory);
         }
 
-        // If the log lacks the newest snapshot's last entry, the snapshot came from a leader and the process exited
-        // before recording it in the WAL. As at startup, the snapshot then replaces the log.
+        // Ignore the log, as startup does, if it lacks the newest snapshot's last entry. That happens when a member
+        // saves a leader's snapshot, but exits before recording the installation in the WAL.
         var list = snapshots.List();
         var isLogVoid = list.Count > 0 && !Holds(log.Before, log.Entries, list[0].Last);
         var warnings = facts.Concat(snapshots.TakeFacts())
@@ -111,8 +111,8 @@ public sealed class DirectorySurvey
     }
 
     /// <summary>
-    /// Whether the directory has a committed entry: in the log, or in a snapshot, which covers all committed entries up
-    /// to its last index.
+    /// Whether the directory contains the given entry, which the caller knows to be committed. The entry may be in the
+    /// log, or at an index that the newest snapshot covers.
     /// </summary>
     public bool HoldsCommitted(EntryId id) =>
         (Snapshots.Count > 0 && id.Index <= Snapshots[0].Last.Index) || Holds(Before, _entries, id);
@@ -122,8 +122,8 @@ public sealed class DirectorySurvey
     /// </summary>
     public override string ToString() => $"{Identity}: log ends at {Last}, known to be committed up to {Committed}";
 
-    // Checks that the log continues from the snapshot. If a newer snapshot is damaged, the error names that as the
-    // cause.
+    // Throws if entries are missing between the newest intact snapshot and the start of the log. If a damaged snapshot
+    // was skipped, the error names it as the cause.
     private static void RequireNoGap(
         WalRecovered log, SnapshotMetadata? newest, SnapshotDirectory snapshots, DataDirectory directory)
     {

@@ -8,14 +8,15 @@ namespace Quorate.Node;
 /// <param name="segmentBytes">The size of a segment, one of the files in which a checkpoint stores values.</param>
 internal sealed class CheckpointPacer(MemberOptions options, int segmentBytes)
 {
-    // The bytes written per step are divided by this factor at slow speed, and multiplied by it at full speed.
+    // The ratio between the three write speeds. A slow step writes a quarter as many bytes as a normal step, and a
+    // full-speed step writes four times as many.
     private const int Gear = 4;
 
     // With this many segments' worth of values in memory, the checkpoint is written at full speed.
     private const int UnpacedSegments = 2;
 
-    // For each byte of new values, a checkpoint may have to write three bytes: the new one, plus two from rewriting
-    // older segment files.
+    // Write amplification: for each byte of new values, a checkpoint writes that byte, and may copy two more while it
+    // rewrites older segment files.
     private const int WrittenPerArrived = 3;
 
     // A checkpoint smaller than this is not slowed down, because it finishes within a few ticks anyway.

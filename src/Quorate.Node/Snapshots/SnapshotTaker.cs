@@ -12,10 +12,10 @@ internal sealed class SnapshotTaker(
     CheckpointStore store, StateInUse state, DiskSpace space, PurgeEraser eraser, ValueLinker linker,
     MemberOptions options, Inbox inbox, GroupLogger facts) : IDisposable
 {
-    // The initial backoff, in election timeouts, after a checkpoint fails to rewrite segment files. It is longer than
-    // the backoff for other checkpoints, because a rewrite needs more free space.
-    // The backoff doubles only a few times, so that repairs do not wait too long: a repaired value exists only in
-    // memory until its segment file is rewritten.
+    // The initial backoff, in election timeouts, after a checkpoint fails to rewrite segment files. A rewrite needs
+    // more free space than a plain checkpoint, so it backs off for longer.
+    // The backoff doubles only three times, because repairs of damaged values wait for it too. A repaired value exists
+    // only in memory until its segment file is rewritten.
     private const int RewriteBackOffElections = 10;
 
     private readonly BackOff _backOff = new(options.ElectionTicks);

@@ -5,7 +5,7 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>Decides whether a member has caught up; see docs/adr/0038-when-a-member-serves.md. Thread-safe.</summary>
-/// <param name="state">The member's state.</param>
+/// <param name="state">Provides the state machine, which shows how much of the log has been applied.</param>
 /// <param name="atStartup">The Raft status at startup, before any input was processed.</param>
 /// <param name="lastHeld">If the member lost its log, the last entry that the log may have held.</param>
 /// <param name="lastAuthChange">
@@ -15,8 +15,8 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
 {
     private const int ReadBytesMax = 48 * 1024;
 
-    // A member is normally caught up only once it has applied the entry that publishes its name. A sole voter is
-    // exempt: its own log has every committed entry, and with a full disk it could never write the name entry.
+    // A member normally counts as caught up only after it has published its name through the log. A sole voter need not
+    // wait for that, because its log already has every committed entry. With a full disk it would wait forever.
     private readonly bool _isSoleVoter =
         atStartup.Config is { IsJoint: false, Voters: [var only] } && only == atStartup.Self;
 
@@ -71,10 +71,10 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
         }
     }
 
-    // Waiting for lastHeld or lastAuthChange ends even if a later leader has discarded that entry. Entry ids compare by
-    // term first, so any applied entry of the later term is greater.
-    // A member has finished joining once it has applied the entry that publishes its name. It proposes that entry
-    // itself, so the entry follows everything that was committed before the member reached a leader.
+    // A later leader may have discarded the entry lastHeld or lastAuthChange. The member still gets past that id: ids
+    // compare by term first, so any entry from the later leader is greater.
+    // A joining member proposes an entry that publishes its name. Once it has applied that entry, it has also applied
+    // everything that was committed before it reached a leader, so it has caught up.
     private CatchUp Compute(StoreRoot root)
     {
         var applied = new EntryId(new Term(root.Applied.Term), new LogIndex(root.Applied.Index));

@@ -90,7 +90,9 @@ internal sealed class GroupWriter(LogWriter writer, GroupLog log, IHeldSender se
         }
     }
 
-    /// <summary>Collects the group's writes for the next frame. The caller holds the lock.</summary>
+    /// <summary>
+    /// Collects this Raft group's queued writes for the next WAL frame. The caller holds the <c>LogWriter</c>'s lock.
+    /// </summary>
     internal WalBatch FillBatch()
     {
         // The batch may still hold writes that failed because the disk was full. Add the newer writes to them.

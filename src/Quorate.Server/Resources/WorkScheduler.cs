@@ -9,8 +9,8 @@ internal enum WorkKind
     Brief,
 
     /// <summary>
-    /// An expensive read of in-memory data. Use it only for requests from the network: the caller continues on the read
-    /// thread, and an in-process caller might block that thread.
+    /// An expensive read of in-memory data. Use it only for requests from the network. The code that awaits the read
+    /// resumes on the same worker thread, and an embedding application's code might block that thread.
     /// </summary>
     Read,
 

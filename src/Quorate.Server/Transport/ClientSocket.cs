@@ -154,7 +154,8 @@ internal sealed class ClientSocket : DefaultConnectionContext
             var unwanted = new byte[Frame.PayloadBytesMax];
             for (int reads = 0, count = 1; count > 0 && reads < LastReadsMax; reads++)
             {
-                // Restart the timeout for each read: a client that is still sending may still be reading the response.
+                // Keep the socket open while the client is sending, because it may not have read the whole response
+                // yet. Each read therefore restarts the timeout.
                 limit.CancelAfter(Moment);
                 count = await Socket.ReceiveAsync(unwanted, limit.Token);
             }
@@ -178,8 +179,8 @@ internal sealed class ClientSocket : DefaultConnectionContext
         return base.DisposeAsync();
     }
 
-    // Sends TLS close_notify. How that fails depends on the platform, so this method is async to capture even
-    // synchronous exceptions in the task.
+    // Sends TLS close_notify. On some platforms ShutdownAsync may throw instead of returning a failed task. This async
+    // wrapper turns both cases into a failed task.
     private async Task NotifyCloseAsync() => await (Tls?.ShutdownAsync() ?? Task.CompletedTask);
 
     private static bool IsGone(Exception fault) =>

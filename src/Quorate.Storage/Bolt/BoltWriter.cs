@@ -29,10 +29,13 @@ public sealed class BoltWriter
     }
 
     /// <summary>
-    /// Computes the page layout from <paramref name="outline"/>, or from the content if that is null.
+    /// Computes the file's page layout, which depends only on the keys and the lengths of the values.
     /// </summary>
-    /// <param name="buckets">The content. Given an outline, it is not read before <see cref="Write"/>.</param>
-    /// <param name="outline">Buckets with the same keys, and any values of the same lengths.</param>
+    /// <param name="buckets">The content of the file.</param>
+    /// <param name="outline">
+    /// An optional stand-in for the content, with the same keys and value lengths. If it is given, the content is not
+    /// read until <see cref="Write"/>.
+    /// </param>
     internal BoltWriter(BoltBucket[] buckets, BoltBucket[]? outline)
     {
         _buckets = buckets;
@@ -191,7 +194,10 @@ public sealed class BoltWriter
             return _open.Count == ItemsMin ? Interlocked.Exchange(ref _full, null) : null;
         }
 
-        /// <summary>The items of the last node. A tree without items has one empty node.</summary>
+        /// <summary>
+        /// Returns the remaining items, which form this level's last node. An empty tree still has one node, with no
+        /// items.
+        /// </summary>
         public List<Item> TakeRest() => [.. _full ?? [], .. _open];
     }
 

@@ -21,10 +21,17 @@ internal sealed record SalvageSource(
     /// <summary>The name that the node is started with; null if the identity file is lost.</summary>
     public string? NodeName { get; private init; }
 
-    /// <summary>The numbers of the other generations (sets of WAL and snapshots) that the directory retains.</summary>
+    /// <summary>
+    /// The numbers of the directory's other generations. Each is an old WAL and its snapshots, kept after damage or a
+    /// recovery.
+    /// </summary>
     public IReadOnlyList<int> Retained { get; private init; } = [];
 
-    /// <summary>Finds the files of the current generation, or of a retained one. Takes no lock.</summary>
+    /// <summary>
+    /// Finds the WAL and snapshots to salvage, without locking the directory. By default, these are the current ones. A
+    /// directory may also keep older sets, from before damage or a recovery; <c>generation</c> selects a set by its
+    /// number.
+    /// </summary>
     /// <exception cref="StorageException">It is not a data directory that this version can read.</exception>
     public static SalvageSource Open(IFileSystem disk, string path, int? generation = null)
     {
@@ -62,7 +69,8 @@ internal sealed record SalvageSource(
 
     private static OverlayFileSystem MigrateInMemory(IFileSystem disk, string path)
     {
-        // Hide the lock file in an overlay, so that the directory can be opened while the caller holds its lock.
+        // Opening the directory takes its lock, which the caller may already hold. Avoid that conflict by hiding the
+        // lock file in an in-memory overlay of the file system.
         var (unlocked, lockPath) = (new OverlayFileSystem(disk), Path.Join(path, DirectoryInventory.LockName));
         if (unlocked.FileExists(lockPath))
         {

@@ -26,8 +26,9 @@ internal static class AdminCalls
             $"check with `quorate member list`; {SafeToRepeat}");
 
         /// <summary>
-        /// Requests a leadership change. Set <c>isAboutThisNode</c> if the contacted node itself must be the leader.
-        /// Retries then stop when <c>--wait</c> expires, with no extra time for an election to finish.
+        /// Requests a leadership change. Normally the call may be retried beyond <c>--wait</c>, to let an election
+        /// finish. Set <c>isAboutThisNode</c> to turn off those extra retries for a request that only the contacted
+        /// node can fulfill, such as stepping down.
         /// </summary>
         public Task<LeaderInfo> ChangeLeaderAsync(
             Func<IAdminClient, Task<LeaderInfo>> change, bool isAboutThisNode, CancellationToken cancellationToken) =>

@@ -56,7 +56,8 @@ internal static class MemberCommand
         return command;
     }
 
-    // After a linearizable list, query the same node over HTTP for the lag and last contact, which etcd's API lacks.
+    // Lists the members twice. The first call, to etcd's API, is linearizable. The second asks the same node over HTTP,
+    // because etcd's API does not report each member's lag and last contact.
     private static async Task<MemberList> ListConfirmedAsync(ClientCall call, CancellationToken cancellationToken)
     {
         var (header, _) = await call.AskAsync(

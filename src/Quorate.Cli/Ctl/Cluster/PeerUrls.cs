@@ -6,7 +6,9 @@ namespace Quorate.Cli.Ctl.Cluster;
 /// <summary>Parses and formats peer addresses on the command line.</summary>
 internal static class PeerUrls
 {
-    /// <summary>The port for a peer address that has none. It matches the default in Permazen's how-to guide.</summary>
+    /// <summary>
+    /// The default peer port. It is taken from the how-to guide of Permazen, whose command line Quorate imitates.
+    /// </summary>
     private const int UsualPort = 9660;
 
     /// <summary>Creates the <c>--peer-urls</c> option.</summary>

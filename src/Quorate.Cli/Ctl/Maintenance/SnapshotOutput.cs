@@ -79,8 +79,8 @@ internal sealed class SnapshotOutput : IDisposable
         }
         catch (Exception fault) when (fault is IOException or OperationCanceledException)
         {
-            // The snapshot is saved, so ignore a failure to delete unfinished uploads. The S3 credentials may not allow
-            // listing them.
+            // Only the cleanup of unfinished S3 uploads failed, perhaps because the credentials do not allow listing
+            // them. Ignore that, because the snapshot itself is saved.
         }
     }
 

@@ -10,8 +10,9 @@ namespace Quorate.Server.Api.Grpc;
 internal sealed class DiskFullException(Status status, Metadata trailers) : RpcException(status, trailers);
 
 /// <summary>
-/// A follower whose disk is full applies nothing, so it cannot serve new calls. The HTTP API redirects its callers.
-/// gRPC has no redirects, so the member forwards the call to the leader, with the caller's credentials.
+/// Forwards gRPC calls to the leader, with the caller's credentials, while this follower's disk is full. Such a
+/// follower cannot apply entries, so it cannot serve the calls itself. The HTTP API redirects its callers instead, but
+/// gRPC has no redirects.
 /// </summary>
 internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : IDisposable
 {
@@ -92,8 +93,9 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
     }
 
     // Whether the node behind this channel really is the leader. A published URL such as localhost:2379 may reach a
-    // different node, which must not get the caller's credentials. AuthStatus is used because it needs no credentials.
-    // It also fails on a member that would forward the call again.
+    // different node, which must not get the caller's credentials.
+    // The probe is an AuthStatus call, which needs no credentials. The probe fails if that node is itself forwarding
+    // calls, so a call is not forwarded twice.
     private async Task<bool> LeadsAsync(GrpcChannel channel, CallOptions options)
     {
         try

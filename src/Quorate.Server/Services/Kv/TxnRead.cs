@@ -10,7 +10,9 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
 
     /// <summary>Copies the key-values of a response out of the store, once the memory for them is reserved.</summary>
     /// <param name="values">Reads the values.</param>
-    /// <param name="result">Has a <see cref="ApplyResult.Pending"/> part, which this call disposes.</param>
+    /// <param name="result">
+    /// The result to complete. This call disposes its <see cref="ApplyResult.Pending"/> reads.
+    /// </param>
     /// <param name="wasApplied">Whether it is the result of a write.</param>
     /// <param name="options">The options of the call.</param>
     public static async ValueTask<Outcome<ApplyResult>> CompleteAsync(
@@ -26,7 +28,8 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
         var isCold = pending.IsCold();
         if (options.Memory is { } memory)
         {
-            // Measure the size of the response. This reads values from disk only for a range that is sorted by value.
+            // Measure the response, to know how much memory to reserve. Measuring needs the values themselves, which
+            // may be on disk, only if a range is sorted by value.
             var measured = await values.RunAsync(
                 isCold, (pending, memory), static Outcome<long> (of) => of.pending.Measure(of.memory.MaxBytes / 2),
                 options);
@@ -35,9 +38,9 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
                 return wasApplied ? Failures.ResultUnreadable : unreadable;
             }
 
-            // Reserve twice the size, because the copied values and the serialized response exist at the same time. The
-            // read view stays open while this waits for memory. The wait has a short timeout, so that a client that
-            // stops reading its responses cannot keep the view open.
+            // Reserve twice the size, because the copied values and the serialized response exist at the same time.
+            // The wait for memory has a short timeout, because it keeps a view of the store open. Without the timeout,
+            // a client could prolong the wait by not reading its earlier responses.
             if (await values.ReserveAsync(2 * bytes, options, wasApplied) is { } rejection)
             {
                 return rejection;
@@ -52,7 +55,7 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
     /// <inheritdoc/>
     public ReadCost EstimateCost(ReadView view, CallOptions options)
     {
-        // Fast path: most transactions read only single keys, which needs no estimate.
+        // Fast path: most transactions read only single keys, so their cost is low without examining the store.
         if (options.Unsent is not { AreMany: true } && txn.Compares.All(static compare => compare.RangeEnd.IsEmpty)
             && txn.Success.All(ReadsOneKey) && txn.Failure.All(ReadsOneKey))
         {

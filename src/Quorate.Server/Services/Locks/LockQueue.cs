@@ -13,10 +13,10 @@ internal sealed class LockQueue(KvCalls kv, TimeSpan timeout, TimeProvider time,
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
-    // The create revisions of the lock keys that this member recently granted. A call that finds its key already in the
-    // queue normally rewrites it. This stops the cleanup of an earlier, abandoned call, which deletes only an
-    // unmodified key. A granted key is already safe from that cleanup, so it is not rewritten. Locking it again then
-    // leaves the store's revision unchanged, as in etcd.
+    // The create revisions of the lock keys that this member recently granted. Locking such a key again writes nothing,
+    // so the store's revision stays unchanged, as in etcd.
+    // Any other existing key must be rewritten when a call reuses it. Otherwise the cleanup of an earlier, abandoned
+    // call could find the key unmodified and delete it. A granted key is already safe from that cleanup.
     private readonly long[] _granted = new long[1024];
 
     /// <summary>
@@ -48,8 +48,8 @@ internal sealed class LockQueue(KvCalls kv, TimeSpan timeout, TimeProvider time,
                 return new LockTicket(name, key, created, Written: 0);
             }
 
-            // A client that cancelled this call may have sent a retry, which now owns the key. Stop here, because
-            // rewriting the key would take it over from that retry.
+            // Stop if the client has cancelled this call. The client may already have sent a retry that uses the same
+            // lock key, and the write below would take the key away from that retry.
             options.CallerGone.ThrowIfCancellationRequested();
             var rewritten = await kv.WriteAsync(LockTicket.TakeOver(key, created, value, lease), options);
             if (!rewritten.TryGet(out result, out error))
@@ -69,8 +69,11 @@ internal sealed class LockQueue(KvCalls kv, TimeSpan timeout, TimeProvider time,
     /// </summary>
     public void Grant(LockTicket ticket) => Volatile.Write(ref SlotOf(ticket.Created), ticket.Created);
 
-    /// <summary>Removes the call's key, retrying until the cluster is available or this node stops.</summary>
-    /// <remarks>The node does this on its own behalf, because the caller may have lost its permission.</remarks>
+    /// <summary>
+    /// Removes an abandoned call's key from the lock's queue. Retries until the cluster is available or this node
+    /// stops.
+    /// </summary>
+    /// <remarks>The delete runs with the node's permissions, because the caller may have lost its own.</remarks>
     public async Task AbandonAsync(LockTicket ticket)
     {
         while (true)

@@ -103,8 +103,8 @@ internal sealed partial class BackupCatalog(
         {
             if (space is not null && (unmeasured += bytes.Length) >= MeasureEveryBytes)
             {
-                // The size of a gzip backup is not known in advance, so require only enough free space for the bytes
-                // that will be written before the next check.
+                // The final size of a gzip backup is unknown. For such a backup, require only enough space to keep
+                // writing until free space is next measured.
                 var needed = bytes.Length + (options.Gzip ? Math.Min(remaining, MeasureEveryBytes) : remaining);
                 Evict(space.PlanFor(needed, _history), cancellationToken);
                 unmeasured = 0;

@@ -5,7 +5,9 @@ namespace Quorate.Server.Services;
 /// not fit stay in the store and are offered again once memory has been set aside for them. Thread-safe; dispose it
 /// when the stream ends.
 /// </summary>
-/// <param name="response">The reservation of the stream's call, which supplies the account and the weight.</param>
+/// <param name="response">
+/// The call's memory reservation. It gives the account to charge, and the charge per byte of response.
+/// </param>
 /// <param name="resume">Called when events that did not fit can be offered again.</param>
 internal sealed class WatchMemory(MemoryReservation response, Action resume) : IDisposable
 {
@@ -43,7 +45,10 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
         }
     }
 
-    /// <summary>Releases a watcher's memory, and any memory that was set aside for waiting events.</summary>
+    /// <summary>
+    /// Returns a watcher's memory to the budget. Also returns any memory that this stream has reserved for events that
+    /// did not fit earlier.
+    /// </summary>
     public void RemoveWatcher(long bytes)
     {
         lock (_gate)

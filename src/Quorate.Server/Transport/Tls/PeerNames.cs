@@ -17,8 +17,9 @@ internal sealed class PeerNames(
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// Uses the system's resolver, which knows the hosts file, and its name servers. The resolver returns only one PTR
-    /// record, but a Kubernetes pod has one for each of its services.
+    /// The instance that uses the system's resolver, which also reads the hosts file. For reverse lookups it queries
+    /// the name servers directly as well, because the resolver returns only one PTR record. A Kubernetes pod has one
+    /// such record for each of its services.
     /// </summary>
     public static PeerNames OfSystem { get; } = new(
         Dns.GetHostAddressesAsync, AskResolverAsync,
