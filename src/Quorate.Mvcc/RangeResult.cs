@@ -25,9 +25,9 @@ public sealed record RangeResult
     public bool More { get; init; }
 
     /// <summary>
-    /// Where to resume a truncated read; see <see cref="RangeQuery.Cursor"/>. It is empty if the read is complete. It
-    /// is also empty if the limit was applied before sorting, because omitted keys may then sort before or after the
-    /// last result. That happens for a query with a sort target other than the key, but no sort order.
+    /// Where to resume a truncated read; see <see cref="RangeQuery.Cursor"/>. Empty if the read is complete or cannot
+    /// be resumed. A query that sorts by a field other than the key, without a sort order, cannot be resumed. Its limit
+    /// is applied before sorting, so the omitted keys may sort before or after the last result.
     /// </summary>
     public ReadOnlyMemory<byte> Cursor { get; init; }
 

@@ -19,7 +19,8 @@ public sealed record StateMachineStats
     public required long KeptBytes { get; init; }
 
     /// <summary>
-    /// The part of <see cref="KeptBytes"/> that is still stored although etcd's API treats it as compacted.
+    /// The part of <see cref="KeptBytes"/> that is history kept by retention policies, although etcd's API reports that
+    /// history as compacted.
     /// </summary>
     internal long RetainedBytes { get; init; }
 

@@ -34,9 +34,9 @@ public sealed partial class RaftCore
         }
     }
 
-    // Restarts the election timer, with a short timeout while there seems to be no leader. A quick retry helps if the
-    // vote was split, or if peers were still starting or had not yet noticed the loss of the leader. It is harmless,
-    // because a pre-vote does not change the peers' state.
+    // Restarts the election timer. While there seems to be no leader, the timeout is short, so that a failed election
+    // is retried soon: the vote may have been split, or peers may have been starting or still following the old leader.
+    // Early retries are harmless, because a pre-vote does not change the peers' state.
     private void RestartTimer()
     {
         if (_haste is null)
@@ -75,9 +75,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Stops this member from campaigning, because peers report that its removal is committed. Its own log may never
-    /// receive the removal entry. The cluster does not need it as a candidate, because every future leader has the
-    /// configuration that excludes it.
+    /// Stops this member from campaigning. Called when peers report that its removal is committed, since the removal
+    /// entry may never reach its own log. Elections can succeed without this member, because every future leader's
+    /// configuration excludes it.
     /// </summary>
     public void ToldRemoved()
     {
@@ -257,7 +257,7 @@ public sealed partial class RaftCore
             }
         }
 
-        // Compare the candidate's log with the last entry that this member held, even if its disk has since lost it.
+        // If this member has lost its log, compare the candidate's log with the last entry held before the loss.
         var own = HasItsLog ? _log.Last : _lastHeld;
         return last >= own
             ? (true, $"log {last} is up to date")

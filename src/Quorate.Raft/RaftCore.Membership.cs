@@ -38,8 +38,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Returns true the first time that a forwarded membership change arrives. On false, the node silently drops the
-    /// duplicate. Each member must send its changes in sequence order.
+    /// Detects duplicates of forwarded membership changes. Returns true for a new change, and false for a duplicate,
+    /// which the caller drops silently. This relies on each member sending its changes in sequence order.
     /// </summary>
     public bool TryJudgeForward(ProposalId proposal) =>
         _forwardedChanges.CountJudgedAndNote([new ProposalHeader(proposal, EntryKind.ConfigChange, 0)]) == 0;

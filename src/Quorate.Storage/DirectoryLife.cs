@@ -3,8 +3,9 @@ using System.Globalization;
 namespace Quorate.Storage;
 
 /// <summary>
-/// One generation of a data directory: the names of the log, snapshots and peer file that belong to one identity. A new
-/// identity gets the next generation beside the old one, so replacing the <c>identity</c> file switches atomically.
+/// The names of the log, the snapshot folder and the peer file that belong to one identity of a node. Each new identity
+/// gets a new numbered set of these, called a generation, in the same data directory. Replacing the <c>identity</c>
+/// file then switches to the new set atomically.
 /// </summary>
 internal readonly record struct DirectoryLife(int Number)
 {

@@ -10,7 +10,7 @@ public abstract record StorageFact
     }
 
     /// <summary>
-    /// The log was recovered, with these numbers of frames and segments, and each group's range of entries.
+    /// The WAL was recovered. Reports how many frames and segment files it has, and which entries each Raft group has.
     /// </summary>
     public sealed record WalRecovered(ulong Frames, int Segments, IReadOnlyList<(EntryId Before, EntryId Last)> Groups)
         : StorageFact
@@ -63,7 +63,10 @@ public abstract record StorageFact
         public override string ToString() => $"no space left for {Path}; free some space (retrying)";
     }
 
-    /// <summary>A small file could not be written because the disk is full. The write will be retried.</summary>
+    /// <summary>
+    /// A metadata file, such as the identity file, could not be written because the disk is full. The write will be
+    /// retried.
+    /// </summary>
     public sealed record WriteWaits(string Path) : StorageFact
     {
         /// <inheritdoc/>
@@ -153,7 +156,8 @@ public abstract record StorageFact
     }
 
     /// <summary>
-    /// A format migration skipped a damaged snapshot, whose data is also in the log and the other snapshots.
+    /// A format migration skipped a damaged snapshot. Nothing is lost, because the log and the other snapshots hold the
+    /// same data.
     /// </summary>
     internal sealed record NotMigrated(string Reason) : StorageFact
     {

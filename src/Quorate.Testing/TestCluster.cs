@@ -100,7 +100,9 @@ public sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Creates another client that connects to all nodes. The cluster disposes it.</summary>
-    /// <param name="options">The client options, whose endpoints are ignored, or the cluster's defaults.</param>
+    /// <param name="options">
+    /// The client options, or null for the cluster's defaults. Any endpoints in the options are ignored.
+    /// </param>
     public QuorateClient CreateClient(QuorateClientOptions? options = null) => CreateClient(Endpoints, options);
 
     /// <summary>

@@ -40,7 +40,7 @@ internal sealed class StatusPoller : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // The cluster is being stopped.
+            // Polling is cancelled when the dev cluster stops, which is not an error.
         }
 
         async Task<DevStatus?> AskAsync(string endpoint)

@@ -25,7 +25,9 @@ internal abstract class ReplCommand
     /// <summary>Whether the command uses the open transaction, and is rerun by <c>retry</c>.</summary>
     public virtual bool JoinsTransaction => false;
 
-    /// <summary>Whether the arguments are keys and values, whose quotes must be preserved.</summary>
+    /// <summary>
+    /// Whether the arguments are keys and values. If so, the parser receives them as typed, including any quotes.
+    /// </summary>
     public virtual bool TakesBytes => false;
 
     /// <summary>Converts the words after the command's name to the parser's input.</summary>

@@ -22,7 +22,7 @@ internal sealed class HttpFault(
     /// <summary>The leader that a redirect led to, if that is where the attempt failed.</summary>
     public string? RedirectTarget { get; private init; }
 
-    /// <summary>Whether the request was a write that may have been sent.</summary>
+    /// <summary>Whether the failed request was a write and may have reached the server.</summary>
     public bool IsWrite { get; private init; }
 
     public Exception? TransportError => RedirectTarget is null ? InnerException : null;

@@ -1,6 +1,6 @@
 namespace Quorate.Client.Calls;
 
-/// <summary>The only parser of endpoint addresses in the client and the command line.</summary>
+/// <summary>A parsed endpoint address. The client and the command line parse all endpoints through this type.</summary>
 /// <param name="Url">The base URL of requests. Its scheme is http or https, also for a Unix socket.</param>
 /// <param name="SocketPath">The path of the Unix socket; null for TCP.</param>
 internal sealed record EndpointAddress(Uri Url, string? SocketPath = null)

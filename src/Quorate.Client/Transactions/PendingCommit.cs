@@ -49,15 +49,15 @@ internal sealed class PendingCommit(CommitRequest request, TimeSpan remembered, 
         }
         catch (RpcException cause) when (CallFault.Of(cause) is { IsNotDone: true } fault)
         {
-            // This attempt was rejected, but an earlier one may still have been applied. Only a prefix limit error
-            // rules that out. The server gives every attempt with the same request id the first stored result, so that
-            // error means that none succeeded.
+            // This attempt was rejected, but an earlier one may have been applied, so any earlier doubt remains. The
+            // exception is a rejection for exceeding a prefix policy's limit, which proves that no attempt succeeded.
+            // After a success, the server would have returned the stored result instead.
             _doubtSince = fault.IsPrefixLimit ? null : before;
             throw;
         }
     }
 
-    /// <summary>The exception for a commit that remains unconfirmed.</summary>
+    /// <summary>Creates the exception that tells the caller that the commit may or may not have been applied.</summary>
     public QuorateException ToUnknownOutcome(QuorateException last) => new(
         QuorateErrorReason.OutcomeUnknown,
         $"the transaction may or may not have been committed ({last.Message}); read the keys before retrying",

@@ -96,9 +96,9 @@ internal sealed class TransactionBasis(TransactionCalls calls, TransactionOption
         _pin = (asked, time);
     }
 
-    // Reserves more keys, which makes other writers of those keys wait. The keys may have changed before they were
-    // reserved, so the transaction moves its snapshot to the reservation's revision. It first checks that the keys it
-    // reserved earlier are unchanged, because their reservation or their leases may have expired.
+    // Reserves more keys, so that other writers of those keys wait. From then on the transaction reads at the new
+    // reservation's revision, because the keys may have changed until then. Throws a conflict if a key that was
+    // reserved earlier has changed, which can happen if its reservation or its lease expired.
     private async Task<BasisAnswer> ReserveAsync(
         BasisAnswer basis, Interval keys, TransactionLimits limits, CancellationToken cancellationToken)
     {

@@ -108,7 +108,7 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         client, keys, resyncInterval, onStatus,
         await LoadAsync(client.Kv, keys, cancellationToken).ConfigureAwait(false));
 
-    // Reads in pages instead of scanning, because etcd before 3.7 has no streaming range.
+    // Loads the keys with one request per page, because etcd before 3.7 cannot stream a range.
     private static async Task<PrefixSnapshot> LoadAsync(
         IKvClient kv, KeyRange keys, CancellationToken cancellationToken)
     {

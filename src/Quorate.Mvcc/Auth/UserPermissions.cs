@@ -13,7 +13,7 @@ internal sealed class UserPermissions
     public static readonly UserPermissions Root = new([]) { IsRoot = true };
 
     /// <summary>
-    /// The permissions of <see cref="AuthTable.System"/>, which may also propose the node's own commands.
+    /// The permissions of the server itself: everything that root may do, plus proposing internal commands.
     /// </summary>
     public static readonly UserPermissions System = new([]) { IsRoot = true };
 

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Quorate.Mvcc;
 
-/// <content>Auth commands, and the rows of the auth table, which share their fields.</content>
+/// <content>Encodes auth commands and the rows of the auth table. The two have fields in common.</content>
 internal ref partial struct CommandWriter
 {
     public static int AuthRowLength(object row) => sizeof(byte) + row switch

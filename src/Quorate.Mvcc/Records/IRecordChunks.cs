@@ -10,8 +10,8 @@ internal unsafe interface IRecordChunks : IDisposable
     long BytesAllocated { get; }
 
     /// <summary>
-    /// Creates an empty chunk of exactly the given capacity. Readers of a state older than write batch
-    /// <paramref name="bornIn"/> never use the chunk's records; see <see cref="RecordChunk.BornIn"/>.
+    /// Creates an empty chunk of exactly the given capacity. <paramref name="bornIn"/> is the number of the first write
+    /// batch in which readers can see any of the chunk's records; see <see cref="RecordChunk.BornIn"/>.
     /// </summary>
     RecordChunk Open(int capacity, long bornIn);
 

@@ -37,14 +37,15 @@ internal unsafe struct Record
     public long ModRevision;
 
     /// <summary>
-    /// A running total: the size of all key versions in the store that were obsolete when this record was written. A
-    /// compaction at this record's revision discards those versions.
+    /// The cumulative size of all key versions that had become obsolete by the time this record was written. A
+    /// compaction at this record's revision leaves none of those versions.
     /// </summary>
     public long OutdatedBytes;
 
     /// <summary>
-    /// The number by which the <see cref="SegmentSet"/> finds this version's value, or 0 if the value is stored inline
-    /// after the key. These row numbers ascend with revisions, and are local to one state machine.
+    /// Identifies this version's value in the <see cref="SegmentSet"/>, which manages the value files; 0 if the value
+    /// is stored inline after the key. Later revisions have higher numbers. A number is valid only within the state
+    /// machine that assigned it.
     /// </summary>
     public long Row;
 
@@ -171,7 +172,7 @@ internal unsafe struct Record
             && !(record->IsTombstone && record->ModRevision < compact);
     }
 
-    /// <summary>Wraps a record and its value for a reader. The caller supplies the value, which may be empty.</summary>
+    /// <summary>Combines a record with the given value, which may be empty, into a key-value for readers.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static StoredKeyValue Show(Record* record, ReadOnlySpan<byte> value) => new(record, value, unreadLength: 0);
 

@@ -50,8 +50,8 @@ internal sealed unsafe class DroppedBytes
         var bytes = 0L;
         foreach (var (start, end, from, to) in _raised)
         {
-            // Seek to `end` separately, instead of seeking the range from `start` to `end`. `end` may be a single zero
-            // byte, which as a range end would mean "no upper bound".
+            // Find the stop position by seeking to `end` as a start key. Passing it as a range end would be wrong for
+            // the key "\0", which as a range end means "no upper bound".
             var stop = end is null ? default : _reader.Seek(end, KeyRange.FromKey.Span).From;
             for (var key = _reader.Seek(start, KeyRange.FromKey.Span).From; !key.IsAt(stop); key.MoveNext())
             {
@@ -72,8 +72,8 @@ internal sealed unsafe class DroppedBytes
     }
 
     /// <summary>
-    /// Measures the dropped bytes by scanning the revision log. A tombstone is counted at its own revision, and a put
-    /// at the revision that supersedes it.
+    /// Measures how many bytes of history the compaction discards, by scanning the records in revision order. The scan
+    /// counts a tombstone when it reaches it, and a put when it reaches the key's next version.
     /// </summary>
     public long Scan(RecordSequence records)
     {

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Applies the entries that raise floors (the compact revisions of key ranges). Members reclaim memory at different
-/// times, so no decision here may depend on a version that is already compacted.
+/// Applies the log entries that compact history. Each key range has its own compact revision, called its floor. The
+/// result must not depend on compacted key versions, because some members may have freed them already.
 /// </summary>
 internal sealed unsafe class FloorApplier(WriteBatch batch)
 {
@@ -46,8 +46,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
     }
 
     /// <summary>
-    /// Applies a change of retention immediately instead of at the next compaction, because a store that is out of
-    /// space may never be compacted again.
+    /// If a policy change alters how long history is kept, applies the new duration immediately. It cannot wait for the
+    /// next compaction, because a store that is out of space may never be compacted again.
     /// </summary>
     public void OnPolicyChanged(PolicyTable before, ReadOnlySpan<byte> prefix)
     {
@@ -63,7 +63,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
 
     private bool IsPinned(Revision revision) => batch.Tables.Claims.OldestPin is { } pin && revision > pin.Revision;
 
-    // Compacts every key range to the given revision, or as near to it as the retention policies allow.
+    // Compacts every key range to the given revision. A range stops at an earlier revision if its retention policy
+    // still requires the history.
     private void Advance(FloorTable table, Revision compaction, long nowMs)
     {
         var compact = compaction > batch.CompactRevision ? compaction : batch.CompactRevision;
@@ -118,9 +119,9 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         return ApplyError.None;
     }
 
-    // Finds the lowest compact revision that leaves only the current version of each of these keys. The result is
-    // capped at the store's newest revision. A delete in that revision therefore stays in the history, which is
-    // harmless because a tombstone holds no value.
+    // Finds the lowest compact revision that discards every old version of these keys. The result cannot exceed the
+    // store's newest revision, so a tombstone written in that revision survives. That is harmless, because a tombstone
+    // holds no value.
     private long FindPurgeFloor(KeySpan keys)
     {
         var history = new KeptKeys(batch.Reader, batch.Floors);
@@ -159,8 +160,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         return seconds;
     }
 
-    // Pairs a key range's new compact revision with its timestamp. The timestamp cannot be looked up later: it comes
-    // from a key version that may belong to another key range, and may be compacted by then.
+    // Returns a new compact revision together with its timestamp. The timestamp must be saved now, because it is read
+    // from a key version that a later compaction of another key range may discard.
     private FloorRange FloorAt(long revision)
     {
         var (floors, scan) = (batch.Floors, RecordScan.From(batch.Records, revision));

@@ -38,8 +38,8 @@ internal static class RangeCost
         return false;
     }
 
-    // Whether more than count index entries lie between the cursors. It does not read the records themselves, which
-    // would cost a cache miss each.
+    // Whether the key index has more than `count` entries between the two cursors. Only the index is read, because
+    // reading the keys' records would cost a cache miss each.
     private static bool HasMoreEntries(KeyCursor place, in KeyCursor end, int count)
     {
         while (count >= 0 && !place.IsAt(end))

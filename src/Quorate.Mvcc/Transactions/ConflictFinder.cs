@@ -4,10 +4,10 @@ namespace Quorate.Mvcc;
 /// Checks whether any key in a set of ranges has changed since a revision. Nodes free compacted history at different
 /// times, but they all get the same result: each keeps every version and tombstone newer than the compact revision.
 /// </summary>
-/// <param name="reader">The state, by key.</param>
-/// <param name="records">The same state, by revision.</param>
-/// <param name="current">Its revision.</param>
-/// <param name="compact">Its compact revision.</param>
+/// <param name="reader">Looks up key versions by key.</param>
+/// <param name="records">The same key versions, in revision order.</param>
+/// <param name="current">The store's current revision.</param>
+/// <param name="compact">The store's compact revision.</param>
 internal readonly unsafe struct ConflictFinder(
     KvReader reader, RecordSequence records, Revision current, Revision compact)
 {

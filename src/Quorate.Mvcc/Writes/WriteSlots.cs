@@ -18,8 +18,8 @@ internal sealed class WriteSlots : ReplicatedTable
     public const uint FirstLevel = 7;
 
     /// <summary>
-    /// The maximum number of client slots. It is enforced when entries are applied, so all members must use the same
-    /// value, which makes it part of the format.
+    /// The maximum number of writes that are remembered, one per slot. The limit affects how log entries are applied,
+    /// so it is part of the format and must be the same on all members.
     /// </summary>
     public const int SlotsMax = 32_768;
 
@@ -43,7 +43,7 @@ internal sealed class WriteSlots : ReplicatedTable
     /// <inheritdoc/>
     internal override int Rows => _bySlot.Count + (EvictedUpTo == 0 ? 0 : 1);
 
-    /// <summary>The latest write in the same slot, if the table has one.</summary>
+    /// <summary>Returns the recorded write that has the same slot number as the given one, or null.</summary>
     public Row? Find(Row write) => _bySlot.BinarySearch(write) is >= 0 and var at ? _bySlot[at] : null;
 
     /// <summary>Records a write. A full table first evicts the least recently used quarter of its slots.</summary>

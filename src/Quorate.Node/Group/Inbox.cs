@@ -7,11 +7,10 @@ namespace Quorate.Node;
 internal readonly record struct InboxBounds(int RequestsMax, long RequestBytesMax, long PeerBytesMax);
 
 /// <summary>
-/// The input queues of a node loop. Each has its own limit, so a full queue never blocks another. Ticks and the
-/// acknowledgements of WAL writes and applies only advance a number, so they are never rejected. Frames over a peer's
-/// limit are dropped, and Raft resends them. Proposals and reads over the limit are rejected with an error to the
-/// caller or forwarding peer. Forwarded requests have their own queue, so they never delay a vote or an
-/// acknowledgement.
+/// The input queues of a node loop. Each has its own limit, so a full queue never blocks another. Peer messages over
+/// the limit are dropped, and Raft resends them. Proposals and reads over the limit fail with an error to the caller or
+/// forwarding peer. Forwarded requests have their own queue, so they never delay a vote or an acknowledgement. Ticks
+/// and progress reports from the WAL and the apply loop are stored as counters, so they are never rejected.
 /// </summary>
 internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatcher = null)
 {
@@ -41,8 +40,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
     public Action<bool>? Signal { get; set; }
 
     /// <summary>
-    /// Whether several requests are pending. If so, posting a request schedules the node loop instead of running it
-    /// inline. More requests can then be read first, and one iteration handles them all as a batch.
+    /// Whether several client requests are pending. If so, a thread that posts a request schedules the node loop
+    /// instead of running it inline. More requests can then arrive, and one iteration handles them all.
     /// </summary>
     public bool IsCrowded
     {
@@ -88,7 +87,9 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         Wake(mayRunLoop);
     }
 
-    /// <summary>Reports that every entry up to this one, and every apply batch up to this number, is applied.</summary>
+    /// <summary>
+    /// Reports the apply loop's progress: the last log index and the last batch number that it has applied.
+    /// </summary>
     public void PostApplied(LogIndex upTo, ulong batch)
     {
         lock (_gate)
@@ -149,9 +150,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
             return TryPost(frame, _frames, _frameBytes, bounds.PeerBytesMax);
         }
 
-        // Read index requests are small, so they may fill the queue to twice the per-peer byte limit. Forwarded
-        // proposals get the normal limit. Above it, they are queued without their payloads, up to twice the limit, so
-        // that the node loop can reject them.
+        // Once a peer reaches its byte limit, its proposals are queued without payloads, for the node loop to reject.
+        // Those stripped proposals and read index requests are small, so they are accepted up to twice the limit.
         var isForward = kind == PeerFrameKind.ForwardedProposals;
         return TryPost(frame, _forwards, _forwardBytes, isForward ? bounds.PeerBytesMax : 2 * bounds.PeerBytesMax)
             || (isForward && TryPostRefused(from, body));
@@ -302,10 +302,12 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         }
     }
 
-    // Wakes the node loop. Under load, the wake-up waits in the dispatcher's queue, so that more requests can arrive
+    // Wakes the node loop. Under load, the wake-up is deferred through the dispatcher, so that more requests can arrive
     // and share one iteration. A slow dispatcher cannot stall the loop, because ticks and peer messages wake it
-    // directly. A thread that is handling a socket read or fsync (a Burst) skips the dispatcher, because it already
-    // delays the loop until it has finished.
+    // directly.
+    //
+    // Burst.IsOpen means that this thread is handling a socket read or an fsync. The loop then runs only after that
+    // work is done, so there is no need to defer the wake-up.
     private void WakeForRequest()
     {
         if (!_isCrowded || dispatcher is null || Burst.IsOpen)

@@ -25,8 +25,8 @@ public interface IHostedMember
     ValueTask<ProposeOutcome> ProposeAsync(ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout);
 
     /// <summary>
-    /// Proposes a command whose result may still need reads, such as those of a transaction. The caller must run and
-    /// dispose these reads, which are in <see cref="ApplyResult.Pending"/>.
+    /// Proposes a command, but may leave its reads (such as a transaction's ranges) for the caller to run. The caller
+    /// must run and dispose any reads in <see cref="ApplyResult.Pending"/>.
     /// </summary>
     internal ValueTask<ProposeOutcome> ProposeDeferredAsync(ReadOnlyMemory<byte> encodedCommand, TimeSpan timeout) =>
         ProposeAsync(encodedCommand, timeout);
@@ -77,7 +77,9 @@ public interface IHostedMember
         }
     }
 
-    /// <summary>What the current member must apply before it serves clients. Cheap.</summary>
+    /// <summary>
+    /// How far the member still has to catch up before clients can rely on its keys, users and roles. Cheap to read.
+    /// </summary>
     internal CatchUp CatchUp => CatchUp.Done;
 
     /// <summary>
@@ -92,7 +94,7 @@ public interface IHostedMember
     /// <summary>Asks for entries of the log, committed or not; see <see cref="Member.ReadTail"/>.</summary>
     Task<CommittedEntry[]?> ReadTailAsync(LogIndex after, LogIndex upTo);
 
-    /// <summary>The conflicts of transactions that the member has seen.</summary>
+    /// <summary>The transaction conflicts that this member has seen: their counts and the most recent ones.</summary>
     ConflictBook Conflicts { get; }
 
     /// <summary>Notifies watchers of changes. It closes when the current member stops.</summary>
@@ -127,6 +129,6 @@ public interface IHostedMember
     /// </summary>
     Task<ChangeOutcome> BecomeClusterOfOneAsync(string name, IReadOnlyList<string> peerUrls);
 
-    /// <summary>Resets an empty node, so that it has new ids and belongs to no cluster.</summary>
+    /// <summary>Takes a node that holds no data out of its cluster, and gives it a new identity.</summary>
     Task<ChangeOutcome> BecomeUnconfiguredAsync();
 }

@@ -4,7 +4,9 @@ namespace Quorate.Node;
 [Flags]
 internal enum StreamNeeds
 {
-    /// <summary>The call needs nothing from the member, because it reads from a view that is already open.</summary>
+    /// <summary>
+    /// The call continues whatever happens to the member, because it only reads from a view that is already open.
+    /// </summary>
     None = 0,
 
     /// <summary>The node is an active member of a cluster, and the same member as when the call began.</summary>
@@ -34,7 +36,7 @@ internal enum StreamNeeds
     Changes = Membership | Disk,
 }
 
-/// <summary>Why a member cannot serve a long-lived call.</summary>
+/// <summary>Why a member cannot serve a long-lived call, such as a watch.</summary>
 internal enum StreamEnd
 {
     /// <summary>The member has stopped, or was replaced by another one in the same process.</summary>
@@ -46,7 +48,10 @@ internal enum StreamEnd
     /// <summary>The node has not joined a cluster yet.</summary>
     Unconfigured,
 
-    /// <summary>The member takes no part in its cluster: it is corrupt, rolled back or rejected.</summary>
+    /// <summary>
+    /// The member no longer takes part in its cluster: its state is corrupt, it has lost data that it had acknowledged,
+    /// or its peers reject it.
+    /// </summary>
     Withdrawn,
 
     /// <summary>The member has no contact with a leader.</summary>

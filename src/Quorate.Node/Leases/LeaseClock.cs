@@ -91,9 +91,9 @@ internal sealed class LeaseClock(MemberTime time, MemberOptions options)
         var ageMs = _entries.AgeMs(lease.RenewedAt, NowMs);
         if (checkpoints.AgeMs(lease) is { } checkpointedMs)
         {
-            // The lease's age is known in two ways. The age from the replicated checkpoints is the same on all members,
-            // but slightly too low: it counts from the first checkpoint after the renewal. So use the age that this
-            // member measured, but clamp it to stay close to the replicated age.
+            // Use the lease age that this member measured, but clamp it close to the age derived from the replicated
+            // lease checkpoints. The derived age is the same on all members. It is slightly too low, because it starts
+            // at the first checkpoint after the renewal.
             var replicatedMs = checkpointedMs + ReplicatedMs(checkpoints) - checkpoints.ClockMs;
             ageMs = Math.Clamp(ageMs, replicatedMs, replicatedMs + MarkMs);
         }

@@ -86,7 +86,7 @@ internal sealed class ReadyExecutor
         }
     }
 
-    /// <summary>Requests a local snapshot now.</summary>
+    /// <summary>Asks the apply loop to take a snapshot now.</summary>
     public void TakeSnapshot() => _apply.WantSnapshot();
 
     public void Tick() => _apply.Tick();
@@ -99,8 +99,9 @@ internal sealed class ReadyExecutor
     }
 
     /// <summary>
-    /// Sends entries that were read back from disk, but only if this member still leads the term in which they were
-    /// requested; otherwise the log may have changed. Returns false if a snapshot replaced them during the read.
+    /// Sends a follower the log entries that were read from disk for it. Sends nothing if this member no longer leads
+    /// the term in which the read began, because the log may have changed. Returns false only if a snapshot has
+    /// replaced the entries meanwhile.
     /// </summary>
     public bool TrySendRange(NodeInput.RangeRead read)
     {

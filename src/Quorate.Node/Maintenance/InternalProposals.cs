@@ -44,8 +44,8 @@ internal sealed class InternalProposals(
         var now = context.Clock.Now;
         var deadline = now + context.Options.ElectionTicks;
 
-        // Publish this member's name and client URLs only while it is in the configuration. Removing a member deletes
-        // them, and they must stay deleted.
+        // Publish this member's name and client URLs only while it is in the configuration. Otherwise a removed member
+        // would recreate the name and URLs that its removal deleted.
         var isHeard = core.Leader != NodeId.None && core.Config.Config.Contains(context.Self);
         _publisher.ClientUrls = context.Options.AdvertiseClientUrls;
         if (_publisher.Next(store.Members, isHeard, now) is { } command)

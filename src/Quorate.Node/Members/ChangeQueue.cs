@@ -53,8 +53,8 @@ internal sealed class ChangeQueue
     {
         var ticket = new ChangeTicket(change, waiter);
 
-        // The change queue enforces the deadline while the change is queued. After the change is forwarded or proposed,
-        // the proposal table enforces a deadline that is one election timeout later.
+        // Two deadlines apply. While the change waits in this queue, it times out at deadlineTick. Once it is forwarded
+        // or proposed, _proposals times it out instead, one election timeout after deadlineTick.
         ticket.Proposal = _proposals.Add(ticket, deadlineTick + _context.Options.ElectionTicks);
         _tickets.RemoveAll(other => other.IsTold);
         _tickets.Add(ticket);
@@ -92,8 +92,8 @@ internal sealed class ChangeQueue
     }
 
     /// <summary>
-    /// Called when a change that we forwarded appears in our log. The affected member is taken from the entry, because
-    /// the leader's response may be lost.
+    /// Called when a membership change that we forwarded appears in our log. Finds out from the entry which member was
+    /// changed, because the leader's response with that member's id may never arrive.
     /// </summary>
     public void Placed(in EntryHeader entry)
     {
@@ -242,8 +242,8 @@ internal sealed class ChangeQueue
         }
     }
 
-    // Moves _at, the position in the queue, to the change after this one. If this change was just removed from the
-    // queue, _at is already there.
+    // Advances the queue position (_at) past the given change. If that change was just removed from the queue, the
+    // position already points to the next one.
     private void GoOnBehind(PendingChange pending) =>
         _at += _at < _waiting.Count && ReferenceEquals(_waiting[_at], pending) ? 1 : 0;
 
@@ -305,8 +305,8 @@ internal sealed class ChangeQueue
         }
     }
 
-    // Only the oldest local change may be forwarded, because the leader drops changes that arrive out of order. While
-    // the send buffer to the leader is too full for that change, the later ones wait too.
+    // Whether this is the oldest queued change from a local caller. Only that one may be forwarded, because the leader
+    // drops changes that arrive out of order. If a full send buffer delays it, the later changes wait too.
     private bool IsFirstToPassOn(PendingChange pending) => _waiting.Find(other => other.Asker == Self) == pending;
 
     private ClusterConfig? Lead(PendingChange pending)

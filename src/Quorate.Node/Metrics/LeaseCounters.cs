@@ -20,7 +20,7 @@ internal sealed class LeaseCounters
     /// <summary>Expiries applied as the leader.</summary>
     public long Expired { get; private set; }
 
-    /// <summary>Counts what one batch of entries did.</summary>
+    /// <summary>Counts the lease grants, revocations, renewals and expiries of one batch of applied entries.</summary>
     public void Add(LeaseChanges changes, bool isLeader)
     {
         Granted += changes.Granted.Count;

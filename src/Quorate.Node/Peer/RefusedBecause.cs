@@ -12,7 +12,7 @@ public enum RefusedBecause : byte
     /// <summary>The dialer wanted another member than the one it reached.</summary>
     Misdirected = 3,
 
-    /// <summary>This member id is recorded with a different directory id.</summary>
+    /// <summary>The member's data directory has a different id than the one recorded for that member.</summary>
     OtherDirectory = 4,
 
     /// <summary>The peer's lowest protocol version is above our highest.</summary>
@@ -27,7 +27,7 @@ public enum RefusedBecause : byte
     /// <summary>The maximum number of peers is reached.</summary>
     TooMany = 8,
 
-    /// <summary>The dialed node is still joining the dialer's cluster; retry.</summary>
+    /// <summary>The dialed node has not finished joining the dialer's cluster. The dialer should retry.</summary>
     Joining = 9,
 
     /// <summary>The dialed node belongs to no cluster, and the dialer did not invite it to join one.</summary>

@@ -141,8 +141,8 @@ public sealed class RecoveryPlan
     private bool IsSurveyed(NodeId member) =>
         _all.Any(survey => survey.Identity.Member == member && !IsStranger(survey));
 
-    // Whether the directory id differs from the one recorded for its member. Such a directory was wiped and reuses the
-    // member id, so it lacks what the member had stored.
+    // Whether this directory's id differs from the one that the cluster recorded for the same member. If so, the
+    // member's original directory was wiped, and this one lacks its data.
     private bool IsStranger(DirectorySurvey survey)
     {
         var (member, directory) = (survey.Identity.Member, survey.Identity.Directory);
@@ -150,8 +150,9 @@ public sealed class RecoveryPlan
             || _all.Any(other => other.Peers.Any(note => note.Member == member && note.Directory != directory));
     }
 
-    // Recovery loses no committed entry if a majority of the voters would vote for the log being recovered, as in an
-    // election. Returns why this directory cannot count as such a vote, or null if it can.
+    // Returns why this directory does not count toward the majority, or null if it does. It counts if it proves that
+    // its member would vote for the log being recovered. As in an election, a log that a majority would vote for has
+    // every committed entry.
     private string? FindDistrust(DirectorySurvey survey)
     {
         var (path, name) = (survey.Path, survey.Identity.Name);
@@ -160,9 +161,9 @@ public sealed class RecoveryPlan
             return $"{path} is not the data directory that the cluster recorded for \"{name}\" and may have been wiped";
         }
 
-        // What looks like a torn last write may be an acknowledged write that was damaged later. That write cannot be
-        // from a term after the directory's current term, so it is harmless if the log being recovered ends in a later
-        // term.
+        // A torn last write may really be an acknowledged write that was damaged later, so the directory cannot be
+        // trusted. The exception is when the log being recovered ends in a term after the directory's current term.
+        // That log is then more up to date than anything that the torn write held.
         var reason = survey switch
         {
             _ when survey.LastHeld > Own.Last =>
@@ -180,9 +181,9 @@ public sealed class RecoveryPlan
         return reason is null ? null : $"{reason}; it does not count towards the majority";
     }
 
-    // Whether the directory may have been wiped and then bootstrapped or restored again. Its cluster and member ids
-    // would be unchanged, so only its directory id can rule that out: another directory that took part in the cluster
-    // must have recorded the same id for this member.
+    // Whether the directory may have been wiped and then bootstrapped or restored again. That would keep its cluster
+    // and member ids, but change its directory id. A wipe is therefore ruled out only if another directory that took
+    // part in the cluster has recorded this directory id for the member.
     private bool IsUnconfirmedBootstrap(DirectorySurvey survey)
     {
         var self = new PeerNote(survey.Identity.Member, survey.Identity.Directory);
@@ -191,8 +192,8 @@ public sealed class RecoveryPlan
             && !_all.Any(other => other.Last > NodeStarter.FirstId && other.Peers.Contains(self));
     }
 
-    // Whether a member's directories all lack the entry KnownCommitted, and neither a lost log nor a torn write
-    // explains why.
+    // Whether the last known committed entry is missing from every inspected directory of this member. False if a lost
+    // log or a torn write could explain the missing entry.
     private bool LacksCommitted(NodeId member)
     {
         var copies = _all.Where(survey => survey.Identity.Member == member && !IsStranger(survey)).ToList();
@@ -200,8 +201,8 @@ public sealed class RecoveryPlan
             !survey.HoldsCommitted(KnownCommitted) && survey.LastHeld < KnownCommitted && !survey.HasTornTail);
     }
 
-    // Whether so many voters lack the entry KnownCommitted that some directories may be old copies. If the entry was
-    // committed under the current configuration, a majority of the voters must have stored it.
+    // Whether at least half of the voters lack the last known committed entry, although it was committed under the
+    // current configuration. A majority must have stored that entry, so some directories may be old copies.
     private bool TooManyLackCommitted()
     {
         var voters = Own.Config.Config.Voters.ToArray();

@@ -9,10 +9,13 @@ namespace Quorate.Node;
 /// apply loop calls it.
 /// </summary>
 /// <param name="options">The settings of the member.</param>
-/// <param name="state">The state in use.</param>
+/// <param name="state">Holds the current state machine, of which checkpoints are taken.</param>
 /// <param name="loaded">The snapshot that the state was loaded from, if any.</param>
 /// <param name="snapshots">Writes the checkpoints.</param>
-/// <param name="linker">Aligns checkpoints of large values with the ends of WAL files.</param>
+/// <param name="linker">
+/// Decides when enough data is in memory for a checkpoint. If the data is mostly large values, it times the checkpoint
+/// to follow the end of a WAL file.
+/// </param>
 /// <param name="trimMemory">Returns freed memory to the system.</param>
 internal sealed class CheckpointDriver(
     MemberOptions options,
@@ -26,8 +29,8 @@ internal sealed class CheckpointDriver(
     // memory is low, the limit is one file, because compacted records cannot be freed until the checkpoint ends.
     private const int ThrottleSegments = 4;
 
-    // An idle member takes a checkpoint if its unsaved values would fill 1/IdleShare of a segment file. A restart then
-    // has little of the log to replay.
+    // An idle member takes a checkpoint once the values written since the last one would fill 1/16 of a segment file.
+    // This leaves little of the log to replay after a restart.
     private const int IdleShare = 16;
 
     private readonly SnapshotSchedule _schedule = new(options, new LogIndex(state.Machine.Applied.Index));
@@ -54,8 +57,8 @@ internal sealed class CheckpointDriver(
     public bool IsReclaiming => !snapshots.IsFailing && (IsReclaimDue(state.Machine) || snapshots.MayHaveGarbage);
 
     /// <summary>
-    /// Requests a checkpoint before the next batch is applied, subject to the conditions of <c>BeginIfDue</c>.
-    /// Thread-safe.
+    /// Requests a checkpoint before the next batch of entries is applied. None starts while another is being written,
+    /// or during the backoff after a failed one. Thread-safe.
     /// </summary>
     public void Want() => _isWanted = true;
 

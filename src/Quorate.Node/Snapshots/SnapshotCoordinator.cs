@@ -35,16 +35,18 @@ internal sealed class SnapshotCoordinator : IDisposable
     private volatile bool _hasFailed;
     private volatile bool _isHalted;
 
-    /// <param name="context">The group's shared context.</param>
+    /// <param name="context">Provides the member's options and the node loop's inbox.</param>
     /// <param name="store">Where snapshots are kept.</param>
-    /// <param name="state">The state in use.</param>
-    /// <param name="space">The free disk space.</param>
-    /// <param name="eraser">Removes purged versions from the files.</param>
-    /// <param name="linker">Chooses the values that a checkpoint leaves in WAL files.</param>
-    /// <param name="link">Sends snapshot chunks.</param>
+    /// <param name="state">Holds the current state machine, of which snapshots are taken.</param>
+    /// <param name="space">Tracks whether the disk is running out of space.</param>
+    /// <param name="eraser">Erases purged key versions from the files on disk.</param>
+    /// <param name="linker">
+    /// Chooses the large values that a checkpoint reuses from WAL files instead of writing them again.
+    /// </param>
+    /// <param name="link">Sends snapshot chunks and acknowledgements to peers.</param>
     /// <param name="facts">Logs storage events.</param>
-    /// <param name="wake">Called when there is work to do.</param>
-    /// <param name="freeSpace">Called with the size of a snapshot before it is received.</param>
+    /// <param name="wake">Wakes the background loop when there is snapshot work to do.</param>
+    /// <param name="freeSpace">Tries to free disk space for an incoming snapshot of the given size.</param>
     public SnapshotCoordinator(
         GroupContext context, CheckpointStore store, StateInUse state, DiskSpace space, PurgeEraser eraser,
         ValueLinker linker, ISnapshotLink link, StorageLogger facts, Action wake, Action<long> freeSpace)

@@ -4,12 +4,11 @@ namespace Quorate.Node;
 
 /// <summary>Decides when the next local snapshot is due. Owned by the apply loop.</summary>
 /// <remarks>
-/// Snapshots bound the size of the log. A snapshot is due when the log bytes applied since the last one exceed
-/// <c>SnapshotLogBytes</c>, or after <c>SnapshotCount</c> entries.
-/// Each snapshot rewrites the whole snapshot file, which holds the segment list and all state other than keys. If that
-/// file is larger than <c>SnapshotLogBytes</c>, both triggers are delayed. The byte trigger waits until the log bytes
-/// exceed the file's size. The entry trigger waits until they reach an eighth of it.
-/// See <see cref="CheckpointDriver"/> for the other triggers.
+/// Snapshots bound the size of the log. One is normally due after <c>SnapshotLogBytes</c> bytes or <c>SnapshotCount</c>
+/// entries have been applied. Each snapshot rewrites the whole snapshot file, which holds the list of segment files and
+/// all state other than keys. So if that file exceeds <c>SnapshotLogBytes</c>, snapshots are taken less often. The log
+/// must then grow by more than the file's size, or by both <c>SnapshotCount</c> entries and an eighth of that size. See
+/// <see cref="CheckpointDriver"/> for the other triggers.
 /// </remarks>
 internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
 {
@@ -17,13 +16,13 @@ internal sealed class SnapshotSchedule(MemberOptions options, LogIndex last)
     private LogIndex _last = last;
     private long _logBytes;
 
-    /// <summary>Counts the bytes of an applied entry.</summary>
+    /// <summary>Adds an applied entry's size to the log bytes that trigger the next snapshot.</summary>
     public void Applied(long bytes) => _logBytes += bytes;
 
     /// <summary>Whether a snapshot is due.</summary>
     /// <param name="applied">The last entry applied.</param>
     /// <param name="snapshotBytes">
-    /// The size of the newest snapshot file, excluding the segment files that it lists.
+    /// The size of the newest snapshot file alone, without the segment files that hold its values.
     /// </param>
     public bool IsDue(LogIndex applied, long snapshotBytes)
     {

@@ -82,9 +82,9 @@ internal sealed class SnapshotSender(
         }
         catch (StorageException fault)
         {
-            // If the damage is in the snapshot file, rename that file to *.damaged. If it is in a segment file, the
-            // failed read has already marked that segment as damaged. The leader keeps offering this snapshot until a
-            // new checkpoint replaces it.
+            // Rename a damaged snapshot file to *.damaged. A damaged segment file needs no action here, because the
+            // failed read has already marked it. In that case the leader keeps offering this snapshot until a new
+            // checkpoint replaces it.
             if (fault.Path.EndsWith(SnapshotFormat.Extension, StringComparison.Ordinal))
             {
                 store.Snapshots.SetAside(transfer.Id.Last, fault);
@@ -92,8 +92,8 @@ internal sealed class SnapshotSender(
 
             End(transfer, succeeded: false);
 
-            // Request a new checkpoint to replace the unreadable snapshot. If the cause is a damaged segment, leave
-            // that to the repairer, which waits until a checkpoint can fix the damage.
+            // Request a new checkpoint to replace the unreadable snapshot, unless a segment file is damaged. Segment
+            // repair requests its own checkpoint later, once a checkpoint can fix the damage.
             if (!store.Segments.Damaged.Any(file => file.Path == fault.Path))
             {
                 damaged();
@@ -104,8 +104,8 @@ internal sealed class SnapshotSender(
     /// <summary>Closes the snapshots being sent.</summary>
     public void Dispose() => _transfers.ForEach(static transfer => transfer.Source?.Dispose());
 
-    // Refills the token bucket that limits the send rate. Sending often pauses while the receiver fsyncs, so unused
-    // tokens must carry over to later ticks to reach the configured rate. Nothing carries over if there is no transfer.
+    // Refills the token bucket that limits the send rate. During a transfer, unused tokens carry over to later ticks.
+    // Otherwise the pauses for the receiver's fsyncs would keep the rate below the configured one.
     private void RefillAllowance()
     {
         var perTick = options.BytesPerTick(options.SnapshotSendBytesPerSecond);
@@ -117,7 +117,7 @@ internal sealed class SnapshotSender(
     {
         if (transfer.Source is null && store.Segments.Damaged.Any(static file => file.Damage == SegmentDamage.Value))
         {
-            // A segment file has a damaged value, which would fail the transfer. Do not start until it is repaired.
+            // Delay the transfer until the damaged value in the segment file is repaired. Reading it would fail.
             transfer.Blocked = true;
             return;
         }
@@ -125,7 +125,8 @@ internal sealed class SnapshotSender(
         transfer.Source ??= store.Open(transfer.Id.Last) is { } stored ? new(stored, options.SnapshotStepBytes) : null;
         if (transfer.Source is not { } source)
         {
-            // A newer snapshot has replaced this one meanwhile. The leader offers that one.
+            // The requested snapshot was replaced by a newer one. Fail the transfer, so that the leader offers the
+            // newer snapshot.
             End(transfer, succeeded: false);
             return;
         }

@@ -41,7 +41,7 @@ internal static class DurationText
         return true;
     }
 
-    /// <summary>Parses a duration in which a bare number counts in <paramref name="defaultUnit"/>.</summary>
+    /// <summary>Parses a duration. A number without a unit gets <paramref name="defaultUnit"/>.</summary>
     public static bool TryParse(string text, string defaultUnit, out TimeSpan duration) =>
         TryParse(text.AsSpan().Trim().ContainsAnyExcept("0123456789.") ? text : text + defaultUnit, out duration);
 

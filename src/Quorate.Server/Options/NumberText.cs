@@ -11,7 +11,9 @@ internal static class NumberText
     private const NumberStyles Styles =
         NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
 
-    /// <summary>Parses a number that may have a fraction. Its magnitude fits a <see cref="long"/>.</summary>
+    /// <summary>
+    /// Parses a number that may have a fraction. Fails if its magnitude is too large for a <see cref="long"/>.
+    /// </summary>
     public static bool TryParse(string text, out decimal number)
     {
         var digits = text.StartsWith('_') ? text : text.Trim().Replace("_", "", StringComparison.Ordinal);

@@ -15,8 +15,8 @@ internal readonly struct Deadline
     }
 
     /// <summary>
-    /// The remaining time, but at least 1 ms even after the deadline. An overdue request is thus still passed to the
-    /// Raft member with a valid timeout, and the member determines its outcome.
+    /// The remaining time, but never less than 1 ms, so that it is always a valid timeout. Even an overdue request can
+    /// then be passed to the member, which decides the request's outcome.
     /// </summary>
     public TimeSpan Left
     {

@@ -8,9 +8,9 @@ namespace Quorate.Server.Services;
 /// <summary>The only path from a client's request to the Raft log.</summary>
 /// <param name="member">The local member.</param>
 /// <param name="auth">Authorizes commands.</param>
-/// <param name="authors">Names the authors of revisions.</param>
+/// <param name="authors">Determines the author name to record with a caller's write.</param>
 /// <param name="attempts">Waits for a leader and retries.</param>
-/// <param name="causes">Explains timeouts.</param>
+/// <param name="causes">Finds the cause to report when a request times out.</param>
 /// <param name="backlog">Rejects writes while apply is far behind.</param>
 /// <param name="monitor">Records how requests ended.</param>
 internal sealed class Proposer(
@@ -25,8 +25,8 @@ internal sealed class Proposer(
     public Freshness Freshness { get; } = new(member);
 
     /// <summary>
-    /// Authorizes and proposes a command, and returns once it is applied here. The caller owns
-    /// <see cref="ApplyResult.Pending"/>.
+    /// Authorizes and proposes a command, and returns once this member has applied it. The caller must dispose any
+    /// unfinished reads in <see cref="ApplyResult.Pending"/>.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<Outcome<ApplyResult>> ProposeAsync(ValidCommand valid, CallOptions options) =>
@@ -61,8 +61,8 @@ internal sealed class Proposer(
 
         head = auth.Stamp(head, options.Caller, command);
 
-        // Authors are recorded for revisions, and these commands create none. An author would also keep lease renewals
-        // from being batched into one log entry, which requires empty command headers.
+        // These commands create no revision, so they need no author. Lease renewals must not have one: the author goes
+        // in the command header, and only renewals with empty headers can be batched into one log entry.
         var author = command is LeaseRenewCommand or LeaseGrantCommand or AuthCommand or AlarmCommand
             ? null
             : await authors.OfAsync(options.Caller, options.CallerGone);
@@ -79,7 +79,9 @@ internal sealed class Proposer(
         return new Proposal(valid, options, head, author);
     }
 
-    /// <summary>Makes the first attempt. Pass its outcome to <see cref="FinishAsync"/>.</summary>
+    /// <summary>
+    /// Submits the proposal once. Pass the outcome to <see cref="FinishAsync"/>, which retries if needed.
+    /// </summary>
     public ValueTask<ProposeOutcome> SubmitAsync(Proposal proposal) =>
         new Attempt(proposal).OnceAsync(member, proposal.Options.Deadline.Left);
 
@@ -102,8 +104,8 @@ internal sealed class Proposer(
             : outcome.Result;
     }
 
-    // Waits briefly for the feature level that stamps writes with their time and author. The level rises just after the
-    // first election, so a new cluster's first writes would otherwise have no stamps.
+    // Waits briefly until the cluster enables the recording of each write's time and author. A new cluster enables that
+    // feature just after its first election, so its first writes would otherwise lack both.
     private async ValueTask WaitForStampsAsync(CallOptions options)
     {
         await attempts.WaitForLeaderAsync(options);

@@ -14,7 +14,8 @@ internal sealed class SalvageFiles(IFileSystem files)
     public IReadOnlyList<DamageFinding> Findings => _findings;
 
     /// <summary>
-    /// Creates a view of the files for code that writes while it opens them. The writes stay in memory.
+    /// Creates a file system that reads the real files but keeps all writes in memory. Code that modifies files when it
+    /// opens them can then run without changing the disk.
     /// </summary>
     public IFileSystem CreateOverlay() => new OverlayFileSystem(files);
 

@@ -8,7 +8,7 @@ namespace Quorate.Storage;
 /// </summary>
 internal static class ErasedPurges
 {
-    /// <summary>The name of its file, in the snapshot directory.</summary>
+    /// <summary>The name of the file that stores the purge count, in the snapshot directory.</summary>
     public const string FileName = "erased";
 
     private const int FileBytes = sizeof(long) + sizeof(uint);

@@ -51,7 +51,7 @@ public sealed class SnapshotDirectory
         return snapshots;
     }
 
-    /// <summary>The read error of a snapshot when the directory was opened, or null if all were readable.</summary>
+    /// <summary>The first I/O error from reading a snapshot file, or null if there was none.</summary>
     public DamageException? Unreadable { get; private set; }
 
     /// <summary>A message for each damaged snapshot file that has not been renamed to <c>*.damaged</c> yet.</summary>
@@ -87,14 +87,16 @@ public sealed class SnapshotDirectory
     }
 
     /// <summary>
-    /// Starts a file for a local or received snapshot. On completion it replaces any file of the same snapshot.
+    /// Starts writing the file for a local or received snapshot. If that snapshot already has a file, the new one
+    /// replaces it once complete.
     /// </summary>
     /// <exception cref="DiskFullException">The disk is full; try again later.</exception>
     public SnapshotWriter Create(SnapshotMetadata metadata)
     {
         ArgumentNullException.ThrowIfNull(metadata);
 
-        // Temporary files are numbered, because the same snapshot may be taken locally and received from the leader.
+        // Give each temporary file a unique number. This node may be writing a snapshot of its own while it receives
+        // one with the same name from the leader.
         var number = Interlocked.Increment(ref _writers);
         var temp = PathOf($"{SnapshotFormat.NameOf(metadata.Last)}.{number}{AtomicFile.TempExtension}");
         var file = _files.Create(temp);
@@ -115,8 +117,8 @@ public sealed class SnapshotDirectory
     /// <see cref="SetDamagedAside"/>.
     /// </summary>
     /// <param name="readFirst">
-    /// Reads each candidate before it is verified, so that startup reads the file only once. Its results are valid only
-    /// if that candidate is returned.
+    /// A callback that loads each snapshot file before its verification ends, so that startup reads the file only once.
+    /// Use the loaded data only if this method then returns that snapshot.
     /// </param>
     public SnapshotReader? OpenNewest(Action<SnapshotReader>? readFirst = null)
     {
@@ -193,7 +195,7 @@ public sealed class SnapshotDirectory
     /// <summary>Returns the storage events since the last call.</summary>
     public IReadOnlyList<StorageFact> TakeFacts() => _facts.Take();
 
-    /// <summary>Adds to what <see cref="TakeFacts"/> returns.</summary>
+    /// <summary>Records a storage event, for <see cref="TakeFacts"/> to return.</summary>
     internal void Report(StorageFact fact) => _facts.Add(fact);
 
     /// <summary>Reads a finished temporary file back and verifies it, before it gets its final name.</summary>

@@ -74,8 +74,8 @@ internal sealed class EntryTable
 
         if (frameBase.Index < Before.Index)
         {
-            // This WAL frame overwrites the log from an index that the table no longer covers, because older WAL
-            // segments were removed. All entries in the table are thus replaced: clear it and continue from frameBase.
+            // This WAL frame overwrites the log from before the table's first entry, so it replaces the whole table.
+            // That can happen after older WAL segments were removed.
             Restart(frameBase);
             return null;
         }
@@ -117,9 +117,9 @@ internal sealed class EntryTable
         }
     }
 
-    // Whether a snapshot install recorded in the WAL can be skipped: the install kept the log entries after the
-    // snapshot, and this table already starts beyond the snapshot. The exception is a frame that continues directly
-    // from the snapshot's last entry. No later entries were kept then, so the install must be applied.
+    // Whether a snapshot install recorded in the WAL would change nothing. That is so if the install only dropped the
+    // entries up to the snapshot, and this table already starts after them. But if the WAL frame continues directly
+    // from the snapshot's last entry, no later entries survived, so the install must be applied.
     private bool IsPassed(InstallMarker marker, EntryId frameBase) =>
         marker.KeepSuffix && marker.Metadata.Last.Index < Before.Index && frameBase != marker.Metadata.Last;
 

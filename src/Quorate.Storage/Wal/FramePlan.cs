@@ -18,8 +18,8 @@ internal sealed class FramePlan
     public required SyncedWrite? Slot { get; init; }
 
     /// <summary>
-    /// Whether the frame is durable, and only the write to the <c>StateSlots</c> file remains. If that write fails and
-    /// is retried, the frame must not be written again.
+    /// Whether the WAL frame has been fsynced. The write to the <c>StateSlots</c> file comes next and may fail. This
+    /// flag keeps the retry from writing the frame again.
     /// </summary>
     public bool IsFrameSynced { get; set; }
 }

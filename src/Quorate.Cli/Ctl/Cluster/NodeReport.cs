@@ -3,8 +3,8 @@ using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
-/// <summary>The status of one node, or the reason why there is none.</summary>
-/// <param name="Endpoint">Empty for a member that has no usable client URL.</param>
+/// <summary>One node's response to a status request, or the error if the request failed.</summary>
+/// <param name="Endpoint">The node's client address; empty if the member has no usable client URL.</param>
 /// <param name="Status">The node's response; null if there is a fault.</param>
 /// <param name="Fault">Why there is no response.</param>
 internal sealed record NodeReport(string Endpoint, NodeStatus? Status, QuorateException? Fault)

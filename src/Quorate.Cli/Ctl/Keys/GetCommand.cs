@@ -106,7 +106,8 @@ internal static class GetCommand
         return count;
     }
 
-    // Whether to use a single request: the result is small, or needs sorting or filters, which streams do not support.
+    // Whether to read with one request instead of a stream. True if the result is small. Also true if it must be sorted
+    // or filtered, because streams support neither.
     private static bool IsShort(KeyRange keys, GetOptions options) =>
         keys.IsOneKey || options.CountOnly || options.Order != SortOrder.None
         || options.Limit is > 0 and <= PartKeysMax

@@ -25,7 +25,8 @@ internal sealed class WatchArguments
         Description = "Periodically print the current revision while there are no changes.",
     };
 
-    // Carries the words of the command to run, which the parser would otherwise treat as keys.
+    // A hidden option that holds the command to run for each change. As plain arguments, the command's words would be
+    // parsed as keys.
     private readonly Option<string[]> _command = new("--run") { Hidden = true, DefaultValueFactory = _ => [] };
 
     public WatchArguments(Func<string, string?> environment) => _keys = KeyOptions.ToWatch(

@@ -41,7 +41,7 @@ internal sealed class JwtTokens(JwtKeys keys, TimeSpan ttl, TimeProvider time)
         return _verified[token] = claims;
     }
 
-    /// <summary>Whether the token is already valid and has not expired yet.</summary>
+    /// <summary>Whether the current time is between the token's "not before" time and its expiry.</summary>
     public bool IsCurrent(JwtClaims claims) =>
         time.GetUtcNow().ToUnixTimeSeconds() is var now && now >= claims.NotBefore && now < claims.Expires;
 }

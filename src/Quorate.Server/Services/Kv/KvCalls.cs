@@ -7,8 +7,8 @@ namespace Quorate.Server.Services;
 /// <summary>The key/value operations that all APIs share.</summary>
 /// <param name="member">The local member.</param>
 /// <param name="auth">Authorizes calls.</param>
-/// <param name="attempts">Waits and retries.</param>
-/// <param name="bounds">The limits of writes.</param>
+/// <param name="attempts">Waits for a leader and retries failed attempts.</param>
+/// <param name="bounds">The limits that writes are checked against.</param>
 /// <param name="proposer">Proposes writes.</param>
 /// <param name="reads">Runs reads.</param>
 internal sealed class KvCalls(
@@ -104,7 +104,9 @@ internal sealed class KvCalls(
         }
     }
 
-    /// <summary>The last step of a write: retries it if necessary, and reads the values that it returns.</summary>
+    /// <summary>
+    /// The last step of a write: retries the proposal if necessary, and then reads any values that the response needs.
+    /// </summary>
     public async ValueTask<Outcome<ApplyResult>> FinishAsync(AdmittedWrite write, ProposeOutcome first)
     {
         var options = write.Proposal.Options;
@@ -166,7 +168,7 @@ internal sealed class KvCalls(
     public ValueTask<Outcome<Found>> GetAsync(byte[] key, CallOptions options) =>
         reads.ReadAsync<KeyRead, Found>(new(key), options);
 
-    /// <summary>Starts to read a range in pieces; see <see cref="RangeReading.Start"/>.</summary>
+    /// <summary>Starts a range read that returns its keys in batches; see <see cref="RangeReading.Start"/>.</summary>
     public ValueTask<Outcome<RangeReading>> RangeAsync(RangeQuery query, CallOptions options, bool isPinned = false) =>
         reads.ReadAsync<RangeReading.Start, RangeReading>(new(query, isPinned), options);
 

@@ -8,14 +8,14 @@ namespace Quorate.Server.Services;
 /// table.
 /// </summary>
 /// <param name="readTable">Returns the current leases, or null while the member cannot serve.</param>
-/// <param name="time">Orders grants and sweeps.</param>
+/// <param name="time">The clock that shows whether a lease was granted before a sweep began.</param>
 internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time)
 {
     /// <summary>The most leases that can be checked against the lease table cheaply enough for an I/O thread.</summary>
     public const int CheapLeasesMax = 256;
 
-    // Rate-limits the search for a user's expired or revoked leases: the pause between two searches is at least this
-    // value times the number of leases. Even a user with many leases then costs only a few percent of a core.
+    // The minimum pause between two searches for a user's expired or revoked leases, per lease that the user has.
+    // Scaling the pause this way keeps the searches to a few percent of a CPU core.
     private static readonly TimeSpan RestPerLease = TimeSpan.FromMicroseconds(5);
 
     private readonly Lock _gate = new();
@@ -53,12 +53,14 @@ internal sealed class LeaseCounts(Func<LeaseTable?> readTable, TimeProvider time
         }
     }
 
-    /// <summary>Records the outcome of a grant. If it returns true, call <see cref="SweepAll"/>.</summary>
-    /// <param name="name">The caller.</param>
+    /// <summary>
+    /// Records the outcome of a lease grant. Returns true if it is time to call <see cref="SweepAll"/>.
+    /// </summary>
+    /// <param name="name">The caller that requested the lease.</param>
     /// <param name="id">The lease; 0 if it was definitely not granted.</param>
     /// <param name="doubt">
-    /// If the grant's outcome is unknown, how long the lease counts toward the caller's limit while it is missing from
-    /// the lease table.
+    /// For a grant with an unknown outcome, how long to wait for the lease to appear in the lease table. Meanwhile it
+    /// counts toward the caller's lease limit.
     /// </param>
     public bool End(string name, long id, TimeSpan doubt = default)
     {

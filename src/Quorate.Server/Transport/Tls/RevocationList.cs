@@ -104,8 +104,8 @@ internal sealed class RevocationList
             return keyId == _issuerKeyId;
         }
 
-        // The serial number matches, but the issuer's name does not. Such a match must not revoke a trusted root,
-        // because a root often has the same serial number as the first certificate that it issued.
+        // The CRL lists this serial number, but names a different issuer. Do not revoke a trusted root CA on that
+        // evidence: a root often shares its serial number with the first certificate that it issued.
         var issuers = trusted.Where(IsFrom).ToList();
         return !trusted.Any(ca => ca.Subject == ca.Issuer && CertificateRules.AreSame(ca, certificate))
             && (issuers.Count == 0 || issuers.Exists(ca => ca.Subject == certificate.Issuer));

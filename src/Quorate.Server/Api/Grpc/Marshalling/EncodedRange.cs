@@ -24,12 +24,12 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     private const int PieceBytes = 32 * 1024;
     private const int FullBytes = PieceBytes * 7 / 8;
 
-    // Once the response exceeds this size, large values use unpooled arrays, because the pool would round their sizes
-    // up and retain them after use.
+    // Once the response exceeds this size, buffers for large values no longer come from the array pool. The pool would
+    // round each buffer's size up, and keep the memory after use.
     private const int PooledBytesMax = 4 << 20;
 
-    // The extra bytes reserved per key for the JSON gateway's objects and field names. Like payload bytes, they are
-    // multiplied by MemoryReservation.Weight, which accounts for the copies that JSON needs.
+    // The extra memory reserved per key for the objects and field names of a JSON response. The reservation multiplies
+    // this by its Weight, as it does for keys and values, to cover the copies made for JSON.
     private const int JsonBytesPerKey = 48;
 
     // The tag of the RangeStreamResponse field that holds the range.
@@ -42,8 +42,8 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     private long _charge;
 
     /// <summary>
-    /// If not 0, the keys did not fit in the memory budget and the range is empty. The read can be repeated after
-    /// reserving this many bytes.
+    /// The memory to reserve before retrying a read that exceeded the memory budget and so returned no keys. It is 0 if
+    /// no retry is needed.
     /// </summary>
     public long NeededBytes { get; private set; }
 
@@ -138,8 +138,9 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     private bool TryReserve(MemoryReservation reservation) =>
         _charge <= MessageBytesMax && reservation.TryReserve(_charge + (_pieces.Count > 0 ? PieceBytes : 0));
 
-    // Called when memory for the next key cannot be reserved; returns whether to keep reading. A piece of a streamed
-    // range just ends early. An unstreamed range is read further without copying, to measure how much memory it needs.
+    // Called when memory for the next key cannot be reserved; returns whether to keep reading. A streamed response ends
+    // its current message early. Any other response keeps reading but stores no keys, to measure how much memory a
+    // retry needs.
     private bool Measure(MemoryReservation reservation)
     {
         var isWhole = bytesMax == long.MaxValue;
@@ -182,8 +183,8 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         var chain = output as ByteChain;
         foreach (ref var piece in CollectionsMarshal.AsSpan(_pieces))
         {
-            // Give the output a buffer without copying only if the buffer is nearly full. A mostly empty one would hold
-            // more memory than is charged to the memory budget.
+            // Hand nearly full buffers over to the output, and copy the others. Handing over a mostly empty buffer
+            // would keep more memory in use than was charged to the memory budget.
             if (chain is not null && piece is { IsPooled: true, Rented.Length: PieceBytes, Length: > FullBytes })
             {
                 keys.End();
