@@ -83,7 +83,7 @@ string Publish(string name, string system)
         return done;
     }
 
-    // The framework is ReadyToRun already. A composite image, the default here, would compile all of it again.
+    // Disable composite ReadyToRun, the default here. It would recompile the .NET libraries, which are precompiled.
     string[] form = name == "aot"
         ? ["-p:PublishToolAot=true"]
         : [
@@ -103,7 +103,7 @@ string Publish(string name, string system)
         throw new InvalidOperationException($"failed to publish {name}: dotnet exited with {process.ExitCode}.");
     }
 
-    // Renaming replaces an executable that is running, whereas overwriting it would fail.
+    // Copy to a temporary name and then rename, because a running executable cannot be overwritten in place.
     var fileName = system == "win-x64" ? "quorate.exe" : "quorate";
     var executable = Path.Combine(Directory.CreateDirectory(Path.Combine(package, name)).FullName, fileName);
     File.Copy(Path.Combine(output, fileName), $"{executable}.new", overwrite: true);

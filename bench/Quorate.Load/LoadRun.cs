@@ -28,7 +28,7 @@ internal sealed class LoadRun(LoadOptions options, TextWriter progress)
     public Task<LoadResult> GrantAsync(CancellationToken cancellationToken) => RunAsync(
         "leases", new Work(options, options.Leases, _revisions, OperationKind.Grant), limit: null, cancellationToken);
 
-    /// <summary>Reads each key's mod revision, which the first transactions compare.</summary>
+    /// <summary>Reads each key's mod revision, which the first transaction on that key needs for its compare.</summary>
     public Task<LoadResult> ReadRevisionsAsync(CancellationToken cancellationToken) => RunAsync(
         "revisions", new Work(options, options.Keys, _revisions, OperationKind.Get), limit: null, cancellationToken);
 

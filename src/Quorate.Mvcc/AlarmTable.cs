@@ -115,8 +115,8 @@ public sealed class AlarmTable : ReplicatedTable
             return this;
         }
 
-        // If this alarm is already active and needs an operator to disarm it, ignore commands that raise or clear it as
-        // a self-clearing alarm.
+        // A command for a self-clearing alarm must not replace or clear an active alarm that only an operator may
+        // disarm.
         if (row.ClearsItself && _rows.Contains(row with { ClearsItself = false }))
         {
             return this;

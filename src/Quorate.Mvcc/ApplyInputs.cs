@@ -5,7 +5,7 @@ internal readonly struct ApplyInputs
 {
     private readonly List<TxnCompare>? _reads;
 
-    /// <summary>Finds the inputs of a command, without allocating if it has none.</summary>
+    /// <summary>Finds the stored values that a command may read. Allocates nothing if there are none.</summary>
     public ApplyInputs(Command command) => Collect(command, ref _reads);
 
     /// <summary>Whether the command reads no stored value.</summary>
@@ -19,8 +19,8 @@ internal readonly struct ApplyInputs
         _reads!.Exists(read => !KeyRange.IsSingle(read.RangeEnd.Span) || view.IsCold(new RangeQuery(read.Key)));
 
     /// <summary>
-    /// Reads the stored values that applying the command to this view would read. Throws if a value is unreadable,
-    /// which would block apply.
+    /// Reads from the view every stored value that the command may need. Throws if one is unreadable, in which case the
+    /// command could not be applied either.
     /// </summary>
     public void Read(ReadView view)
     {
@@ -74,8 +74,8 @@ internal readonly struct ApplyInputs
         }
     }
 
-    // This type represents each value to read as a transaction compare. A plain read of a key becomes a "value greater
-    // than" compare, because evaluating one always loads the value.
+    // Expresses a plain read of a key as a transaction compare, because _reads holds only compares. It uses "value
+    // greater than", which cannot be evaluated without loading the value.
     private static TxnCompare ReadOf(ReadOnlyMemory<byte> key) =>
         new(key, RangeEnd: default, CompareTarget.Value, CompareRelation.Greater);
 }

@@ -15,7 +15,7 @@ namespace Quorate.Mvcc;
 /// </remarks>
 internal sealed unsafe class Compactor(KvTable table)
 {
-    // The maximum number of chunks to scan for one new chunk.
+    // Limits the total size of the memory chunks that are merged into one, as a multiple of the chunk size.
     private const int RunChunksMax = 4;
 
     private readonly RevisionLog _log = table.Log;
@@ -26,8 +26,9 @@ internal sealed unsafe class Compactor(KvTable table)
     private HistoryFloors _floors = HistoryFloors.None;
     private long _since;
 
-    // _at is the index of the next chunk to examine, or -1 between passes. A pass skips chunks that older read views
-    // can still see; _heldBy is the highest write batch number among those views.
+    // A pass examines the memory chunks in order. _at is the index of the next chunk, or -1 between passes. The pass
+    // skips chunks that read views from before the compaction still use. _heldBy identifies the newest of those views
+    // by its write batch number.
     private int _at = -1;
     private long _heldBy;
     private bool _wantsPass;
@@ -39,8 +40,8 @@ internal sealed unsafe class Compactor(KvTable table)
     private volatile bool _isPassOwed;
 
     /// <summary>
-    /// Whether the pass that reclaims memory after the last compaction has yet to finish. It becomes false even if the
-    /// pass skipped chunks that open read views still use. Thread-safe.
+    /// Whether the compactor has yet to finish a pass over the memory chunks since the last compaction. A pass counts
+    /// as finished even if it skipped chunks that open read views still use. Thread-safe.
     /// </summary>
     public bool IsPassOwed => _isPassOwed;
 
@@ -76,7 +77,7 @@ internal sealed unsafe class Compactor(KvTable table)
         return true;
     }
 
-    /// <summary>Whether a step has work to do now.</summary>
+    /// <summary>Whether calling <c>Step</c> now would do any work.</summary>
     public bool HasWork(List<long> pins) =>
         _at >= 0 || _wantsPass || _noted is not null || NewestBefore(_since, pins) < _heldBy;
 
@@ -183,8 +184,8 @@ internal sealed unsafe class Compactor(KvTable table)
         return kept;
     }
 
-    // Copies the next surviving records to the target chunk. As soon as the target has records, it appears in the
-    // revision log's chunk list, just before the chunks that are still to be copied.
+    // Copies more surviving records from the chunks being merged to the new chunk, _target. Once the new chunk has
+    // records, it is inserted in the revision log, just before the chunks that remain to be copied.
     private void Rewrite(int bytesMax)
     {
         var listed = _target is { Used: > 0 } ? 1 : 0;
@@ -275,9 +276,9 @@ internal sealed unsafe class Compactor(KvTable table)
         }
     }
 
-    // Removes the references to a dropped record. Only a tombstone can still be referenced, by the index or by the
-    // key's next version. A record that was superseded at or below its key's compact revision needs no cleanup, because
-    // no kept record points to it.
+    // Removes any reference to a record that compaction drops. This is needed only for a tombstone, to which the index
+    // or the key's next version may still point. Any other dropped record was superseded at or before its key's compact
+    // revision, so no surviving record points to it.
     private void Forget(Record* record)
     {
         if (record->SupersededAt == 0)

@@ -23,7 +23,7 @@ public sealed class KvHashScan
     private RecordScan _records;
     private long _marker;
 
-    /// <param name="view">What is hashed.</param>
+    /// <param name="view">The view of the store whose keys and values are hashed.</param>
     /// <param name="revision">The last revision to hash. It must not be compacted or in the future.</param>
     internal KvHashScan(ReadView view, long revision)
     {
@@ -33,9 +33,9 @@ public sealed class KvHashScan
         _records = new RecordScan(view.Root.Records);
         _marker = view.Root.BumpMarker <= revision ? view.Root.BumpMarker : 0;
 
-        // The hash must equal etcd's. etcd skips the old versions that a compaction at this revision would drop, but
-        // only if something would survive that compaction. That can be a key, or the marker that a restore with
-        // --bump-revision leaves.
+        // Match etcd, which leaves out of the hash the old versions that a compaction at this revision would drop. etcd
+        // does so only if the store is not empty at this revision: it must hold a key, or the marker written by a
+        // restore with --bump-revision.
         var anything = new RangeQuery(KeyRange.FromKey, KeyRange.FromKey) { Revision = revision, Limit = 1 };
         _dropsHistory = _marker > 0
             || (revision > 0 && view.Range(anything with { KeysOnly = true, NoCount = true }).Kvs.Count > 0);

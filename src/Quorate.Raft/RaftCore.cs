@@ -13,8 +13,8 @@ public sealed partial class RaftCore
     private readonly WritesInFlight _writes;
     private readonly ForwardMemory _forwards = new();
 
-    // Detects duplicates among forwarded membership changes. This is separate from _forwards, because a change waits in
-    // a queue and may reach the core after commands that were forwarded later.
+    // Detects duplicates among the membership changes that followers forward. _forwards does the same for commands.
+    // They are separate because a change waits in a queue, where commands forwarded later may overtake it.
     private readonly ForwardMemory _forwardedChanges = new();
     private readonly List<Message> _held = [];
     private readonly EntryId _lastHeld;
@@ -195,9 +195,9 @@ public sealed partial class RaftCore
         _ => NodeId.None,
     };
 
-    // Thesis 4.2.2: a removed voter may campaign until it knows that its removal is committed, because it may have the
-    // only copy of the removal entry. In that case no other member can win: the others still need its vote, and it must
-    // reject their shorter logs.
+    // Thesis 4.2.2: a removed voter may campaign until it knows that its removal is committed. If only this member has
+    // the removal entry, the others may still need its vote. It cannot vote for them, because their logs are shorter,
+    // so it may be the only member that can win.
     private bool IsVoter
     {
         get

@@ -28,7 +28,8 @@ public enum RefusalReason : byte
     ShuttingDown = 8,
 
     /// <summary>
-    /// This node was removed from its cluster. The node reports this, because the core does not track removed ids.
+    /// This node was removed from its cluster. The Raft core never returns this reason, because it does not track
+    /// removed members; the node that hosts it does.
     /// </summary>
     Removed = 9,
 

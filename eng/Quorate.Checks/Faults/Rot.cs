@@ -84,8 +84,8 @@ internal sealed class Rot(CheckContext context) : ICheck
         var value = await MarkAsync(cluster, leader);
         if (kind.Pattern == Segments)
         {
-            // Wait for a checkpoint that contains the value. On shutdown, a node deletes the segment files of an
-            // unfinished checkpoint.
+            // Wait until a finished checkpoint contains the value to damage. A segment file of an unfinished checkpoint
+            // is useless for this check, because the node deletes it on shutdown.
             var marked = (await cluster.WaitForStatusAsync(leader)).Commit;
             await Cluster.WaitAsync("checkpoint", Patience, () => hurt.HasCheckpoint(marked));
         }
@@ -220,8 +220,8 @@ internal sealed class Rot(CheckContext context) : ICheck
     }
 
     // Waits until the node logs the damage. A new checkpoint may replace a damaged .snap file before the background
-    // scrubber reads it, so any replacement is damaged too. Write times are compared as well as names, because the
-    // replacement has the same name if no entry was applied in between.
+    // scrubber reads it. In that case, this method damages the new file too. The new file has the same name if no entry
+    // was applied in between, so it is also detected by its write time.
     private static Task WaitForReportAsync(ClusterNode node, Kind kind, string value, string damaged)
     {
         var damagedAt = File.GetLastWriteTimeUtc(damaged);
@@ -241,7 +241,7 @@ internal sealed class Rot(CheckContext context) : ICheck
         });
     }
 
-    // Writes a value that can be found in the files.
+    // Puts a unique value and returns it, so that the check can search the data files for it.
     private async Task<string> MarkAsync(Cluster cluster, ClusterNode node)
     {
         var value = $"{Guid.NewGuid()}";
@@ -306,7 +306,8 @@ internal sealed class Rot(CheckContext context) : ICheck
         }
     }
 
-    // An unexpected end of file also means deletion: a node truncates a large segment in steps before it deletes it.
+    // Whether a read failed because the node is deleting the file. That includes an unexpected end of file, because a
+    // node truncates a large file in steps before deleting it.
     private static bool IsDeleted(IOException e) => e is FileNotFoundException or EndOfStreamException;
 
     private static string? FindReport(ClusterNode node, int skipped) =>

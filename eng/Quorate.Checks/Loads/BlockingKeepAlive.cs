@@ -7,8 +7,8 @@ using Quorate.Server.Tests.Grpc;
 namespace Quorate.Checks;
 
 /// <summary>
-/// A keep-alive stream on a blocking socket. Its latency does not include the wait for this process's thread pool,
-/// which a crowd of readers keeps busy.
+/// A lease keep-alive stream on a blocking socket. It avoids this process's thread pool, which the check's many readers
+/// keep busy. Waiting for the pool would inflate the measured latency.
 /// </summary>
 internal sealed class BlockingKeepAlive : IDisposable
 {
@@ -29,7 +29,8 @@ internal sealed class BlockingKeepAlive : IDisposable
     }
 
     /// <summary>
-    /// Renews a lease and waits for the response. The initial flow control window is large enough for 1,000 renewals.
+    /// Renews a lease and waits for the response. It ignores HTTP/2 flow control, because the initial window is large
+    /// enough for 1,000 renewals.
     /// </summary>
     public void Renew(long id)
     {

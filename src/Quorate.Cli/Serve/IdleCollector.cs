@@ -10,8 +10,8 @@ namespace Quorate.Cli.Serve;
 /// <param name="managedHeap">The heap to collect.</param>
 internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IManagedHeap managedHeap)
 {
-    // How many checks without writes count as idle. By then the node has freed its cached log entries, which it does
-    // after a second without writes.
+    // The node counts as idle after this many consecutive checks without writes. That leaves it time to free its cached
+    // log entries, which it does after a second without writes.
     private const int IdleChecksMin = 5;
     private const long AllocatedBytesMax = 2 << 20;
     private const long GrowthBytesMin = 16 << 20;
@@ -39,14 +39,14 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
         void Collect();
     }
 
-    /// <summary>Checks this process periodically, until the result is disposed.</summary>
+    /// <summary>Calls <c>Check</c> periodically for this process's heap, until the result is disposed.</summary>
     public static IDisposable Start(Func<LogIndex> commitIndex)
     {
         var collector = new IdleCollector(commitIndex, new ProcessHeap());
         return TimeProvider.System.CreateTimer(_ => collector.Check(), state: null, Interval, Interval);
     }
 
-    /// <summary>Collects if the node has been idle and the heap has grown.</summary>
+    /// <summary>Runs a garbage collection if the node has been idle and the heap has grown.</summary>
     public void Check()
     {
         var (commit, heap) = (commitIndex(), managedHeap.Measure());

@@ -53,7 +53,7 @@ internal sealed class NodeFlags
     /// <summary>The log level that was given; null for none.</summary>
     public string? LogLevelOf(ParseResult parsed) => LogLevelOf(parsed.CommandResult);
 
-    /// <summary>Whether a node is to run in the shell.</summary>
+    /// <summary>Whether the flags ask the shell to run a node in its own process.</summary>
     public bool IsWanted(ParseResult parsed) => FirstOfNode(parsed.CommandResult) is not null;
 
     /// <summary>The given flags, in the form that <c>serve</c> reads.</summary>

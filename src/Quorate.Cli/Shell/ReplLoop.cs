@@ -36,9 +36,9 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
             args[0] = args[0].ToLowerInvariant();
         }
 
-        // The parser drops a first argument that equals the command's name, such as the key in "get get". Prepend the
-        // name, so that the parser drops that instead. The exception is a name that looks like a path (\timing on
-        // Windows), which the parser never drops.
+        // The parser drops the first argument if it equals the command's name, so "get get" would lose its key. Prepend
+        // the name for the parser to drop. Do not prepend a name that looks like a path (\timing on Windows), because
+        // the parser would keep it.
         string[] typed = Path.GetFileName(command.Syntax.Name) == command.Syntax.Name
             ? [command.Syntax.Name, .. args]
             : args;
@@ -162,9 +162,9 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         _ => new CommandError("internal", $"{fault.Message} (unexpected error; --verbose prints a stack trace)"),
     };
 
-    // Updates the shell's transaction after a script line fails, because the script's later lines will still run. An
-    // open transaction is marked so that it cannot commit. If the failure skipped a begin or commit, the shell still
-    // enters or leaves the transaction, so that later lines run inside or outside it as intended.
+    // Called when a script line fails and later lines will still run. Prevents an open transaction from committing. If
+    // the failure skipped a "begin" or "commit", the shell still enters or leaves the transaction. Later lines then run
+    // inside or outside a transaction, as the script intended.
     private async Task GuardTransactionAsync(IEnumerable<string> notDone)
     {
         var left = notDone.Select(commands.TryFind).ToList();

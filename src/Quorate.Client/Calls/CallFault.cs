@@ -30,9 +30,9 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     public bool IsIdForgotten => ServerMessage == "quorate: request id forgotten";
 
     /// <summary>
-    /// Whether this kind of error arises only while the write's log entry is applied. The server stores the outcome of
-    /// an applied write under its write id, and returns that outcome for every retry. Such an error therefore proves
-    /// that no earlier attempt succeeded.
+    /// Whether this error proves that no earlier attempt of the write succeeded. These errors arise only when the
+    /// write's log entry is applied. The server records that outcome under the write id and returns it for every retry,
+    /// so an earlier success would have been returned instead.
     /// </summary>
     public bool IsRecorded => Reason is QuorateErrorReason.KeyNotFound or QuorateErrorReason.LeaseNotFound
         or QuorateErrorReason.Compacted or QuorateErrorReason.FutureRevision || IsPrefixLimit;
@@ -121,8 +121,8 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         "etcdserver: unhealthy cluster" or "etcdserver: re-configuration failed due to not enough started members" =>
             Refused(QuorateErrorReason.Refused, cause),
 
-        // From Quorate (recognized by its trailer), this error means that the call had no effect. etcd may return the
-        // same error after it has proposed the write.
+        // Quorate returns this error only if the call had no effect, but etcd may return it after proposing the write.
+        // Quorate is recognized by the gRPC trailer that SentenceOf reads.
         Stopped => Passing(QuorateErrorReason.Unreachable, cause) with { IsNotDone = SentenceOf(cause) is not null },
         "etcdserver: key not found" => Refused(QuorateErrorReason.KeyNotFound, cause),
         "etcdserver: requested lease not found" => Refused(QuorateErrorReason.LeaseNotFound, cause),
@@ -158,8 +158,8 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         _ => OfCode(cause),
     };
 
-    // Looks for the rate limit's name only after the last quotation mark. The message quotes a key prefix or a user
-    // name, which could contain the same text.
+    // Whether an error message names the request rate limit. Searches only after the last quotation mark, because a
+    // quoted key prefix or user name could also contain "max-requests-per-second".
     private static bool IsRateLimit(string text) =>
         text.AsSpan(text.LastIndexOf('"') + 1).Contains("max-requests-per-second", StringComparison.Ordinal);
 

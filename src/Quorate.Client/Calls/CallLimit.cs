@@ -3,8 +3,8 @@ namespace Quorate.Client.Calls;
 /// <summary>Applies one call timeout to an operation that consists of several calls.</summary>
 internal static class CallLimit
 {
-    // Added to the operation's timeout so that the first call's own timeout fires earlier. The error from that call
-    // describes the cause better.
+    // Added to the timeout of the whole operation. If the operation's first call hangs, that call then times out first,
+    // and its error describes the cause better.
     private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(100);
 
     /// <summary>

@@ -55,7 +55,8 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         AskAsync(attempt, what, isHarmlessTwice, logsIn: true, cancellationToken);
 
     /// <summary>
-    /// Makes a call with retries. If <c>logsIn</c> is false, the attempt handles credentials itself or needs none.
+    /// Makes a call with retries. Set <c>logsIn</c> to false to skip the login, if the <c>attempt</c> delegate supplies
+    /// its own credentials or needs none.
     /// </summary>
     public ValueTask<Answered<T>> AskAsync<TWhat, T>(
         Func<Endpoint, TWhat, CallOptions, Task<T>> attempt, TWhat what, bool isHarmlessTwice, bool logsIn,

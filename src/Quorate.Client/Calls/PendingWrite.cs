@@ -75,9 +75,9 @@ internal abstract class PendingWrite(WriteIds ids, long startedAt) : IDisposable
             && reason != QuorateErrorReason.Timeout
             && (reason != QuorateErrorReason.Unauthenticated || endpoint.Session is null))
         {
-            // The check for write id support was rejected, perhaps by a proxy that allows only etcd's methods. Send the
-            // write without an id. If a client-side problem made the check fail, the write fails for the same reason,
-            // so the caller still sees the error.
+            // The request that asks whether the server supports write ids was rejected, perhaps by a proxy that allows
+            // only etcd's methods. Send the write without an id. This hides no client-side error, because such an error
+            // makes the write fail too.
             return null;
         }
     }

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Builds a state machine from a checkpoint, one segment at a time. It reads only their indexes; the values stay in the
-/// files. After an exception it can only be disposed.
+/// Builds a state machine from a checkpoint, one segment file at a time. It reads only each file's index; the values
+/// stay on disk. After an exception, the loader can only be disposed.
 /// </summary>
 internal sealed class CheckpointLoader : IDisposable
 {
@@ -27,7 +27,7 @@ internal sealed class CheckpointLoader : IDisposable
     /// <summary>The size of the segment indexes read so far.</summary>
     public long LoadedBytes { get; private set; }
 
-    /// <summary>Loads the next segment. Returns false if there is none left.</summary>
+    /// <summary>Loads the index of the checkpoint's next segment file. Returns false if none is left.</summary>
     public bool Step()
     {
         if (_loaded.Count == _checkpoint.Files.Count)

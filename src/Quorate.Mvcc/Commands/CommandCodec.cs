@@ -73,7 +73,9 @@ public static class CommandCodec
         return head;
     }
 
-    /// <summary>Reads a command that fills <paramref name="source"/> exactly; copies what it keeps.</summary>
+    /// <summary>
+    /// Reads a command that fills <paramref name="source"/> exactly. The command gets its own copy of the bytes.
+    /// </summary>
     /// <returns>False when the bytes break the format; <paramref name="error"/> says where.</returns>
     /// <exception cref="UnknownCommandException">The version or a kind is not known here.</exception>
     public static bool TryRead(

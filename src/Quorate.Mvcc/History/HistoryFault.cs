@@ -12,8 +12,8 @@ internal enum HistoryError
     TimeNotKept,
 
     /// <summary>
-    /// Some changes of the revision to undo may have been compacted. The fault's key, if set, is a prefix under which
-    /// all changes are still available.
+    /// A revision cannot be undone, because compaction may have removed some of its changes. If <c>HistoryFault.Key</c>
+    /// is set, it is a prefix under which all changes are still available.
     /// </summary>
     NotAllKept,
 

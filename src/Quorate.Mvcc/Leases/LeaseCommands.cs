@@ -5,9 +5,12 @@ namespace Quorate.Mvcc;
 /// <param name="IsAfterOutage">Whether the leader renews them by itself, after an outage longer than their TTL.</param>
 internal sealed record LeaseRenewBatchCommand(IReadOnlyList<long> Ids, bool IsAfterOutage = false) : Command;
 
-/// <summary>Records the leader's lease clock in <see cref="LeaseCheckpoints"/>.</summary>
+/// <summary>
+/// Stores a reading of the lease clock in <see cref="LeaseCheckpoints"/>. The leader measures the ages of leases with
+/// that clock.
+/// </summary>
 /// <param name="Term">The term of the leader. In any other term the command changes nothing.</param>
-/// <param name="ClockMs">The lease clock; not negative.</param>
-/// <param name="Covers">The log index that the leader had applied by that time; 0 to record none.</param>
+/// <param name="ClockMs">The clock's reading in milliseconds; not negative.</param>
+/// <param name="Covers">The leader's applied index at the time of the reading; 0 to record no index.</param>
 /// <param name="WallMs">The leader's wall clock, in Unix milliseconds.</param>
 internal sealed record LeaseCheckpointCommand(ulong Term, long ClockMs, ulong Covers, long WallMs) : Command;

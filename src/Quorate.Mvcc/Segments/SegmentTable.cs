@@ -7,8 +7,8 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options) : IDisposable
 {
-    // The cache is resized only in steps of 1/8 of the memory budget that it shares with the keys, because each resize
-    // empties it.
+    // Resizing the value cache empties it. To keep that rare, its size changes only in steps of 1/8 of the memory
+    // budget for keys and cached values.
     private const int CacheSteps = 8;
 
     private readonly List<(IDisposable Resource, long BornIn, long RetiredIn)> _retired = [];
@@ -22,12 +22,12 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
         new([], [], TailStart: 1, TailRevision: 0, HistoryFloors.None, new ValueCache(bytes: 0));
 
     /// <summary>
-    /// The append position. Values are numbered consecutively, and <c>Row</c> is the number of the next one.
-    /// <c>Bytes</c> is the space that all appended versions would take in segment files.
+    /// Where the next value will be appended. <c>Row</c> is the sequence number that the value will get. <c>Bytes</c>
+    /// is the total size of the key versions appended so far, measured in their on-disk format.
     /// </summary>
     public (long Row, long Bytes) TailEnd { get; private set; } = (1, 0);
 
-    /// <summary>The log locations of the large values that are not in a segment file yet.</summary>
+    /// <summary>Where the Raft log stores the large values that no checkpoint has written yet.</summary>
     public LoggedValues Logged { get; } = new(options);
 
     /// <inheritdoc cref="StateMachineStats.UnflushedBytes"/>
@@ -45,8 +45,8 @@ internal sealed class SegmentTable(RevisionLog log, StateMachineOptions options)
     public bool HasRetired => _retired.Count > 0;
 
     /// <summary>
-    /// Sets the number of the batch that is being applied. Each file and memory block records which batch added it and
-    /// which replaced it. Only readers of the store versions between those batches can be using it.
+    /// Sets the number of the write batch that is being applied. Files and memory blocks are tagged with this number
+    /// when they are added and when they are replaced. The tags show which readers may still be using them.
     /// </summary>
     public void BeginBatch(long batch) => _batch = batch;
 

@@ -39,7 +39,7 @@ internal sealed unsafe class ValueCache : IDisposable
     /// <summary>The capacity of the cache's ring buffer in bytes.</summary>
     public long Bytes => _size;
 
-    /// <summary>How much can still be added before the first entry is overwritten.</summary>
+    /// <summary>How many more bytes can be cached before new entries begin to overwrite old ones.</summary>
     public long UnusedBytes => Math.Max(0, _size - (_size / Shares) - Volatile.Read(ref _head));
 
     /// <summary>Whether the value with this row number is cached, and not about to be overwritten.</summary>
@@ -94,9 +94,9 @@ internal sealed unsafe class ValueCache : IDisposable
         NativeMemory.Free(_ring);
     }
 
-    // Looks up a value's position in the ring buffer. Concurrent writers may leave a lookup slot with the row number
-    // (cache key) of one value and the position of another. TryRead detects the mismatch, because the ring also stores
-    // each value's row number just before the value.
+    // Looks up a value's position in the ring buffer by its row number (the cache key). If two writers raced, the
+    // position may belong to a different value. TryRead detects that by checking the row number stored in front of each
+    // value.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private byte* Find(long row, long ageMax, out long position)
     {

@@ -198,8 +198,9 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         var reader = new KvReader(Index, Index.Root, Segments?.Current);
         var dropped = new DroppedBytes(reader, from, to);
 
-        // A compaction affects most keys, so avoid visiting each of them. Take the size of all versions that are
-        // outdated at the compact revision, and subtract the history that policies still retain.
+        // Update the total size of the discarded versions. For a compaction, adding them up would visit most keys.
+        // Instead, start from the size of all versions that are outdated at the compact revision, and subtract those
+        // that retention policies keep.
         _givenUpBytes = (isCompaction
             ? OutdatedAt(to.Compact) - new DroppedBytes(reader, to, to with { Ranges = [] }).TryWalk(dropped.Revisions)
             : _givenUpBytes + dropped.TryWalk(dropped.Revisions))
@@ -208,7 +209,10 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         return dropped.Revisions > 0;
     }
 
-    /// <summary>Updates <see cref="StateMachineStats.RetainedBytes"/>.</summary>
+    /// <summary>
+    /// Updates <see cref="StateMachineStats.RetainedBytes"/>: the size of the old versions that retention policies have
+    /// protected from compaction.
+    /// </summary>
     public void CountRetained(HistoryFloors floors) =>
         _retainedBytes = floors.IsUniform ? 0 : Math.Max(0, OutdatedAt(floors.Compact) - _givenUpBytes);
 

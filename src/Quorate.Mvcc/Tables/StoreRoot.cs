@@ -30,7 +30,8 @@ internal sealed record StoreRoot
     public required Revision CompactRevision { get; init; }
 
     /// <summary>
-    /// How far back the history of each key range is retained, which may be below the compact revision.
+    /// The oldest readable revision of each key range. A retention policy can keep it below the store's compact
+    /// revision.
     /// </summary>
     public HistoryFloors Floors => new(Tables.Floors.Ranges, CompactRevision.Value);
 

@@ -62,7 +62,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     public ulong Hash => _hash.Value;
 
-    /// <summary>The state that the next operation of the current entry sees.</summary>
+    /// <summary>The point in the store's history at which the current log entry's next operation reads.</summary>
     public ReadPosition Position => new(Revision, _changes, CompactRevision);
 
     /// <inheritdoc cref="ReadPosition.Visible"/>
@@ -78,7 +78,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     public ConflictFinder Conflicts => new(Reader, table.Log.Sequence, Revision, CompactRevision);
 
-    /// <summary>Restores everything but the keys from a snapshot.</summary>
+    /// <summary>Restores a snapshot's metadata and replicated tables. Keys are restored separately.</summary>
     public void Restore(in MetaRow meta, ReplicatedTables tables)
     {
         Tables = tables;
@@ -93,7 +93,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
         _hash = new StateHash(meta.Hash);
     }
 
-    /// <summary>Replaces one table other than the keys.</summary>
+    /// <summary>Replaces one of the replicated tables, such as the leases or the members.</summary>
     public void Replace(int at, ReplicatedTable changed) => Tables = Tables.With(at, changed);
 
     /// <summary>Replaces the replicated members.</summary>

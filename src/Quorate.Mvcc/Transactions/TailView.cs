@@ -25,8 +25,8 @@ public sealed unsafe class TailView : IDisposable
     internal ulong Hash => _copy.Hash;
 
     /// <summary>
-    /// Creates a preview of the store with the log entries in <c>tail</c> applied on top of <c>view</c>. No entry may
-    /// be marked as wanting a result, because the preview delivers none.
+    /// Creates a preview of the store with the log entries in <c>tail</c> applied on top of <c>view</c>. The entries
+    /// must not request the results of their commands, because the preview cannot deliver results.
     /// </summary>
     /// <returns>Null if the entries touch too much data to copy, or contain a command unknown to this build.</returns>
     public static TailView? TryOpen(ReadView view, CommittedEntry[] tail)
@@ -67,8 +67,9 @@ public sealed unsafe class TailView : IDisposable
         var outside = new RangePage(query.Limit, _touched).Fill(_view, newest);
         var both = inside.Kvs.Concat(outside.Kvs).OrderBy(static kv => kv.Key, KeyRange.Order);
 
-        // `inside` and `outside` may each have been truncated at the page limits. Merging them still skips no key: the
-        // merged page has the same limits, so it is full before it passes the last key of a truncated page.
+        // Merge the keys that the pending entries touch (`inside`) with all other keys (`outside`). Either list may
+        // have been cut off at the page limits. That leaves no gap: the merged page has the same limits, so it fills up
+        // before it would need a key that was cut off.
         var page = new RangePage(query.Limit);
         foreach (var kv in query.Order == SortOrder.Descend ? both.Reverse() : both)
         {
@@ -79,7 +80,7 @@ public sealed unsafe class TailView : IDisposable
         return page;
     }
 
-    /// <summary>Copies a value that the pending log entries write; null if they do not write it.</summary>
+    /// <summary>Returns a copy of the value with this id if a pending log entry writes it, otherwise null.</summary>
     internal byte[]? Find(ValueId id)
     {
         using var copy = _copy.OpenView();

@@ -42,8 +42,8 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     }
 
     /// <summary>
-    /// Checks whether the members' hashes differ and none can reach a quorum among the reachable members. Returns a
-    /// description of the mismatch, or null.
+    /// Detects a hash mismatch in which it is unclear who is right, because no quorum of reachable members can agree on
+    /// one hash. Returns a description of the mismatch, or null.
     /// </summary>
     public string? FindDeadlock(Vitals own)
     {

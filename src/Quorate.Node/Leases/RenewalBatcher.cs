@@ -11,10 +11,11 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
 {
-    // Limits the renewals per entry, because one thread completes all their waiters, and it may be an I/O thread.
+    // The most renewals in one log entry. A single thread notifies all of their callers, and it may be an I/O thread,
+    // which must not be kept busy for long.
     private const int RenewalsMax = 512;
 
-    // The number of batches in flight at which new renewals start to wait. It equals the number of appends that the
+    // New renewals wait while this many batches are in flight. The number matches how many Raft append messages the
     // leader keeps in flight.
     private const int InFlightMax = 2;
 
@@ -100,8 +101,8 @@ internal sealed class RenewalBatcher(GroupContext context, StateInUse store)
         }
     }
 
-    // Called when a batch completes. Wakes the node loop, so that it proposes the waiting renewals. The empty "applied"
-    // notification has no other purpose.
+    // Called when a batch completes. Posts an empty "applied" notification only to wake the node loop, which then
+    // proposes the waiting renewals.
     private void OnCompleted()
     {
         Interlocked.Decrement(ref _inFlight);

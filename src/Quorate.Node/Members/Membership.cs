@@ -48,7 +48,9 @@ internal sealed class Membership
         Begin();
     }
 
-    /// <summary>Called once when this node must join another cluster. Its host then restarts it.</summary>
+    /// <summary>
+    /// Called once when this node must join another cluster. The code that hosts the node then restarts it.
+    /// </summary>
     public Action<Invitation>? TakenOver { get; set; }
 
     /// <summary>
@@ -83,7 +85,9 @@ internal sealed class Membership
     public RefusalReason Explain(RefusalReason reason) =>
         reason == RefusalReason.NoLeader && ComputeState() == NodeState.Removed ? RefusalReason.Removed : reason;
 
-    /// <summary>Notifies the bootstrap that this node has persisted the id of a peer's data directory.</summary>
+    /// <summary>
+    /// Called once this node has persisted the id of a peer's data directory. Cluster bootstrap tracks these peers.
+    /// </summary>
     public void Met(NodeId peer) => _bootstrap.Met(peer);
 
     /// <summary>Handles a local caller's request for a membership change.</summary>
@@ -118,7 +122,10 @@ internal sealed class Membership
     /// <summary>Called when an entry that this member proposed appears in its log.</summary>
     public void Placed(in EntryHeader entry) => _queue.Placed(entry);
 
-    /// <summary>Delivers the result of probing a node's address to the component that requested the probe.</summary>
+    /// <summary>
+    /// Called when a probe of a node's address ends. Passes the result to the change queue or the reconciler, whichever
+    /// started the probe.
+    /// </summary>
     public void InquiryEnded(NodeInput.InquiryEnded ended)
     {
         if (!_queue.InquiryEnded(ended.Token, ended.Result))
@@ -144,7 +151,8 @@ internal sealed class Membership
     public void LeaveAsked(Action<bool> told) => Leave(hasLeft => _context.Completions.Add(told, hasLeft));
 
     /// <summary>
-    /// Tracks a requested leadership transfer. <paramref name="refused"/> is the core's rejection, if any.
+    /// Tracks a requested leadership transfer. <paramref name="refused"/> is the reason why the Raft core rejected it,
+    /// or null if it has started.
     /// </summary>
     public void TransferAsked(Action<TransferRefusal?> told, TransferRefusal? refused) =>
         _transfers.Asked(told, refused);
@@ -266,8 +274,8 @@ internal sealed class Membership
     /// <inheritdoc/>
     public override string ToString() => $"{_standing.State}; {_queue}; {_reconciler}; {_transfers}; {_identityChange}";
 
-    // Publishes the initial membership state. A single-node cluster begins as Starting, because it must apply its log
-    // to find out whether it has data.
+    // Publishes the initial membership state. The only member of a cluster begins in the Starting state: until it has
+    // applied its log, it cannot tell whether it is empty and so may join another cluster.
     private void Begin()
     {
         var roster = Roster.Of(_core.Config.Config);

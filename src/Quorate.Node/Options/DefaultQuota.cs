@@ -6,8 +6,8 @@ namespace Quorate.Node;
 internal static class DefaultQuota
 {
     /// <summary>
-    /// etcd's default quota. It is the minimum default for a member on disk (unless the disk is small), and the maximum
-    /// default for an in-memory member.
+    /// etcd's default quota. By default, a member that stores its data on disk gets at least this much, unless the disk
+    /// is small. An in-memory member gets at most this much.
     /// </summary>
     public const long EtcdBytes = 2 * GiB;
 

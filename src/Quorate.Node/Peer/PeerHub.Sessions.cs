@@ -68,8 +68,8 @@ public sealed partial class PeerHub
     }
 
     /// <summary>
-    /// Rejects a peer that has lost acknowledged writes. It compares the terms and indexes that the peer reports now
-    /// with those that it had reported as durable before we sent our Hello.
+    /// Rejects a peer that has lost acknowledged writes. <c>known</c> holds the terms and log indexes that the peer had
+    /// reported as durable before we sent our Hello. <c>told</c> holds those that it reports now.
     /// </summary>
     internal HandshakeRejection? CheckPromises(PeerSession session, Promise[] known, Promise[] told) =>
         session.Hello is { Damaged: false } hello && Promises.FindBroken(known, told) is not null
@@ -297,7 +297,8 @@ public sealed partial class PeerHub
             : _refusals.IsNews(session.Hello!.Member, session.Hello.DirectoryId, refusal.Because);
     }
 
-    // After a duplicate process of a peer is rejected, warns the peer's connected process about the duplicate.
+    // Called after rejecting a second process that claims a peer's identity. Sends a warning to the first process,
+    // which is still connected.
     private void SayTwin(PeerSession refused)
     {
         var buffer = new PeerBuffer();

@@ -39,7 +39,9 @@ public sealed class PeerHubOptions
     /// </summary>
     public IReadOnlyList<StartMember> SaidAddresses { get; init; } = [];
 
-    /// <summary>The directory id that is persisted for a member id, or null. Called from any thread.</summary>
+    /// <summary>
+    /// Returns the data directory id that this node has persisted for a peer, or null. Called from any thread.
+    /// </summary>
     public Func<NodeId, UInt128?> KnownDirectory { get; init; } = static _ => null;
 
     /// <summary>Returns this node's current membership state. Called from any thread.</summary>
@@ -58,8 +60,8 @@ public sealed class PeerHubOptions
     public Func<uint> LevelInForce { get; init; } = static () => 1;
 
     /// <summary>
-    /// A peer with a round-trip time up to this counts as near, so the leader may wait for its response in order to
-    /// send larger batches. Default 0.5 ms.
+    /// The longest round-trip time at which a peer counts as near. The leader may delay sending to a near peer until
+    /// that peer responds, which makes batches larger. Default 0.5 ms.
     /// </summary>
     public TimeSpan NearLine { get; init; } = TimeSpan.FromMicroseconds(500);
 
@@ -75,7 +77,8 @@ public sealed class PeerHubOptions
     public int RedialTicksMax { get; init; } = 100;
 
     /// <summary>
-    /// How long a peer may be unreachable before that is logged, since it may be starting. Default 1000.
+    /// How many ticks to wait before logging that a peer is unreachable, since the peer may just be starting. Default
+    /// 1000.
     /// </summary>
     public int PatienceTicks { get; init; } = 1000;
 
@@ -85,10 +88,10 @@ public sealed class PeerHubOptions
     /// <summary>A keep-alive is sent after this long without other outgoing data. Default 50.</summary>
     public int KeepAliveTicks { get; init; } = 50;
 
-    /// <summary>A link is closed after this long without incoming data. Default 200.</summary>
+    /// <summary>A peer connection is closed after this many ticks without incoming data. Default 200.</summary>
     public int SilenceTicksMax { get; init; } = 200;
 
-    /// <summary>How long the link to a removed member stays open. Default 1000.</summary>
+    /// <summary>How many ticks the connection to a removed member stays open. Default 1000.</summary>
     public int FarewellTicks { get; init; } = 1000;
 
     /// <summary>

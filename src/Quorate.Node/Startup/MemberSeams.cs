@@ -13,8 +13,8 @@ public sealed class MemberSeams
     public required IFileSystem Files { get; init; }
 
     /// <summary>
-    /// Creates the disk that the WAL writes to, given the listener for those writes. The disk is disposed with the
-    /// member.
+    /// Creates the disk that the WAL writes to. The argument is the listener that the disk notifies about its writes.
+    /// The disk is disposed with the member.
     /// </summary>
     public required Func<ILogDiskListener, ILogDisk> LogDisk { get; init; }
 
@@ -36,7 +36,7 @@ public sealed class MemberSeams
     /// <summary>Creates the member's loggers.</summary>
     public required ILoggerFactory Loggers { get; init; }
 
-    /// <summary>Decides on which threads waiters are completed.</summary>
+    /// <summary>Chooses the threads on which callers are notified that their requests have completed.</summary>
     public ICompletionDispatcher Completions { get; init; } = new InlineCompletions();
 
     /// <summary>
@@ -51,8 +51,8 @@ public sealed class MemberSeams
     public TimeProvider? Stopwatch { get; init; }
 
     /// <summary>
-    /// The clock for leases, compaction pins and key reservations. Null uses <see cref="Stopwatch"/>, or counts ticks
-    /// if that is null too.
+    /// The clock for the expiry of leases, compaction pins and key reservations. It defaults to
+    /// <see cref="Stopwatch"/>. If both are null, the member measures time by counting ticks.
     /// </summary>
     internal TimeProvider? Clock { get; init; }
 

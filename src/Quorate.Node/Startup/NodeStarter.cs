@@ -111,9 +111,9 @@ internal static class NodeStarter
         return (lone, [new MemberInfo(lone.Member, lone.Name, urls) { Directory = directory }]);
     }
 
-    // Repeats an unfinished bootstrap if the cluster token or member list was changed.
-    // The data directory keeps its id, so that peers that have recorded the id still accept this member if the flags
-    // are changed back. That is safe, because the member then has the same log, term and vote as before.
+    // Restarts an unfinished bootstrap if the operator has changed the cluster token or member list. The data directory
+    // keeps its id, which peers may already have recorded. If the operator reverts the change, those peers therefore
+    // still accept this member. That is safe: its log, term and vote are then the same as before.
     private static void BootstrapAgainIfUnused(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
         var old = directory.Identity;
@@ -134,9 +134,9 @@ internal static class NodeStarter
         logger.BootstrapsAgain(flag, directory.Path);
     }
 
-    // True only if the directory holds exactly what Bootstrap wrote, and the member has not yet met all of its peers. A
-    // stored term of 1 proves that it has neither voted nor received an entry from a leader. Returns false if the
-    // directory cannot be read.
+    // Whether the directory holds exactly what Bootstrap wrote, and the member has not yet been in contact with every
+    // peer. If the stored term is still 1, the member has neither voted nor received an entry from a leader. Returns
+    // false if the directory cannot be read.
     private static bool IsStillBootstrapping(DataDirectory directory)
     {
         try
@@ -210,9 +210,9 @@ internal static class NodeStarter
         }
     }
 
-    // If the log is lost, a member with peers starts empty and its leader restores it; see docs/raft/lost-log.md. A
-    // sole member cannot do that. A read error is not treated as loss: it may be transient, and affect all members at
-    // once.
+    // Recovers the data directory. If the log is lost, a member with peers starts empty and gets its data from the
+    // leader; see docs/raft/lost-log.md. A sole member cannot do that. A read error does not count as a lost log,
+    // because it may be transient and affect all members at once.
     private static Recovered Recover(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
         try
@@ -361,6 +361,6 @@ internal static class NodeStarter
         }
     }
 
-    /// <summary>The recovered data directory, WAL and first group.</summary>
+    /// <summary>The data directory, its WAL and the state of its first Raft group, after recovery.</summary>
     public sealed record Recovered(DataDirectory Directory, Wal Wal, RecoveredGroup First);
 }

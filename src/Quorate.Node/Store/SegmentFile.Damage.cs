@@ -55,8 +55,8 @@ internal sealed partial class SegmentFile
             store.Report(faults, isFirst ? new StorageFact.SegmentDamaged(faults.Path, what, IsValue: true) : null);
         }
 
-        // Never wait for a repair while this thread handles an I/O event inline (a Burst). The thread may then be
-        // running the node loop, which must not block.
+        // Burst.IsOpen means that this thread is handling an I/O event, and may be running the node loop. That loop
+        // must not block, so do not wait for the repair then.
         if (_waitsForRepair && !Burst.IsOpen && !BlockingReads.AreForbidden)
         {
             faults.Find(offset)?.WaitForRepair();

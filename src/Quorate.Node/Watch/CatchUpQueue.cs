@@ -75,7 +75,7 @@ internal sealed class CatchUpQueue
 /// </summary>
 internal sealed class OwnerState
 {
-    /// <summary>How many watchers the owner has. Guarded by the <c>WatchHub</c> lock.</summary>
+    /// <summary>The number of watchers on this stream. Guarded by the <c>WatchHub</c> lock.</summary>
     public int Watchers { get; set; }
 
     /// <summary>
@@ -96,9 +96,9 @@ internal sealed class OwnerState
     /// </summary>
     public bool IsLoading { get; set; }
 
-    /// <summary>Whether the owner is currently queued in the <see cref="CatchUpQueue"/>.</summary>
+    /// <summary>Whether this stream is currently queued in the <see cref="CatchUpQueue"/>.</summary>
     public bool IsScheduled { get; set; }
 
-    /// <summary>The owner's watchers that wait to catch up.</summary>
+    /// <summary>This stream's watchers that are waiting to catch up.</summary>
     public LinkedList<Watcher> Queue { get; } = new();
 }

@@ -47,8 +47,8 @@ public sealed class WatchHub
     private volatile int _retainedCount;
     private TaskCompletionSource _nextSnapshot = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <param name="openView">Opens a view of the state in use.</param>
-    /// <param name="stepBytes">The bytes of events that are read in one step, and offered in one batch.</param>
+    /// <param name="openView">Opens a read view of the member's current store.</param>
+    /// <param name="stepBytes">How many bytes of events to read and deliver at a time.</param>
     public WatchHub(Func<ReadView> openView, int stepBytes)
     {
         _openView = openView;
@@ -97,14 +97,14 @@ public sealed class WatchHub
         }
     }
 
-    /// <summary>A snapshot has replaced the state. Called by apply.</summary>
+    /// <summary>Called by the apply loop after a snapshot has replaced the store.</summary>
     public void SnapshotInstalled()
     {
         Interlocked.Exchange(ref _nextSnapshot, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         Moved();
     }
 
-    /// <summary>Adds a watcher. Its owner receives a confirmation before any of its events.</summary>
+    /// <summary>Adds a watcher. Its watch stream is notified of the creation before it gets any events.</summary>
     /// <exception cref="ObjectDisposedException">The member has ended.</exception>
     public void Add(Watcher watcher) => ObjectDisposedException.ThrowIf(!TryAdd(watcher), this);
 
@@ -136,7 +136,7 @@ public sealed class WatchHub
         Signal?.Invoke();
     }
 
-    /// <summary>Resumes delivery to an owner that had rejected events because its buffer was full.</summary>
+    /// <summary>Resumes delivery to a watch stream that had rejected events because its buffer was full.</summary>
     public void Resume(IWatchOwner owner)
     {
         lock (_gate)
@@ -154,9 +154,9 @@ public sealed class WatchHub
     /// Requests a progress notification, which is sent once delivery has reached the store's current revision. If one
     /// of the watchers is still behind at that point, the request may be dropped.
     /// </summary>
-    /// <param name="owner">The owner to notify.</param>
-    /// <param name="watchers">All of its watchers, or the one that the request is for.</param>
-    /// <param name="about">Passed on with the notification: that one watcher, or null for all.</param>
+    /// <param name="owner">The watch stream to notify.</param>
+    /// <param name="watchers">The watchers that the request covers: one, or all of the stream's.</param>
+    /// <param name="about">The watcher that the notification is for; null for the whole stream.</param>
     public void Ask(IWatchOwner owner, IReadOnlyList<Watcher> watchers, Watcher? about)
     {
         lock (_gate)
@@ -359,9 +359,9 @@ public sealed class WatchHub
         }
     }
 
-    // Sends a progress notification for the revision reached. A client assumes that a stream-wide notification holds
-    // for all watchers of the stream, but a newly added watcher may still be behind. The lock keeps watchers from being
-    // added between the check for that case and the notification.
+    // Answers a progress request with the revision that delivery has reached. A notification for a whole stream
+    // promises that all of its watchers have reached that revision. Check and send under one lock, so that a new
+    // watcher, which may be behind, cannot be added in between.
     private void Answer(Question question, Revision reached)
     {
         lock (_gate)

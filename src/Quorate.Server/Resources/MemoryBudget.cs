@@ -47,7 +47,8 @@ internal sealed class MemoryBudget(long limit)
     public static MemoryBudget Of(long? bytes) => bytes is { } given ? new MemoryBudget(given) : ProcessDefault;
 
     /// <summary>
-    /// The total usage above which each connection gets only a small share of memory for this kind of use.
+    /// Returns the memory pressure threshold for <c>use</c>. Once the budget's total usage exceeds it, each connection
+    /// gets only a small share of memory for that purpose.
     /// </summary>
     public long CeilingOf(MemoryUse use) => use == MemoryUse.Data ? limit / 4 * 3 : limit / 2;
 

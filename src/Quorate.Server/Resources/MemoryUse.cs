@@ -6,7 +6,7 @@ namespace Quorate.Server;
 /// </summary>
 internal enum MemoryUse
 {
-    /// <summary>The state of calls in progress, and their bodies while those are small.</summary>
+    /// <summary>The state of calls in progress, including small request bodies.</summary>
     Calls,
 
     /// <summary>Watch streams and their watchers.</summary>

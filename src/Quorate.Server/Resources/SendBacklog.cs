@@ -40,7 +40,8 @@ internal sealed class SendBacklog
     private const long ShareBytesMin = 64 << 10;
     private const int ShareDivisor = 16;
 
-    // The size of a response is often unknown until its values are read, so disk reads are also limited by number.
+    // Limits the number of concurrent disk reads. A byte limit alone is not enough, because the size of a response is
+    // often unknown until its values have been read.
     private const int DiskReadsMax = 16;
 
     private readonly WorkQueue _reads;
@@ -72,7 +73,8 @@ internal sealed class SendBacklog
 
     /// <summary>
     /// Whether the unsent bytes of streaming responses have reached a quarter of <c>FullBytes</c>. Each watch stream
-    /// then queues fewer events, so that a few unread streams cannot use up the rest and block the others.
+    /// then queues fewer events. Otherwise a few unread streams could reach <c>FullBytes</c> and block all streams of
+    /// the connection.
     /// </summary>
     public bool IsScarce => Volatile.Read(ref _streamed) >= FullBytes / 4;
 
@@ -105,7 +107,9 @@ internal sealed class SendBacklog
 
     /// <summary>Records that a disk read has started (1) or ended (-1).</summary>
     /// <param name="change">The change in the number of reads.</param>
-    /// <param name="isLarge">Whether it may be large. Small reads cannot keep large ones waiting.</param>
+    /// <param name="isLarge">
+    /// Whether the response may be large. Such reads are counted separately, so that small reads cannot block them.
+    /// </param>
     /// <param name="bytes">The size of its response, or 0 if that is unknown.</param>
     public void CountDiskRead(int change, bool isLarge, long bytes)
     {
@@ -125,8 +129,8 @@ internal sealed class SendBacklog
     /// <exception cref="OperationCanceledException">The client has cancelled or disconnected.</exception>
     public async Task TurnAsync(CancellationToken callerGone)
     {
-        // The continuation is synchronous on purpose: the read runs inside the queue's callback, so its response is
-        // added to the backlog before the queue can start many more reads.
+        // RunContinuationsAsynchronously is omitted on purpose, so the waiting read runs as soon as the queue releases
+        // it. Its response then counts toward the backlog before the queue can release many more reads.
         var turn = new TaskCompletionSource();
         var place = _reads.Add(() => turn.TrySetResult());
         using var leaving = callerGone.Register(() => turn.TrySetResult());

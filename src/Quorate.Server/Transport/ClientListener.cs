@@ -83,10 +83,10 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     }
 
     /// <summary>
-    /// Accepts connections before <see cref="StartAsync"/>, to serve health probes. Other requests wait, as they would
-    /// in the listen backlog. HTTP/2 connections get no server preface yet, so gRPC balancers keep using other members.
-    /// To keep probes from waiting too, TLS negotiation prefers HTTP/1.1 during this time. Probes offer that protocol,
-    /// and gRPC clients do not.
+    /// Accepts connections before <see cref="StartAsync"/>, to serve health probes over HTTP/1.1. Other requests wait,
+    /// as they would in the listen backlog. HTTP/2 connections get no server preface yet, so gRPC load balancers keep
+    /// using other members. Meanwhile, TLS negotiation prefers HTTP/1.1, so that probes do not wait on HTTP/2. This
+    /// does not affect gRPC clients, which offer only HTTP/2.
     /// </summary>
     /// <param name="respond">Responds to an HTTP/1.1 request, or returns null to make it wait.</param>
     public Task StartEarlyAsync(Func<HttpContext, Task?> respond)

@@ -94,8 +94,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         var isWhole = TryReadAll(slots.Newest);
         var config = _replay.Groups.FirstOrDefault(replay => replay.Id == group)?.ToRecovered().Configs.LastOrDefault();
 
-        // The last entry of a damaged log is unknown, so return an upper bound: the start of the next term. The WAL's
-        // slots file may lag behind the log, but always has the latest term.
+        // The last entry of a damaged log is unknown, so return an upper bound: the start of the next term. The current
+        // term comes from StateSlots, whose term is always up to date even when its last entry is not.
         return new LogRemains(
             newest.HardState,
             isWhole ? newest.Last : new EntryId(newest.HardState.Term.Next, LogIndex.Zero),
@@ -217,8 +217,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             return false;
         }
 
-        // Continue in the next WAL segment. The log may even begin there, if frame 1 was too large for the first
-        // segment. It may not begin with a later frame: that would mean that the first segment has lost its frames.
+        // Continue in the next WAL segment. If no frame has been read yet, accept only frame 1, which may have been too
+        // large for the first segment. A higher number would mean that the first segment has lost its frames.
         var next = Load(_current + 1);
         if (!next.TryContinue(next.Segment.FirstFrame, _end, out found)
             || (_end.Number == 0 && found.Header.Number != 1))
@@ -282,9 +282,9 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         }
     }
 
-    // Syncs the WAL segments that follow the one with the last valid frame. They may hold a torn write that is too
-    // short to recognize and exists only in the page cache. Without a sync, a power failure could change what recovery
-    // has read. ProveDurable syncs the segment with the last valid frame.
+    // Syncs the WAL segments after the end of the log. They may look empty but hold a few bytes of a torn write that
+    // exist only in the page cache. Without a sync, a power failure could change what recovery has read. ProveDurable
+    // syncs the segment in which the log ends.
     private void SyncLaterSegments()
     {
         try
@@ -301,7 +301,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     }
 
     /// <summary>
-    /// Scans everything after the last valid frame. Finding a later frame takes precedence over finding a torn one.
+    /// Classifies the bytes after the last valid frame. If they hold both a partly written frame and evidence of a
+    /// later frame, the result is LaterFrame.
     /// </summary>
     private Tail SearchTail()
     {
@@ -365,9 +366,9 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         return writes;
     }
 
-    // Plans the writes that store the last frame again, as two copies. One copy must stay durable throughout, because a
-    // torn write can destroy its whole page. An existing second copy is left alone, since an earlier recovery may not
-    // have synced the first. The first copy is overwritten only once the second is durable.
+    // Plans the writes that store the last frame twice in the WAL. A torn write can destroy a whole page, so one copy
+    // must be durable while the other is written. The first copy is therefore overwritten only once the second is
+    // durable. An intact second copy is never overwritten: after an earlier recovery, it may be the only durable one.
     private void PlanRewrite(RecoveryWrites writes, SegmentImage image, FoundFrame last)
     {
         var frame = last.Header;
@@ -445,8 +446,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         Remains,
 
         /// <summary>
-        /// Proof that the next frame was acknowledged, although it is not at its expected position: an intact frame
-        /// with its number, or the header of a later frame.
+        /// The next frame is missing from its expected position, but must have been acknowledged. The scan found either
+        /// an intact copy of it elsewhere, or the header of a later frame.
         /// </summary>
         LaterFrame,
     }

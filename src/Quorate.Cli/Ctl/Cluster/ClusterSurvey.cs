@@ -136,9 +136,9 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
             new(endpoint, Status: null, new QuorateException(QuorateErrorReason.Unreachable, why));
     }
 
-    // Asks a reachable member whether the members that did not respond to us are running, since their client URLs may
-    // just be unreachable from this machine. Only contact after our failed attempt counts, because an earlier heartbeat
-    // may have come from a member that has died since.
+    // A member that did not respond to us may be running, but unreachable from this machine. Asks a reachable member
+    // whether it has heard from such members since our request failed. Earlier heartbeats do not count, because the
+    // sender may have died since.
     private async Task<NodeReport[]> ConfirmAsync(NodeReport[] members, CancellationToken cancellationToken)
     {
         var witness = members.Select(member => member.Status)

@@ -15,7 +15,7 @@ internal sealed class JsonRecords(JsonTokens json, DumpOptions options, DumpNote
 
     private bool IsFormatGiven => options.Format is DumpFormat.Jsonl or DumpFormat.Consul;
 
-    /// <exception cref="InvalidDataException">The file holds something else.</exception>
+    /// <exception cref="InvalidDataException">The input does not consist of valid key-value records.</exception>
     public IEnumerable<JsonRecord> Read()
     {
         while (json.Read() != JsonTokenType.None)
@@ -102,8 +102,9 @@ internal sealed class JsonRecords(JsonTokens json, DumpOptions options, DumpNote
         }
     }
 
-    // Rejects a response in which no key has a value. etcd omits empty values, so the output of --keys-only would
-    // otherwise silently erase all values.
+    // Reads the records of a range response. If no key has a value, it throws unless --format was given. Such a
+    // response may come from --keys-only, and importing it would erase all values. Empty values look the same, because
+    // etcd omits them.
     private IEnumerable<JsonRecord> ReadRange(long line)
     {
         var (hasKeys, hasValues) = (false, false);

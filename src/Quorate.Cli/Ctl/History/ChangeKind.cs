@@ -10,7 +10,7 @@ internal enum ChangeKind
     Delete,
 }
 
-/// <summary>Classifies changes and differences.</summary>
+/// <summary>Classifies a key's history entry or diff as an add, a change or a delete.</summary>
 internal static class ChangeKinds
 {
     public static ChangeKind Of(KeyDifference difference) =>

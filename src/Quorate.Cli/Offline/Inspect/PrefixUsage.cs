@@ -56,7 +56,8 @@ internal sealed class PrefixUsage(byte[]? prefix)
         }
     }
 
-    // In key order, a group is complete at the first key that does not begin with its prefix.
+    // Sums the usage per prefix. Keys are visited in sorted order, so a prefix's total is final as soon as a key
+    // without that prefix appears.
     private static IEnumerable<PrefixUsage> Group(IEnumerable<KeyVersion> history, byte[] under, long depth)
     {
         var open = new List<PrefixUsage>();

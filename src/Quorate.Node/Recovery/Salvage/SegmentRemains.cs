@@ -3,7 +3,9 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>Reads a segment that may be damaged, including the values in its linked WAL file.</summary>
+/// <summary>
+/// Reads a checkpoint's segment file that may be damaged, including any values that it keeps in a WAL file.
+/// </summary>
 internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
 {
     private LinkMap? _map;
@@ -16,9 +18,9 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
     {
         var own = files.ReadAll(path);
 
-        // `gap` is the number of bytes that the segment stored outside its own file, in a linked WAL file. It can be
-        // computed even if that WAL file and the map of its values are gone: the segment's own file still ends with an
-        // intact index, but is that much shorter than the length recorded in the checkpoint.
+        // A segment may keep some of its values in a WAL file instead of its own file. `gap` is their size: the
+        // segment's length according to the checkpoint, minus the length of its own file. This works even if the WAL
+        // file and the value map are lost, provided that the segment's own file still ends with an intact index.
         var gap = info is not null && own.Length >= info.IndexBytes
             && StateFormat.Checksum(0, own.AsSpan(^info.IndexBytes)) == info.IndexChecksum
             ? info.FileBytes - own.Length
@@ -38,8 +40,8 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
 
         if (_map is null)
         {
-            // Without the map file, the values stored in the linked WAL file cannot be located. Insert zeros for them,
-            // so that the segment's index is at its expected offset and their keys can still be listed.
+            // The map that locates this segment's values in the WAL file is lost. Insert zeros in place of those
+            // values. The segment's index is then at its expected offset, so the keys can still be listed.
             return gap <= 0 ? own : [.. own[..^info!.IndexBytes], .. new byte[gap], .. own[^info.IndexBytes..]];
         }
 

@@ -24,8 +24,8 @@ internal sealed class ClusterEvents(
     {
         using var timer = new PeriodicTimer(Interval, time);
 
-        // Each event tells the dashboard whether its admin requests would be allowed. Those need a trusted Host header.
-        // This request's Host header has not been checked yet, because a GET without an Origin is exempt.
+        // Each event tells the dashboard whether its admin requests would be allowed, which requires a trusted Host
+        // header. Check the header here, because the usual check skips a GET that has no Origin header.
         var isTrusted = BrowserRequests.HasTrustedHost(stream.Http.Request, access);
         var credentials = stream.Caller.Credentials;
         do

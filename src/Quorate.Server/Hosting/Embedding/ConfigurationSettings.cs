@@ -26,7 +26,7 @@ internal sealed class ConfigurationSettings(IConfiguration root, Action<string> 
         };
     }
 
-    /// <summary>Reports every key that is not in the table.</summary>
+    /// <summary>Reports an error for each configuration key that is not in <c>SettingTable</c>.</summary>
     public void RejectUnknown() =>
         RejectUnknown(root, SettingTable.All.Select(static setting => setting.Key).OfType<string>());
 

@@ -40,8 +40,8 @@ internal static class ApplyPrefetch
         }
         catch (DamageException)
         {
-            // Try once more, because the failed read may have marked the damaged value as lost. A transaction that only
-            // compares a lost value for equality uses its checksum, and no longer needs to read its bytes.
+            // The failed read may have marked the damaged value as lost, so a second attempt can succeed. An equality
+            // compare on a lost value uses the stored checksum instead of reading the value.
             state.Inputs.Read(state.View);
         }
 

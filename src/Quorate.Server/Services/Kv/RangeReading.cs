@@ -5,13 +5,14 @@ using Quorate.Storage;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// A range that is read in pieces, all at one revision. Unless the read keeps one view open ("pinned"), each piece is
-/// authorized again and has its own view, so a slow client holds none of the store's memory. A compaction between two
-/// pieces can then fail the read.
+/// Reads a key range in pieces, all at one revision. By default, each piece is authorized separately and opens its own
+/// view of the store. A slow client then holds none of the store's memory, but a compaction between pieces can fail the
+/// read. A "pinned" read instead keeps one view open for all pieces.
 /// </summary>
 internal sealed class RangeReading
 {
-    // The most keys in one piece of a range that is not sorted by key. Each such piece must scan the whole range.
+    // The most keys read at a time when a query sorts by a field other than the key. Each of those reads must scan the
+    // whole range again.
     private const int SortedPieceKeysMax = 64 * 1024;
 
     private readonly ReadPipeline _pipeline;
@@ -58,7 +59,8 @@ internal sealed class RangeReading
     /// </summary>
     public ValueTask<Outcome<RangeResult>> MeasureAsync(IResponseSink sink)
     {
-        // If the limit covers all keys, their order does not affect the measured size, so skip the sort.
+        // Sorting affects the response's size only by deciding which keys fall within the query's limit. If every key
+        // will be returned, read in key order, which needs no sort.
         var query = _rest.Limit >= Count ? _rest with { OrderBy = SortTarget.Key } : _rest;
         return _pipeline.Values.RunAsync(
             query.OrderBy == SortTarget.Value && ValueReads.MayBeCold(_pinned!), (_pinned!, query, sink),
@@ -87,7 +89,8 @@ internal sealed class RangeReading
     }
 
     /// <summary>
-    /// Releases the pinned view; later pieces open their own views. Do not call this while a piece is being read.
+    /// Closes the store view that was kept open for the whole read. Each later <c>ReadNextAsync</c> call opens its own
+    /// view. Do not call this while keys are being read.
     /// </summary>
     public void Unpin()
     {
@@ -95,9 +98,9 @@ internal sealed class RangeReading
         _pinned = null;
     }
 
-    // With a sort target but no sort order, etcd takes the first limit + 1 keys in key order and sorts only those. A
-    // cursor cannot resume such a read. So end the range after those keys, which lets an ordinary sorted read return
-    // the same result.
+    // If a query has a sort target but no sort order, etcd sorts only the first limit + 1 keys of the range. Such a
+    // read cannot be resumed with a cursor. This method shortens the range to those keys, so that an ordinary sorted
+    // read, which can be resumed, returns the same result as etcd.
     private static RangeQuery Cut(ReadView view, in RangeQuery query)
     {
         if (!query.CutsBeforeSorting)
@@ -126,8 +129,9 @@ internal sealed class RangeReading
         }
         catch (Exception fault) when (fault is StorageException or BlockingReadException && tally.Taken > 0)
         {
-            // The read failed after the sink had received some keys. Move the cursor past them, so that a retry does
-            // not deliver them twice. If that fails too, prevent the retry by returning an error instead of throwing.
+            // The read failed after the sink had received some keys. Rethrowing causes a retry, so first move the
+            // cursor past those keys, or they would be delivered twice. If moving the cursor fails, return an error,
+            // which is not retried.
             try
             {
                 Advance(view.Range(_rest with { Limit = tally.Taken }, new NullSink()));

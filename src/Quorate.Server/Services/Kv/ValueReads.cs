@@ -10,8 +10,8 @@ namespace Quorate.Server.Services;
 /// read runs inline only if its values are in memory. An unreadable value is returned as a <see cref="Failure"/>.
 /// </summary>
 /// <param name="scheduler">Runs the reads that cannot run inline.</param>
-/// <param name="time">Limits how often errors are logged.</param>
-/// <param name="logger">Receives the I/O errors. The member logs damage itself.</param>
+/// <param name="time">The clock for rate-limiting error logs.</param>
+/// <param name="logger">Logs I/O errors. Damaged data is logged by the member instead.</param>
 internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILogger logger)
 {
     private const int SampleKeys = 64;
@@ -151,7 +151,8 @@ internal sealed class ValueReads(WorkScheduler scheduler, TimeProvider time, ILo
             var outcome = await scheduler.RunAsync(kind, () => read(state), options.CallerGone);
             if (options.IsExpensive)
             {
-                // Continue on a read thread, because serializing the response of an expensive read is expensive too.
+                // Switch to a thread for expensive reads. The caller serializes the response next, which is expensive
+                // too.
                 await scheduler.SwitchToAsync(WorkKind.Read);
             }
 

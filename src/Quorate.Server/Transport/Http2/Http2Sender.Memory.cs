@@ -78,7 +78,7 @@ internal sealed partial class Http2Sender
     }
 
     // Whether to reject a request because its connection is over the memory limit. Small requests such as lease
-    // renewals are exempt, because their bodies take less memory than their HTTP/2 streams already do.
+    // renewals are exempt: a small body adds less memory than the overhead of its HTTP/2 stream.
     private bool IsTooMuch(long ofStream) => _held > HeldBytesMax && ofStream >= SendBacklog.LargeBytes;
 
     private bool TryChargeCall(Http2Stream stream)

@@ -13,8 +13,9 @@ namespace Quorate.Server;
 internal readonly record struct TcpDial(Socket? Socket, bool Refused, string Why)
 {
     /// <summary>
-    /// Resolves the host again and tries its addresses in turn, within the dial timeout. Never throws: the URL is
-    /// stored in the Raft log, so an exception would stop every member that dials it, at every restart.
+    /// Resolves the host name on every call and tries its addresses in turn, within the dial timeout. Never throws,
+    /// even for a bad URL. Peer URLs are stored in the Raft log, so an exception would stop every member that dials
+    /// that URL, again after each restart.
     /// </summary>
     public static async Task<TcpDial> ConnectAsync(
         NodeUrl url, TcpPeerOptions options, CancellationToken cancellationToken)

@@ -38,8 +38,8 @@ internal sealed class GatewayCall(GatewayMethod method, InProcessContext context
                 unforeseen(exception);
             }
 
-            // Invalid input, a client disconnect and the deadline all cancel the call. The first two are handled
-            // separately below, so treat cancellation as a timeout here.
+            // Assume that a cancelled call has missed its deadline. The other causes of cancellation are handled below:
+            // invalid input has its own error, and a disconnected client gets no response.
             var isLate = context.CancellationToken.IsCancellationRequested;
             var status = (_badInput ?? context.Fail(isLate ? new TimeoutException() : exception)).Status;
             if (!callerGone.IsCancellationRequested)

@@ -29,9 +29,9 @@ internal static class CapacitySeries
         }
     }
 
-    // Estimates the store size at which memory or disk space runs out. etcd's alert rules only compare the store's size
-    // with its quota, so they can cover memory and disk only through such an estimate. Returns infinity until the store
-    // has reached half of the estimate: before that, fixed overhead makes the estimate far too low.
+    // Estimates the store size at which memory or disk space runs out. This lets etcd's alert rules, which only compare
+    // the store's size with a quota, warn about memory and disk too. Fixed overhead makes the estimate far too low for
+    // a small store, so the result is infinity while the store is below half of the estimate.
     private static double EstimateCapacity(MemberStatus status)
     {
         double size = Math.Max(1, status.StateBytes);
