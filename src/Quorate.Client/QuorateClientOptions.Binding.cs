@@ -10,7 +10,7 @@ namespace Quorate.Client;
 // settable property for each configuration key.
 public sealed partial record QuorateClientOptions
 {
-    // A key that no configuration has. It makes binders skip a property.
+    // A dummy configuration key. Binders skip a property mapped to it, as they find no value.
     internal const string NotBound = "(not bound)";
 
     /// <summary>Lets a configuration binder replace <see cref="Endpoints"/>. Do not use it in code.</summary>

@@ -4,16 +4,16 @@ namespace Quorate.Mvcc;
 public interface IApplySink
 {
     /// <summary>
-    /// Receives the result of an entry that requested it. It is called in entry order, inside
-    /// <see cref="StateMachine.ApplyBatch"/> and before readers can see the changes, so wake waiters only after that
-    /// method has returned.
+    /// Receives an entry's result, if one was requested. It is called in log order from inside
+    /// <see cref="StateMachine.ApplyBatch"/>, before readers can see the changes. Do not wake waiting callers until
+    /// <c>ApplyBatch</c> has returned.
     /// </summary>
     /// <param name="ordinal">The entry's place in the batch, from 0.</param>
     /// <param name="result">The result, which the sink may keep.</param>
     void Completed(int ordinal, ApplyResult result);
 
     /// <summary>
-    /// Called for every transaction commit, successful or not and with or without a waiter, for statistics.
+    /// Reports a transaction commit for statistics, even if it failed or no caller is waiting for its result.
     /// </summary>
     /// <param name="label">The transaction's label.</param>
     /// <param name="result">The commit's result.</param>

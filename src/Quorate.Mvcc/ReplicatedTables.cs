@@ -48,7 +48,7 @@ internal sealed class ReplicatedTables
     /// <summary>The replicated users and roles.</summary>
     public AuthTable Auth => (AuthTable)_tables[7];
 
-    /// <summary>The replicated write ids, which keep a retried write from being applied twice.</summary>
+    /// <summary>The replicated ids of applied writes. They keep a retried write from being applied twice.</summary>
     public WriteSlots WriteSlots => (WriteSlots)_tables[8];
 
     /// <summary>The replicated policies.</summary>

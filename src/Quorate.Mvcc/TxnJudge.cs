@@ -2,8 +2,8 @@ namespace Quorate.Mvcc;
 
 /// <summary>Checks a transaction's compares and read revisions against the state before the transaction.</summary>
 /// <param name="reader">Reads the state before the transaction.</param>
-/// <param name="current">Its revision.</param>
-/// <param name="compact">Its compact revision.</param>
+/// <param name="current">The revision of that state.</param>
+/// <param name="compact">The compact revision of that state.</param>
 /// <param name="usesChecksums">
 /// Whether an equality compare may be decided from the stored value's length and checksum. Applying a log entry needs
 /// this, because it must not fail on a damaged value.
@@ -26,8 +26,8 @@ internal readonly unsafe struct TxnJudge(
     }
 
     /// <summary>
-    /// Returns why a transaction cannot read a revision. This is stricter than a read outside a transaction, which
-    /// treats a negative revision, like 0, as the newest.
+    /// Returns an error if a transaction's read revision is compacted or in the future. Only 0 means the newest
+    /// revision here. Outside a transaction, a negative revision means the newest too.
     /// </summary>
     public ApplyError JudgeRevision(long revision)
     {
@@ -72,8 +72,8 @@ internal readonly unsafe struct TxnJudge(
                 return 1;
             }
 
-            // If every member has lost the stored value, it cannot be read. Treat it as equal to the compare's value,
-            // since length and checksum match. Repair uses the same test to accept a copy from a peer.
+            // The length and checksum match. If every member has lost the stored bytes, they cannot be compared, so
+            // treat the values as equal. Repair relies on the same two checks to accept a peer's copy of a value.
             var (segment, offset) = reader.Segments!.Locate(record->Row);
             if (segment.File.IsLost(offset, stored))
             {

@@ -169,7 +169,8 @@ public sealed partial class RaftCore
         peer.JudgeRound(_commit, _tick, (ulong)_options.ElectionTicks);
         var isBack = peer.State switch
         {
-            // An accepted probe, even an empty one, shows that the logs match up to the acknowledged index.
+            // The follower accepted a probing append, so its log matches ours up to the acknowledged index. This holds
+            // even if the append had no entries.
             ProgressState.Probe => acknowledged >= peer.Match,
 
             // The follower has installed the snapshot or otherwise caught up, so our log has its next entry.
@@ -247,8 +248,8 @@ public sealed partial class RaftCore
     }
 
     // Uses a heartbeat response to detect lost appends or a lost acknowledgement, which would otherwise stall
-    // replication forever. The response may belong to an old heartbeat, so entries sent after that heartbeat do not
-    // count as missing.
+    // replication forever. Only entries sent before that heartbeat can count as lost; later ones may still be in
+    // flight.
     private void ReviveIfStalled(Progress peer, LogIndex sent, LogIndex received)
     {
         if (_tick - peer.MovedAt < (ulong)_options.HeartbeatTicks)

@@ -85,9 +85,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Batching is paced by the round trip: while an append is in flight, new entries accumulate until it is
-    /// acknowledged or they fill an append. On a high-latency link, waiting costs more than an extra append, so they
-    /// are sent immediately.
+    /// Whether to send this peer an append now. While one is in flight, new entries normally wait for its
+    /// acknowledgement, or until there are enough for a full append. On a high-latency connection they are sent
+    /// immediately, because waiting would cost more than an extra append.
     /// </summary>
     private bool CanSend(Progress peer)
     {

@@ -7,7 +7,7 @@ namespace Quorate.Raft;
 internal static class RaftInvariants
 {
     /// <summary>
-    /// The values of a core that are captured before and after a step, in order to check the transition.
+    /// Part of a Raft core's state, captured before and after a step so that the two can be compared.
     /// </summary>
     public readonly record struct Mark(
         HardState HardState, LogIndex Commit, LogIndex Applied, RaftRole Role, EntryId Last, WriteId Acknowledged);

@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The initial contents of a data directory with a new identity: a first log frame, and a snapshot if the log starts
-/// after one. There is always a frame, so a log without frames is known to be lost.
+/// The initial contents of a data directory that gets a new identity: the first WAL frame and, optionally, a snapshot
+/// that precedes it. Every new WAL gets at least one frame, so finding none later means that the log was lost.
 /// </summary>
 public sealed record DirectoryStart
 {
@@ -18,8 +18,8 @@ public sealed record DirectoryStart
     public Action<SnapshotDirectory>? WriteSnapshot { get; init; }
 
     /// <summary>
-    /// Describes the recovery from a lost quorum, if that is why the data directory gets a new identity. If set, the
-    /// directory's previous contents are retained.
+    /// Details of the quorum recovery that gives the data directory a new identity; null in all other cases. If set,
+    /// the directory's previous contents are not deleted.
     /// </summary>
     public RecoveryNote? Recovery { get; init; }
 

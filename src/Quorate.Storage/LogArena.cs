@@ -3,8 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// Owns the bytes of entry records, which the log writer, peer links and apply all share. It fills chunks of pinned
-/// memory in sequence. One loop owns it, but any thread may read a record until its chunk is freed.
+/// Holds encoded log entries (records) in memory, where the WAL writer, peer connections and the apply loop share them.
+/// It fills chunks of pinned memory in sequence. Only one loop may modify it, but any thread may read a record until
+/// its chunk is freed.
 /// </summary>
 /// <remarks>
 /// Invariant: chunks are freed oldest first, and only when all their live records were submitted to the disk, the last
@@ -81,7 +82,9 @@ public sealed class LogArena
         return false;
     }
 
-    /// <summary>The record at an index, whatever its term; false when it is gone or never was here.</summary>
+    /// <summary>
+    /// Gets the record at a log index, whatever its term. Returns false if the arena does not hold it.
+    /// </summary>
     public bool TryGet(LogIndex index, out ReadOnlyMemory<byte> record)
     {
         var here = TryFind(index, out var place);
@@ -112,7 +115,7 @@ public sealed class LogArena
         _handed = kept == 0 ? LogIndex.Zero : LogIndex.Min(_handed, first.Previous);
     }
 
-    /// <summary>Keeps the memory of a range of records allocated until this write is durable.</summary>
+    /// <summary>Keeps a range of records in memory until the given WAL write is durable.</summary>
     public void HandedToDisk(WriteId write, EntryRange range)
     {
         foreach (var chunk in ChunksOf(range))

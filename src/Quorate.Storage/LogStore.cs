@@ -3,12 +3,13 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>
-/// The durable entries of one group by index, read from the segments; reads block, and may run on any thread during
-/// writes. Entries that are not durable yet are in the <see cref="LogArena"/> only.
+/// Reads one Raft group's durable log entries from the WAL segments. Reads block, and may run on any thread while the
+/// WAL is being written. Entries that are not durable yet exist only in the <see cref="LogArena"/>.
 /// </summary>
 public sealed class LogStore
 {
-    // One read may span a frame header and padding between two records. A larger gap starts a new read.
+    // Records at most this far apart can be fetched with one disk read. This allows for a WAL frame header and padding
+    // between them.
     private const int GapBytesMax = 4096;
 
     private readonly EntryTable _table;
@@ -61,8 +62,8 @@ public sealed class LogStore
     }
 
     /// <summary>
-    /// Whether this group's untrimmed entries prevent the removal of a damaged WAL segment. False if the damage is in
-    /// the newest segment, which is never removed anyway.
+    /// Whether a damaged WAL segment cannot be removed until this Raft group trims its log further. False if the damage
+    /// is in the newest segment, which is never removed anyway.
     /// </summary>
     public bool HoldsUpDamaged
     {
@@ -109,7 +110,7 @@ public sealed class LogStore
     }
 
     /// <summary>
-    /// The oldest segment with an entry that is not trimmed; null for none. The caller holds the lock.
+    /// The WAL segment that holds the first untrimmed log entry; null if there is none. The caller holds the lock.
     /// </summary>
     internal ulong? OldestNeeded
     {

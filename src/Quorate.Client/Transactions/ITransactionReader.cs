@@ -22,7 +22,8 @@ public interface ITransactionReader
         KeyRange keys, ScanOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Reads a key. Returns <see langword="null"/> if it does not exist, which also counts as a read.
+    /// Reads a key, or returns <see langword="null"/> if it does not exist. For conflict detection, a missing key
+    /// counts as read too.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>

@@ -93,7 +93,8 @@ internal sealed class Transaction : ITransaction
                 yield return pair;
             }
 
-            // Unless the limit ended the scan, the whole range counts as read: the caller knows that the rest is empty.
+            // Unless the scan stopped at its limit, add the whole range to the read set. The caller has learned that no
+            // keys follow the last result.
             if (count == 0 || count != options?.Limit)
             {
                 Pass(asked);
@@ -154,8 +155,8 @@ internal sealed class Transaction : ITransaction
         Bytes own = key.Span;
         var basis = Basis ?? await _basis.SettleAsync(toRead: null, cancellationToken).ConfigureAwait(false);
 
-        // Watch from a committed revision, because the revisions of uncommitted entries may be reassigned to other
-        // changes.
+        // The transaction may be reading uncommitted log entries, whose revisions could be reassigned to other changes.
+        // Start the watch from a committed revision instead.
         var revision = basis.Tail.Index == 0 ? basis.Revision : Math.Min(basis.Revision, basis.Header.Revision);
         return await _keyWatches.WaitAsync(own, revision, cancellationToken).ConfigureAwait(false);
     }
@@ -254,8 +255,9 @@ internal sealed class Transaction : ITransaction
     {
         if (_hasKeyWatches || _writes.Count > 0)
         {
-            // Two kinds of background calls must finish before the commit. A key watch must get its start revision. A
-            // request to protect the read revision from compaction must arrive, so that the commit can release it.
+            // Wait for background calls before committing. A key watch may still be fetching its start revision. A
+            // request to protect the read revision from compaction may still be in flight, and must reach the server
+            // first so that the commit can end that protection.
             await _basis.DrainAsync(cancellationToken).ConfigureAwait(false);
         }
 
@@ -401,7 +403,8 @@ internal sealed class Transaction : ITransaction
         }
     }
 
-    // The tokens are cancelled asynchronously, so that no application callback runs under the lock.
+    // Fails the transaction if its state is ifStill. Its cancellation tokens are cancelled asynchronously, so that no
+    // application callback runs under the lock.
     private QuorateException Fail(TransactionState ifStill, QuorateException why)
     {
         lock (_gate)

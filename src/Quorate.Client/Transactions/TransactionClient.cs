@@ -38,8 +38,8 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
             }
             catch (QuorateException fault) when (tries < retry.Tries && MayRunAnew(transaction, fault))
             {
-                // Fall through to the retry. The backoff comes after the finally block, so that the failed transaction
-                // does not block compaction or keep keys reserved during the wait.
+                // Retry below. The transaction is disposed before the backoff delay, so that it does not block
+                // compaction or keep keys reserved during the wait.
             }
             finally
             {
@@ -71,8 +71,9 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
     public Task<ConflictsAnswer> GetConflictsAsync(CancellationToken cancellationToken = default) =>
         calls.GetConflictsAsync(cancellationToken);
 
-    // A transaction that can no longer commit cancels its Lost token. If that cancels the body, this method throws the
-    // transaction's failure or conflict instead of the OperationCanceledException.
+    // Runs the application's transaction body. The body may be cancelled through the transaction's Lost token, which
+    // signals that it can no longer commit. In that case, throws the underlying failure or conflict instead of the
+    // OperationCanceledException.
     private static async Task RunBodyAsync(
         Func<ITransaction, Task> body, Transaction transaction, CancellationToken cancellationToken)
     {

@@ -59,8 +59,8 @@ internal sealed class TransactionView(
         }
     }
 
-    // Reads the stored keys, skipping those that the transaction has removed locally. The server still returns the
-    // removed keys, so a page may yield too few results. Each further page therefore asks for four times as many.
+    // Reads keys from the server, and filters out those that this transaction has deleted but not yet committed.
+    // Filtering can leave too few results, so each further page asks for four times as many keys.
     private async IAsyncEnumerable<KeyValue> StoredAsync(
         Interval rest, ScanOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -35,7 +35,7 @@ public static class QuorateCacheServiceCollectionExtensions
                 provider.GetService<TimeProvider>() ?? TimeProvider.System, loggers.CreateLogger("Quorate.Cache"));
         });
 
-        // These override the in-memory cache that other components register as a default.
+        // Use Add rather than TryAdd, to override the default in-memory cache that other components register.
         services.AddSingleton<IDistributedCache>(static provider => provider.GetRequiredService<QuorateCache>());
         return services.AddSingleton<IBufferDistributedCache>(
             static provider => provider.GetRequiredService<QuorateCache>());

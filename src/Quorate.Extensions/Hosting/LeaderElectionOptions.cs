@@ -12,7 +12,9 @@ public sealed class LeaderElectionOptions
     /// <value>The default is 15 seconds. The server may raise it to its minimum, normally 2 seconds.</value>
     public TimeSpan LeaseDuration { get; set; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>Gets or sets the pause before campaigning again after a term or a failed campaign.</summary>
+    /// <summary>
+    /// Gets or sets how long to wait before campaigning again, after leadership has ended or a campaign has failed.
+    /// </summary>
     /// <value>The default is 1 second.</value>
     public TimeSpan RetryPeriod { get; set; } = TimeSpan.FromSeconds(1);
 

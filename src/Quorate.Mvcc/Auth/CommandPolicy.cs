@@ -22,7 +22,10 @@ internal static class CommandPolicy
         return new Check(user, view?.Root.Leased ?? default, claims).Allows(command);
     }
 
-    /// <summary>Whether authorizing the command may need to look up a lease's keys or the reserved keys.</summary>
+    /// <summary>
+    /// Whether authorizing the command may need a read view, to find the keys that are attached to a lease or reserved
+    /// by a transaction.
+    /// </summary>
     public static bool NeedsView(UserPermissions user, Command command) =>
         !user.IsRoot && command is not (PutCommand { Lease: 0 } or DeleteRangeCommand or AuthCommand);
 
@@ -68,9 +71,10 @@ internal static class CommandPolicy
         };
     }
 
-    // Decides whether a command without a user is rejected. Only clients send these kinds, so a missing user means that
-    // the proposing member did not yet know that authentication was enabled. Other kinds, such as compactions and lease
-    // revokes, always name a user when a client sends them. Without a user they are internal, and allowed.
+    // Whether only clients send this kind of command. Such a command is rejected if it names no user, which happens
+    // when the proposing member did not yet know that authentication was enabled.
+    // Members also send other kinds themselves, such as compactions and lease revokes. Those always name a user when
+    // they come from a client, so one without a user is internal and is allowed.
     private static bool IsOnlySentByClients(byte kind) => kind is CommandFormat.Put or CommandFormat.DeleteRange
         or CommandFormat.Txn or CommandFormat.Commit or CommandFormat.Claim or CommandFormat.LeaseGrant
         or CommandFormat.Downgrade or CommandFormat.Auth or CommandFormat.Policy or CommandFormat.Purge;
@@ -89,14 +93,15 @@ internal static class CommandPolicy
             SharedClaims(batch.Tables.Claims, batch.FeatureLevel));
     }
 
-    // Returns the compaction pins and key reservations that one user could reach with another user's transaction id.
-    // From feature level UserIds.Level on, transaction ids are scoped to their user, so the result is empty.
+    // Returns the claims (compaction pins and key reservations) that must be protected from other users. Below feature
+    // level UserIds.Level, that is all of them, because users share one namespace of transaction ids. From that level
+    // on, each user has separate ids, so the result is empty.
     private static ClaimTable SharedClaims(ClaimTable claims, uint featureLevel) =>
         featureLevel < UserIds.Level ? claims : ClaimTable.Empty;
 
     private struct Check(UserPermissions user, LeaseKeys.Version leased, ClaimTable claims)
     {
-        // The puts of a transaction often share a lease, which is then checked only once.
+        // The last lease that passed the permission check. Cached because a transaction's puts often share a lease.
         private long _writableLease;
 
         public bool Allows(Command command) => user == UserPermissions.System || command switch
@@ -159,7 +164,8 @@ internal static class CommandPolicy
                 }
             }
 
-            // Adjusting a counter needs read permission too, because it fails if the stored value is not a counter.
+            // Adjusting a counter needs read permission as well as write permission, because the outcome reveals
+            // whether the stored value is a counter.
             var counters = commit.Adjusts.Select(static adjust => new KeySpan(adjust.Key));
             return CanCompare(commit.Conditions) && CanReadAll(commit.Reads.Concat(counters))
                 && CanWriteAll(commit.Removes.Concat(counters)) && CanEndClaims(commit.TransactionId);

@@ -32,7 +32,8 @@ internal static unsafe class PutApplier
         var previous = put.PrevKv && wantsResult ? PendingRead.OfPut(put.Key, batch.Position) : null;
         var record = put.IgnoreValue || put.IgnoreLease ? batch.Find(put.Key) : null;
 
-        // An earlier operation of the same transaction may have deleted the key since it was checked.
+        // The record can be null even though validation found the key: an earlier operation of the same transaction may
+        // have deleted it.
         var value = put.IgnoreValue && record is not null
             ? stored is not null && record->ModRevision <= batch.Revision.Value ? stored : ReadStored(batch, put.Key)
             : put.Value;

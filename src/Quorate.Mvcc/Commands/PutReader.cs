@@ -31,8 +31,8 @@ internal readonly ref struct PutReader
     public bool PrevKv => (_flags & CommandFormat.PrevKvFlag) != 0;
 
     /// <summary>
-    /// Returns the offset of the body if the payload is the most common command: a put of a known version without a
-    /// request id. Otherwise returns 0. The body is not validated.
+    /// Detects the most common command: a put without a request id, in a known format version. Returns the offset of
+    /// its body in the payload, or 0 for any other command. The body is not validated.
     /// </summary>
     public static int FindPlainBody(ReadOnlySpan<byte> payload) => payload switch
     {

@@ -19,8 +19,8 @@ internal sealed class VersionSelection
     public HistoryFault? Fault { get; init; }
 
     /// <summary>
-    /// For a diff, the starting revision. For a list of changes, the highest compact revision of the requested keys:
-    /// their history is complete only after this revision.
+    /// For a diff, the first of the two compared revisions. For a list of changes, the revision after which none of the
+    /// requested keys has lost history to compaction.
     /// </summary>
     public long From { get; init; }
 

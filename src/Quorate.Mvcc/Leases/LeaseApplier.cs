@@ -85,10 +85,10 @@ internal static class LeaseApplier
         return new ApplyResult { Deleted = deleted };
     }
 
-    // Applies a lease checkpoint, unless it was created in an earlier term. A deposed leader may forward such a
-    // checkpoint, and its lease clock is unrelated to the new leader's.
-    // This entry's term is taken from the previous entry, batch.Applied. The two terms are equal, because the first
-    // entry of a term is always a no-op.
+    // Applies a lease checkpoint, unless it was created before this log entry's term. Such a checkpoint may come from a
+    // deposed leader, whose lease clock is unrelated to the new leader's.
+    // batch.Applied is the previous entry. It has the same term as this entry, because a term always begins with a
+    // no-op, never with a checkpoint.
     private static ApplyResult Checkpoint(WriteBatch batch, LeaseCheckpointCommand checkpoint, ulong index)
     {
         var table = batch.Tables.LeaseCheckpoints;

@@ -7,7 +7,8 @@ namespace Quorate.Mvcc;
 internal static unsafe class LimitForecast
 {
     /// <summary>
-    /// Whether a command would exceed a limit if the puts of all its branches ran, and none of its deletes.
+    /// Whether a command might exceed a prefix's limit. Assumes that the puts in all transaction branches run, and that
+    /// no deletes do.
     /// </summary>
     public static bool MayExceed(Command command, ReadView view)
     {

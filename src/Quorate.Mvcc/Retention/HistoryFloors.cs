@@ -1,14 +1,17 @@
 namespace Quorate.Mvcc;
 
-/// <summary>A key range that ends where the next one starts, and the revision that it is compacted to.</summary>
+/// <summary>
+/// The compact revision of one key range. Ranges form a sorted list, and each ends where the next one starts.
+/// </summary>
 /// <param name="Start">The first key.</param>
 /// <param name="Floor">The revision that these keys are compacted to.</param>
 /// <param name="UnixMs">A time by which revision <c>Floor</c> had been written; 0 if unknown.</param>
 internal sealed record FloorRange(byte[] Start, long Floor, long UnixMs);
 
 /// <summary>
-/// Records how far the history of each key is compacted. That revision, the key's floor, never decreases and is at most
-/// the store's compact revision. etcd's API cannot read below the compact revision, so floors do not affect it.
+/// Records each key's floor: the revision to which its history is actually compacted. A floor never decreases, and is
+/// at most the store's compact revision. A lower floor keeps extra history, but etcd's API still cannot read below the
+/// compact revision.
 /// </summary>
 /// <param name="Ranges">Sorted ranges that cover all keys. Empty if every floor is the compact revision.</param>
 /// <param name="Compact">The compact revision.</param>

@@ -20,7 +20,7 @@ internal sealed record SegmentInfo(
     /// </summary>
     public byte[] Dead { get; init; } = [];
 
-    /// <summary>The length of the segment, including any values in a linked WAL file.</summary>
+    /// <summary>The segment's length, including values that it references in a WAL file instead of copying.</summary>
     public long FileBytes => (long)IndexOffset + IndexBytes;
 
     /// <summary>The number of versions that compaction has not removed.</summary>

@@ -13,8 +13,9 @@ internal readonly record struct RevisionBounds(long AtOrBefore, long After, long
     public bool IsKnown => AtOrBefore > 0;
 
     /// <summary>
-    /// Finds the revisions just before and after a time. Revisions without a timestamp precede all others. The caller
-    /// must keep the store version <paramref name="root"/> pinned, so that its records are not freed.
+    /// Finds the revisions just before and after a time. Revisions without a timestamp count as the oldest.
+    /// <paramref name="root"/> is the version of the store to search; the caller must keep its records from being
+    /// freed.
     /// </summary>
     public static unsafe RevisionBounds Find(StoreRoot root, long unixMs)
     {
@@ -38,9 +39,9 @@ internal readonly record struct RevisionBounds(long AtOrBefore, long After, long
             }
         }
 
-        // Two revisions have no record for the search to find: that of the empty store, and one set by --bump-revision.
-        // They matter if the time is before the first write, or at or after the last. In both cases, the store's
-        // revision at that time was After - 1.
+        // If the time is before the first write, or at or after the last write, the store was then at After - 1. The
+        // search can miss that revision, because it finds only revisions with a record. The empty store's revision has
+        // none, and neither does one set by --bump-revision.
         return found.After == Revision.Empty.Next.Value || (root.LastStampMs > 0 && unixMs >= root.LastStampMs)
             ? found with { AtOrBefore = found.After - 1 }
             : found;

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Quorate.Mvcc;
 
-/// <summary>What caused a revision. The numbers are stored.</summary>
+/// <summary>What caused a revision. The enum's numeric values are persisted, so they must not change.</summary>
 internal enum AuthorKind : byte
 {
     Unknown,

@@ -4,7 +4,7 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// One range read in progress. It passes keys to a sink in order, until the range ends, the limit is reached or the
-/// sink is full. In key order it visits nothing after that point.
+/// sink is full. A read that is sorted by key then stops without visiting the remaining keys.
 /// </summary>
 internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long revision, IRangeSink sink)
 {
@@ -156,8 +156,9 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
             ? record->ValueLength
             : 0;
 
-    // The cursor is the shortest key between the last and the next result, so it stays small even for long keys. An
-    // ascending read resumes at it, and a descending read below it.
+    // Returns the cursor for the next page: the shortest byte string that separates the last visited key from the next
+    // one. This keeps cursors small even for long keys. An ascending read resumes at the cursor, and a descending read
+    // below it.
     private byte[] CursorTo(Record* next)
     {
         var key = Record.Key(next);
@@ -172,8 +173,8 @@ internal unsafe ref struct RangeWalk(KvReader reader, RangeQuery query, long rev
         return (goesDown ? seen : key)[..(common + 1)].ToArray();
     }
 
-    // Reads a range that is sorted by something other than the key, which requires visiting every key first. The
-    // query's cursor, if any, is the key to resume at. Returns false if that key does not exist.
+    // Reads a range that is sorted by a field other than the key, which requires visiting every key first. Returns
+    // false if the query's cursor asks to resume at a key that does not exist.
     private bool TryReadSorted()
     {
         Record* first = null;

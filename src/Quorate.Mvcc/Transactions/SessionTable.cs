@@ -99,8 +99,9 @@ public sealed class SessionTable : ReplicatedTable
     {
         if (!_byId.TryGetValue(request, out var first))
         {
-            // An unknown id may belong to a retry whose result was evicted. That is possible only if the table is full;
-            // otherwise only expired ids have been removed.
+            // An unknown id is usually a new request. But a full table evicts results before they expire, so the
+            // request could also be a retry whose result is gone. A table that is not full has removed only expired
+            // ids.
             return IsFull && firstTriedAfter != Revision.None && firstTriedAfter <= _byIndex[0].Revision
                 ? new ApplyResult { Error = ApplyError.RequestIdForgotten }
                 : null;

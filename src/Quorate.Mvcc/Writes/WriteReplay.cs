@@ -14,8 +14,8 @@ internal sealed class WriteReplay(WriteSlots.Row first, Revision compact)
     private bool _isLost;
 
     /// <summary>
-    /// Rebuilds the result of the original write. The result's error must be the same on all members, so it does not
-    /// depend on <c>wantsResult</c>, which says whether a local caller is waiting.
+    /// Rebuilds the result of the original write. <c>wantsResult</c> is true if a caller on this member is waiting. It
+    /// must not affect the result's error, which has to be the same on all members.
     /// </summary>
     public ApplyResult Run(Command? command, bool wantsResult)
     {

@@ -9,18 +9,18 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IProposalWaiter
 {
-    // The latest compact revision, and the applied index at which this member first saw it. A member's low-memory
-    // report is ignored until that member has applied this index, because the report may predate the compaction.
+    // The latest compact revision, and our applied index when we first saw it. Low-memory reports with a lower applied
+    // index are ignored, because they may predate that compaction.
     private (Revision Compact, ulong Index) _seen;
 
-    // The next compaction waits until Tick, or until the history has grown back to Revisions, its length before the
-    // last compaction. Memory may stay low just after a compaction, because an open read view can delay freeing it.
+    // Delays the next compaction, because an open read view can keep the last one from freeing memory at once. The
+    // delay ends at Tick, or when the history is again as long as before the last compaction (Revisions).
     private (long Tick, long Revisions) _next;
     private volatile bool _isUnderWay;
 
     /// <summary>
-    /// Returns the compaction to propose now, or null. Pass this object as the proposal's waiter, because it returns no
-    /// further command until it is notified of the outcome.
+    /// Returns the compaction to propose now, or null. The caller must report the proposal's outcome by passing this
+    /// object as its waiter. Until the outcome arrives, this method returns null.
     /// </summary>
     public CompactCommand? Next(ClusterVitals cluster, ReadView view)
     {

@@ -3,7 +3,9 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <content>The awaitable API. A pending call can continue after the member has been replaced.</content>
+/// <content>
+/// The async methods. A pending call can continue after an identity change has replaced the member instance.
+/// </content>
 public sealed partial class NodeHost
 {
     private CancellationTokenSource _ends = new();
@@ -259,7 +261,8 @@ public sealed partial class NodeHost
             IsStarting = true,
         };
 
-    // Wakes the callers that wait for a status of the old member, so that they continue with the new member.
+    // Called when the member instance has been replaced. Wakes the callers that are waiting for a status change, so
+    // that they check the new instance.
     private void TellRestarted()
     {
         CancellationTokenSource ended;

@@ -142,7 +142,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
             waiter);
     }
 
-    /// <summary>Resets an empty node, so that it has new ids and belongs to no cluster.</summary>
+    /// <summary>Resets a node that holds no data, so that it has new ids and belongs to no cluster.</summary>
     public void BecomeUnconfigured(IChangeWaiter waiter) =>
         Become(new IdentityStep.LeaveAll(), Status.NodeState == NodeState.Unconfigured, waiter);
 
@@ -173,9 +173,8 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
     }
 
     /// <summary>
-    /// Applies a small batch on this thread, unless the apply loop is busy. Returns true if work remains, in which case
-    /// the caller must wake the apply thread. That thread may have skipped the work because this method held the apply
-    /// lock.
+    /// Applies a small batch of entries on this thread, unless the apply loop is busy. Returns true if work remains.
+    /// The caller must then wake the apply thread, which may have skipped that work while this method held its lock.
     /// </summary>
     internal bool PumpBriefApply()
     {

@@ -49,7 +49,7 @@ internal sealed class BootstrapBarrier
     }
 
     /// <summary>
-    /// Prevents the barrier from ever lifting, which keeps this node out of elections. Called when the node is changing
+    /// Keeps this node out of elections even if it later contacts the missing voters. Called when the node is changing
     /// its identity.
     /// </summary>
     public void GiveUp() => _isGivenUp = true;

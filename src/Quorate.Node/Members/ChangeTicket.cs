@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Waits in the proposal table for a membership change's entry, and converts the outcome for the caller. Rejected and
-/// no-op changes are completed by the <see cref="ChangeQueue"/> instead.
+/// Tracks a proposed membership change, and passes the outcome of its log entry to the caller. If the change is
+/// rejected or changes nothing, the <see cref="ChangeQueue"/> notifies the caller instead.
 /// </summary>
 internal sealed class ChangeTicket(MemberChange change, IChangeWaiter waiter) : IProposalWaiter
 {

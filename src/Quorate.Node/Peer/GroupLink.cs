@@ -21,7 +21,7 @@ public sealed class GroupLink
         _self = self;
     }
 
-    /// <summary>Is notified of outgoing Raft messages; null except under <c>quorate dev</c>.</summary>
+    /// <summary>The observer of outgoing Raft messages. Only <c>quorate dev</c> sets one.</summary>
     internal IRaftObserver? Observer { get; set; }
 
     /// <summary>
@@ -37,12 +37,12 @@ public sealed class GroupLink
     public void SetStanding(IReadOnlyList<NodeId> invited, IReadOnlyList<NodeId> removed) =>
         _hub.Follow(_group, group => (group.Invited, group.Removed) = (invited, removed));
 
-    /// <summary>Closes every link, so that peers learn this node's new state from the next handshake.</summary>
+    /// <summary>Closes all peer connections, so that peers learn this node's new state when they reconnect.</summary>
     public void MeetAgain() => _hub.MeetAgain();
 
     /// <summary>
-    /// Advances the timers of the peer connections by one tick. The connections are shared, so only the ticks of the
-    /// first registered group have an effect.
+    /// Advances the timers of the peer connections by one tick. All Raft groups share these connections, so this does
+    /// nothing unless this group was the first to register.
     /// </summary>
     public void Tick() => _hub.TickWith(_group);
 
@@ -70,8 +70,8 @@ public sealed class GroupLink
         Observe(append, _hub.OutputOf(append.To) is { } output && output.AddAppend(_group, _self, append, records));
 
     /// <summary>
-    /// Sends forwarded proposals immediately, after the messages buffered for the same peer. False means that they were
-    /// never sent, so they are certainly not done.
+    /// Sends forwarded proposals immediately, after the messages buffered for the same peer. Returns false if the
+    /// proposals were not sent, in which case they definitely had no effect.
     /// </summary>
     public bool SendForward(Message.ForwardedProposals forward, IReadOnlyList<ReadOnlyMemory<byte>> payloads) =>
         Observe(forward, _hub.OutputOf(forward.To) is { } output && output.SendForward(_group, forward, payloads));

@@ -3,8 +3,9 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// One connection to a peer: it performs the handshake, parses frames and passes them to the hub. It is up once both
-/// sides have accepted; see docs/format/peer.md. It buffers nothing, so the transport bounds its memory.
+/// One connection to a peer. It performs the handshake, then parses frames and passes them to the <c>PeerHub</c>. The
+/// session is up once both sides have accepted the handshake; see docs/format/peer.md. It has no buffers of its own, so
+/// the transport's limits bound its memory use.
 /// </summary>
 /// <remarks>
 /// Handler calls never overlap, but <c>Tick</c> and <c>TrySend</c> are called from other threads. The transport, the
@@ -23,8 +24,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private int _silentTicks;
     private int _quietTicks;
 
-    // The terms and indexes that the peer had reported as durable before we sent our Hello. The peer sends its Accept
-    // frame after that, so the values in the Accept must not be lower.
+    // The terms and indexes that the peer had reported as durable before this handshake's Hello was sent. The peer
+    // reports them again in its Accept frame. Lower values there mean that it has lost data.
     private Promise[] _known = [];
 
     private PeerSession(PeerHub hub, PeerHubOptions options, NodeId dialed, string url)
@@ -79,7 +80,9 @@ internal sealed class PeerSession : IPeerConnectionHandler
     /// <summary>Ticks since data was last received.</summary>
     public int SilentTicks => _heard ? 0 : _silentTicks;
 
-    /// <summary>Records what the peer reports as durable. Set once the link is up.</summary>
+    /// <summary>
+    /// Tracks the terms and log indexes that the peer reports as durable. Set once the handshake has succeeded.
+    /// </summary>
     public Promises? Heard { get; set; }
 
     /// <summary>The peer's traffic statistics. Set once the link is up.</summary>
@@ -94,7 +97,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     public static PeerSession ForDial(PeerHub hub, PeerHubOptions options, NodeId peer, string url) =>
         new(hub, options, peer, url);
 
-    /// <summary>Creates a session that probes an address.</summary>
+    /// <summary>Creates a session that dials a URL only to find out which node is there.</summary>
     public static PeerSession ForInquiry(PeerHub hub, PeerHubOptions options, string url, ulong token) =>
         new(hub, options, NodeId.None, url) { Inquiry = token };
 
@@ -160,7 +163,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         End(why);
     }
 
-    /// <summary>Sends whole frames, or nothing.</summary>
+    /// <summary>Sends all of the given frames, or sends none and returns false.</summary>
     public bool TrySend(ReadOnlySpan<byte> frames)
     {
         _spoke = true;
@@ -253,8 +256,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
                 OnAccept(body);
                 break;
 
-            // A Refuse frame is valid even after the handshake has finished on our side. The peer may send its Accept
-            // frame first, and only then check and reject our Accept frame.
+            // Refuse is valid even in Phase.Up, because each side validates the handshake separately. The peer may send
+            // its own Accept frame, which completes our handshake, and then reject ours.
             case Phase.AwaitingHello when kind == PeerFrameKind.Refuse && IsDialed:
             case Phase.AwaitingVerdict or Phase.Up when kind == PeerFrameKind.Refuse:
                 OnRefuse(body);
@@ -328,8 +331,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else if (TryEnter(Phase.Up))
         {
-            // Send the clock report before any Raft message, so that the peer already has our time when it learns from
-            // us who the leader is.
+            // Report our clock's time before sending any Raft message. The peer then already knows our time when one of
+            // those messages tells it who the leader is.
             SendClock();
             _hub.OnUp(this);
         }
@@ -373,8 +376,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
-    // Handles a round-trip probe or its echo. At most one probe is echoed per tick. If this member hangs and stops
-    // ticking, it therefore stops echoing too, and its peers' connections to it time out.
+    // Echoes a peer's round-trip probe, or records the round-trip time when ours is echoed. Only one echo is sent per
+    // tick, so a hung member that no longer ticks goes silent, and its peers' connections to it time out.
     private void OnProbe(RoundTripProbe probe)
     {
         if (!probe.IsEcho && !_hasEchoed)
@@ -390,8 +393,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
     private void OnFrameOfGroup(PeerFrameKind kind, ReadOnlySpan<byte> body)
     {
-        // Check the frame's kind and group before reading its sender and recipient, because only the header of an
-        // unknown frame can be parsed.
+        // First check that the frame's kind and Raft group are known. If they are not, only its header can be parsed,
+        // so its sender and recipient cannot be read.
         if (_hub.FindTaker(this, kind, body) is not { } group)
         {
             return;
@@ -476,7 +479,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         TrySend(buffer.Written);
     }
 
-    // An HTTP client is not disconnected immediately: closing while it is still sending could discard the response.
+    // Closes the session after invalid data, unless the data is an HTTP request. An HTTP client gets a response and
+    // stays connected, because closing while it is still sending could discard that response.
     private void EndUnlessRedirected(ReadOnlySpan<byte> bytes, string fault)
     {
         if (_phase == Phase.AwaitingHello && !IsDialed && !_options.AnswerToHttp.IsEmpty

@@ -16,10 +16,11 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
     private long? _erased;
     private long _erasing;
 
-    // Segments with this id or a higher one were written after the purge.
+    // Segment files of the store (not the WAL) with this id or a higher one were written after the purge.
     private ulong _firstCleanId;
 
-    // The log index and segment ids of the newest checkpoint; null while it may still contain purged versions.
+    // The log index and segment file ids of the newest checkpoint; null if that checkpoint may still hold purged
+    // versions.
     private (LogIndex Index, ulong[] Segments)? _clean;
 
     public bool IsErasing => _erasing != 0;
@@ -59,8 +60,9 @@ internal sealed class PurgeEraser(CheckpointStore store, StateInUse state, Wal w
             ? null
             : (new LogIndex(checkpoint.Applied.Index), [.. root.Segments.Select(static segment => segment.Id)]);
 
-        // One checkpoint rewrites only a few segment files. If this one rewrote some and more remain, request the next
-        // at once. Otherwise back off, because the remaining files must wait for the WAL, a reader or a repair.
+        // A checkpoint rewrites only a few of the files that hold purged versions. If it made progress and more files
+        // remain, request another checkpoint at once. Otherwise back off: any remaining files are blocked by the WAL, a
+        // reader or a repair.
         if (_clean is null && checkpoint.ReplacedBytes > 0)
         {
             _backOff.Succeeded();

@@ -49,8 +49,8 @@ public readonly ref struct Burst : IDisposable
     }
 
     /// <summary>
-    /// Removes and returns the deferred work item that runs the node loop's next iteration, if there is one. The caller
-    /// must ensure that it runs.
+    /// Removes the node loop's next iteration from the deferred work and returns it; null if none was deferred. The
+    /// caller becomes responsible for running it.
     /// </summary>
     internal IThreadPoolWorkItem? TakeTurn()
     {

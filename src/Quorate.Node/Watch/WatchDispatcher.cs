@@ -26,9 +26,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     // The most revisions in one batch, as in etcd.
     private const int BatchRevisionsMax = 1000;
 
-    // Read views are kept open after a compaction, so that watchers can still read the compacted history. Above this
-    // many views, the oldest is released even if a lagging watcher needs it. A view that the synced watchers need is
-    // never released.
+    // The most read views that are kept open so that watchers can still read compacted history. Above this limit, the
+    // oldest view is released even if a lagging watcher needs it, but not if the up-to-date watchers do.
     private const int RetainedViewsMax = 64;
 
     // The number of pending batches is limited, because each may keep a read view open.
@@ -50,7 +49,9 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     /// <summary>How many watchers are not synced.</summary>
     public int BehindCount => _behind.Count;
 
-    /// <summary>Registers a watcher that was added at revision <paramref name="addedAt"/>.</summary>
+    /// <summary>
+    /// Starts delivery to a new watcher. <paramref name="addedAt"/> is the store's revision when it was created.
+    /// </summary>
     public void Add(Watcher watcher, long addedAt)
     {
         _synced.Next = _synced.Watchers.Count == 0 ? Math.Max(_synced.Next, addedAt + 1) : _synced.Next;
@@ -64,7 +65,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         Place(watcher);
     }
 
-    /// <summary>Forgets a watcher, wherever it is.</summary>
+    /// <summary>Removes a watcher from its group or the catch-up queue, and drops its pending events.</summary>
     public void Remove(Watcher watcher)
     {
         watcher.Index?.Remove(watcher);
@@ -150,8 +151,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
 
         if (!TryAdvance(_synced, latest, last))
         {
-            // A snapshot was installed in which the synced watchers' next revision is already compacted. Handle each
-            // watcher separately, because one that starts at a future revision may have missed nothing.
+            // After a snapshot install, the revision that the up-to-date watchers need next is already compacted.
+            // Handle each watcher separately, because one that starts at a future revision may have missed nothing.
             var missed = _synced.Next;
             _synced.Next = last + 1;
             Disband(_synced, missed);
@@ -288,8 +289,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
 
     private ChangeReader? ReadThroughIndex(Watcher watcher, ReadView view, ref int budget)
     {
-        // Watchers join a shared scan of the log when their range has too many keys to read through the key index. If a
-        // watcher of this same range has already joined one, do not try the index again.
+        // Skip the key index if a watcher of the same range is already in a shared log scan. That watcher is there
+        // because the range has too many keys to read through the index.
         var query = watcher.Query;
         if (_scan.Watchers.Contains(query) || _nextScan.Watchers.Contains(query))
         {
@@ -315,9 +316,9 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         _nextScan.Watchers.Add(watcher);
     }
 
-    // Offers the watcher's stream the collected events, which cover all revisions before "next". If the stream rejects
-    // a batch, sets the watcher's position to that batch's first revision and returns false. Also returns false if the
-    // watcher has failed or exceeded its size limit for events.
+    // Delivers a watcher's events for the revisions below "next" to its stream, in batches. If the stream rejects a
+    // batch, returns false, and the watcher later resumes at that batch's first revision. Also returns false if the
+    // watcher has failed or its events exceed its size limit.
     private bool TryDeliver(Watcher watcher, List<WatchEvent>? events, long next)
     {
         if (watcher.Failure is not null)
@@ -346,8 +347,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     {
         lock (watcher.Gate)
         {
-            // If a watcher's events exceed its size limit, the watch stream cancels the watcher when it is offered
-            // them. So offer those events even if the stream's buffer is full.
+            // If the watcher's events exceed its size limit (HasOverflowed), offer them even to a stream whose buffer
+            // is full. The offer is what makes the stream cancel that watcher.
             return !watcher.IsActive
                 || ((!watcher.OwnerState.IsBlocked || watcher.HasOverflowed)
                     && watcher.Owner.TryTake(watcher, batch, upTo));
@@ -451,7 +452,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     }
 }
 
-/// <summary>Watchers that share one position in the log.</summary>
+/// <summary>Watchers whose changes are read together, from the same next revision.</summary>
 internal sealed class WatcherGroup
 {
     /// <summary>The watchers.</summary>

@@ -104,8 +104,8 @@ internal sealed partial class AuditLog : IAsyncDisposable
     [LoggerMessage(2260, LogLevel.Error, "Cannot write the audit log; events are lost until this is fixed: {Reason}")]
     private static partial void LogWriteFailed(ILogger logger, string reason);
 
-    // Logs the most recently dropped event, with the number of other dropped events. Normally the next event's line
-    // reports the drops, but there may never be a next event.
+    // Reports the events that were dropped from the audit log, by writing the latest one with a count of the rest.
+    // Normally the next event's line carries the count, but there may never be a next event.
     private void FlushDropped(bool isFinal)
     {
         lock (_gate)

@@ -76,7 +76,9 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
                 ? guard.AuthorizeAsync(caller.Credentials, access, callerGone)
                 : default;
 
-    /// <summary>The error that the caller would get for an admin request with these credentials, if any.</summary>
+    /// <summary>
+    /// Checks whether the caller would be allowed to make an admin request. Returns the error, or null if allowed.
+    /// </summary>
     public ValueTask<Failure?> PredictAdminAsync(Caller caller, Credentials credentials, CancellationToken gone) =>
         Table.IsEnabled ? new(Check(caller, Privilege.Root)) : guard.AuthorizeAsync(credentials, Access.Admin, gone);
 
@@ -138,9 +140,9 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
     /// </summary>
     public CommandHead Stamp(CommandHead head, Caller caller, Command command)
     {
-        // While auth is off, data commands need no principal, because the state machine treats a missing one as
-        // anonymous. Lease renewals never have one: several share a log entry, and only the service layer authorizes
-        // them.
+        // The principal is the user that the command runs as. While auth is off, data commands omit it, which the state
+        // machine treats as anonymous. Lease renewals always omit it, because several share one log entry. Only the
+        // service layer authorizes them.
         var principal = command is LeaseRenewCommand ? null
             : ReferenceEquals(caller, Caller.Node) ? AuthTable.System
             : Table.IsEnabled ? (caller.User is { } user && !AuthTable.IsReserved(user) ? user : AuthTable.Anonymous)

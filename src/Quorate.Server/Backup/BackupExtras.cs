@@ -124,8 +124,8 @@ internal static class BackupExtras
         }
     }
 
-    // FloorTable holds the oldest retained revision of each key range, with a timestamp. Correct those timestamps for
-    // clock jumps now, because the backup does not include the table of corrections.
+    // Returns the table of each key range's compact revision, with its timestamps corrected for clock jumps. They
+    // cannot be corrected after a restore, because the backup omits the table of clock corrections.
     private static FloorTable CapFloors(ReplicatedTables tables, Revision compact) => tables.Floors.WithRanges(
         tables.Floors.Ranges.Select(range => range with { UnixMs = tables.Clock.Cap(range.Floor, range.UnixMs) }),
         tables.Floors.LastCompaction(compact), compact);

@@ -16,7 +16,7 @@ internal sealed partial record BackupName(
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
     private static readonly CultureInfo Plain = CultureInfo.InvariantCulture;
 
-    /// <summary>Returns null for the name of any other file.</summary>
+    /// <summary>Parses the file name of a scheduled backup. Returns null if the name has another form.</summary>
     public static BackupName? Parse(string name) =>
         Pattern().Match(name) is { Success: true, Groups: var parts }
         && DateTimeOffset.TryParseExact(parts[2].Value, TimeFormat, Plain, DateTimeStyles.AssumeUniversal, out var time)

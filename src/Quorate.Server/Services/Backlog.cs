@@ -19,8 +19,8 @@ internal sealed class Backlog(IHostedMember member, int entriesMax)
     /// <summary>Whether the backlog is too long to accept a command.</summary>
     public bool IsTooLongFor(Command command)
     {
-        // Skip the limit if this member's disk is full, although its backlog keeps growing. The write then fails with
-        // the disk-full error instead of "overloaded", and that error causes a retry at the leader.
+        // Do not report "overloaded" if this member's disk is full, however long the backlog grows. The write should
+        // fail with the disk-full error instead, because that error causes a retry at the leader.
         var raft = member.Raft;
         if (raft.Commit.Value <= raft.Applied.Value + (ulong)entriesMax || member.Status.NoSpace)
         {

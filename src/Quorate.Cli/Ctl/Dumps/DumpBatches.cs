@@ -56,9 +56,8 @@ internal sealed class DumpBatches(TransactionLimits limits, long count, long byt
         var (removes, puts, size) = (new List<KeyRange>(), new List<(Bytes, Bytes)>(), 0L);
         foreach (var write in writes)
         {
-            // The writes may begin by deleting all keys. That delete must commit together with the first put, so that a
-            // cluster that rejects puts is not left empty. A batch that has no put yet may therefore grow to the full
-            // commit limit.
+            // Until a batch has a put, let it grow to the full commit limit. An initial delete of all keys must commit
+            // together with the first put. Otherwise a cluster that rejects puts would be left empty.
             if (size > 0 && size + write.SizeIn(limits) > (puts.Count == 0 ? limits.CommitBytes : bytesMax))
             {
                 yield return new WriteBatch { Removes = removes, Puts = puts };

@@ -2,7 +2,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>The files of imports and exports. Only their owner may read new ones.</summary>
+/// <summary>Opens and writes import and export files. A new file is readable only by its owner.</summary>
 internal static class DumpFile
 {
     /// <summary>An import or export shows its progress only if it is larger than this.</summary>

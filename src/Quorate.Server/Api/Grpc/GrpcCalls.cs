@@ -12,8 +12,8 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>Code shared by all gRPC services: call options, stream lifetimes and response headers.</summary>
 internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
 {
-    // The service layer's timeout is set this much later than the client's deadline. The call still ends at the
-    // deadline, because the gRPC library enforces that itself.
+    // Added to the client's deadline when computing the service layer's timeout. This does not prolong the call,
+    // because the gRPC library enforces the original deadline itself.
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(100);
 
     // Caches the member id and cluster id for response headers. Both change when the node gets a new identity.
@@ -36,7 +36,7 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
     /// </summary>
     /// <param name="context">The call.</param>
     /// <param name="level">How fresh a read must be.</param>
-    /// <param name="behind">The unsent responses that a large read must wait for.</param>
+    /// <param name="behind">Earlier responses that are not sent yet. A large read waits for them.</param>
     public CallOptions OptionsOf(
         ServerCallContext context, ReadLevel level = ReadLevel.Default, SendBacklog? behind = null)
     {
@@ -75,9 +75,11 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
         }
     }
 
-    /// <summary>Serves a call that waits for a change, until this member can no longer serve it.</summary>
+    /// <summary>
+    /// Serves a call that blocks until a change occurs. The call fails if this member can no longer serve it.
+    /// </summary>
     /// <param name="context">The call.</param>
-    /// <param name="wait">Waits; it is given a function that creates the options for each request it makes.</param>
+    /// <param name="wait">Waits for the change. Its argument creates the options for each request.</param>
     public async Task<T> WaitAsync<T>(ServerCallContext context, Func<Func<CallOptions>, ValueTask<Outcome<T>>> wait)
     {
         if (services.Cluster.Status.NodeState == NodeState.Unconfigured)
@@ -136,7 +138,9 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
         };
     }
 
-    /// <summary>Returns an outcome's value, or throws its failure with this node's diagnosis added.</summary>
+    /// <summary>
+    /// Returns the value on success. Otherwise throws a gRPC error that includes this node's explanation of the cause.
+    /// </summary>
     public T Settle<T>(in Outcome<T> outcome) => outcome.TryGet(out var value, out var refused)
         ? value
         : throw GrpcErrors.Of(services.Cluster.Explain(refused));

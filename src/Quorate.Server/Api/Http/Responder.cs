@@ -8,7 +8,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Writes response headers, JSON bodies and errors. Its methods wait only for the socket.</summary>
+/// <summary>Writes HTTP response headers, JSON bodies and errors. It awaits nothing but socket writes.</summary>
 internal sealed class Responder(ClusterCalls cluster)
 {
     private const string Json = "application/json";
@@ -23,7 +23,8 @@ internal sealed class Responder(ClusterCalls cluster)
     /// <summary>Sets the headers with this member's id and term.</summary>
     public void StampMember(HttpResponse response, RaftStatus raft)
     {
-        // Every response needs these strings, so they are cached per term. A race only costs an extra allocation.
+        // Cache the formatted term and member id, which every response needs. There is no lock, because a race only
+        // costs an extra allocation.
         var stamp = _stamp;
         if (stamp.Term != raft.HardState.Term.Value || stamp.Self != raft.Self.Value)
         {

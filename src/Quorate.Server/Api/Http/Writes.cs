@@ -67,8 +67,8 @@ internal sealed class Writes(
                 TransactionJson.WriteConflict(json, transactions.Conflicts.Label(conflict, label: ""), query.Base64))
             : redirects.RefuseAsync(http, refused);
 
-    // Responds to a write that this member will not execute, with an error or by referring the client to the leader.
-    // Returns true if it responded. Validation comes first, so that an invalid write is not redirected.
+    // Sends an error or refers the client to the leader if this member will not execute the write. Returns whether a
+    // response was sent. Validation comes first, so that an invalid write is not redirected.
     private async ValueTask<bool> AnsweredElsewhereAsync(
         HttpContext http, Command command, KeyQuery query, CallOptions options)
     {

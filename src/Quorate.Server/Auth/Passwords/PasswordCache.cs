@@ -5,9 +5,9 @@ using System.Text;
 namespace Quorate.Server;
 
 /// <summary>
-/// Caches the passwords that bcrypt has verified. An attacker could use the cache to test guesses quickly: if success
-/// is not immediate, the guess is wrong, and the attacker can disconnect. So after a miss, the cache is bypassed for
-/// that user and source address for a while. Thread-safe.
+/// Caches the passwords that bcrypt has verified. Thread-safe. After a wrong password, that user and source address
+/// bypass the cache for a while. Otherwise an attacker could test guesses without waiting for bcrypt, because any guess
+/// that is not accepted immediately would be wrong.
 /// </summary>
 internal sealed class PasswordCache(TimeProvider time)
 {
@@ -55,7 +55,7 @@ internal sealed class PasswordCache(TimeProvider time)
         }
     }
 
-    /// <summary>Whether a password has been verified. The caller must run bcrypt after a miss.</summary>
+    /// <summary>Whether the cache holds this password. If not, the caller must verify it with bcrypt.</summary>
     public bool Contains(string user, string password, ReadOnlySpan<byte> hash)
     {
         var digest = DigestOf(hash, password);

@@ -109,7 +109,7 @@ internal sealed class SimpleTokenTracker(TimeSpan ttl, TimeProvider time)
 
     private bool IsActive(Use use, long now) => use.IsHeld || time.GetElapsedTime(use.LastAt, now) <= ttl;
 
-    // The token's age in whole seconds, because the replicated token table rounds times down to a second.
+    // The token's age. It uses whole seconds to match the replicated token table, which rounds times down.
     private long AgeOf(SimpleToken token) => time.GetUtcNow().ToUnixTimeSeconds() - token.IssuedAt;
 
     private sealed class Use(TokenHash hash)

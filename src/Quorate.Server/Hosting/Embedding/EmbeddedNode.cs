@@ -52,7 +52,7 @@ public sealed class EmbeddedNode : BackgroundService, IHostedLifecycleService
     /// <summary>The server while it runs.</summary>
     internal QuorateServer? Running => _stopCause is null ? _server : null;
 
-    /// <summary>Why there is no <see cref="Running"/> server.</summary>
+    /// <summary>Why the server is not running: the cause of its stop, or that it has not started.</summary>
     internal string WhyNotRunning => _stopCause ?? EmbeddedCalls.NotStarted;
 
     /// <inheritdoc/>

@@ -23,7 +23,7 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
     // Matches after all of the host's routes, but before its fallback.
     private const int LastOrder = int.MaxValue - 1;
 
-    // The host application may have its own routes with these names, which take precedence over the node's.
+    // First path segments that the host application may use too. If it does, its routes override the node's.
     private static readonly string[] SharedNames =
     [
         "health", "livez", "readyz", "metrics", "version", "history", "diff", "revert", "copy", "move", "policies",
@@ -131,7 +131,8 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
             ? RawTarget.PathAndQuery(http)
             : (request.PathBase + request.Path).ToUriComponent() + request.QueryString;
 
-        // Try with and without the path base, because a proxy may already have removed it from the target.
+        // Strip the route prefix from the raw URL. Try both with and without the segments of PathBase, because a proxy
+        // may already have removed those.
         int[] counts = [prefixSegments + (request.PathBase.Value ?? "").Count('/'), prefixSegments];
         var own = path.TrimEnd('/');
         return counts.Select(count => raw[IndexAfterSegments(raw, count)..]).FirstOrDefault(target =>

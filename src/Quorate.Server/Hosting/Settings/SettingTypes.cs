@@ -26,7 +26,8 @@ internal static class SettingTypes
     public static readonly SettingType<long> Size = SignedSize with { Parse = input => ParseSize(input, min: 0) };
 
     /// <summary>
-    /// A non-negative integer. In .NET configuration, negative ones are left to the option's validation.
+    /// A non-negative integer. A negative value from .NET configuration is parsed anyway, and is checked later when the
+    /// options are validated.
     /// </summary>
     public static readonly SettingType<int> Count = Number(0).InConfiguration(Number(int.MinValue).Parse);
 
@@ -44,8 +45,8 @@ internal static class SettingTypes
     public static readonly SettingType<TimeSpan> Seconds =
         (Duration with { Placeholder = "SECONDS", Parse = ParseSeconds }).InConfiguration(ParseDuration);
 
-    // A list of URLs. A list from .NET configuration is used as written, and may be empty. It must not be normalized,
-    // because an embedded node's cluster id is computed from the exact text of its URLs.
+    // A list of URLs. A list from .NET configuration may be empty, and its URLs are not normalized. Normalizing them
+    // would change an embedded node's cluster id, which is computed from their exact text.
     public static readonly SettingType<Strings> Urls = ListOf("URLS")
         .Then((input, _) => UrlList.TryParse(input.Text, out var urls) is { } fault ? input.Fail<Strings>(fault) : urls)
         .InConfiguration(input => input.Items);

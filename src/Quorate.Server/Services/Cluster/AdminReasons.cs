@@ -3,7 +3,7 @@ namespace Quorate.Server.Services;
 /// <summary>The values of <see cref="Failure.Reason"/> that map to specific etcd error messages.</summary>
 internal static class AdminReasons
 {
-    // These must match the snake_case names of the member's own rejection reasons.
+    // Each constant in this first block must be the snake_case name of a reason for which a member rejects a change.
     public const string Invalid = "invalid";
     public const string NoSuchMember = "no_such_member";
     public const string UrlTaken = "url_taken";
@@ -26,7 +26,7 @@ internal static class AdminReasons
     public const string NotCapable = "not_capable";
     public const string NotApplied = "not_applied";
 
-    /// <summary>Creates a failure with one of these reasons.</summary>
+    /// <summary>Creates a failure whose reason is one of this class's constants.</summary>
     public static Failure Refuse(string reason, string message)
     {
         var isWrong = reason is Invalid or NotAVersion or WrongDowngradeTarget;

@@ -11,8 +11,8 @@ internal static class HistoryFailures
 
     private const int ShownBytesMax = 200;
 
-    // This advice deliberately names no retention period. A suggested period could be shorter than the current one, and
-    // setting it would discard history.
+    // Advice on keeping more history. It suggests no specific retention period, because a user whose current period is
+    // longer would lose history by following the suggestion.
     private const string KeepMore =
         "`quorate policy list` shows which prefixes keep history longer, and `quorate policy set` can add one";
 

@@ -38,7 +38,9 @@ internal sealed class EndCalls(
         return await Task.WhenAll(targets.Select(target => EndAsync(nodes, status, target, why)));
     }
 
-    /// <summary>Begins to stop this node, after <see cref="EndOthersAsync"/> has succeeded for the plan.</summary>
+    /// <summary>
+    /// Begins to stop this node. Call it after <see cref="EndOthersAsync"/> has succeeded with the same list of nodes.
+    /// </summary>
     public async ValueTask EndSelfAsync(SetupPlan? plan, Caller caller)
     {
         // The caller may disconnect once it has its response. The node stops anyway.
@@ -48,7 +50,8 @@ internal sealed class EndCalls(
         }
     }
 
-    // A request from another host must name the cluster, so that a mistyped address cannot stop the wrong one.
+    // A shutdown request from another host must list the cluster's nodes (the plan), so that a mistyped address cannot
+    // stop the wrong cluster.
     private async ValueTask<Failure?> AuthorizeAsync(SetupPlan? plan, Caller caller, CancellationToken callerGone)
     {
         var refused = await auth.AuthorizeAsync(caller, Access.Setup, callerGone);

@@ -32,7 +32,7 @@ internal sealed record NodeAnswer
 
 /// <summary>Calls other nodes on their client ports, since they may not be in this node's cluster.</summary>
 /// <param name="outgoing">Opens the connections.</param>
-/// <param name="caller">The credentials to forward; none unless the nodes are known members.</param>
+/// <param name="caller">The credentials to forward. Pass them only when calling known members.</param>
 internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials caller = default)
 {
     private const int AnswerBytesMax = 1024 * 1024;

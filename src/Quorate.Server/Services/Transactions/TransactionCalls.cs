@@ -95,7 +95,7 @@ internal sealed class TransactionCalls(
     /// </summary>
     /// <param name="commit">Supplies the base revision, the reads and the label.</param>
     /// <param name="isCounted">
-    /// Whether to add a conflict to the statistics. Set it if no real commit will follow, which would count it.
+    /// Whether to add a conflict to the statistics. Pass false if a real commit will follow and count it.
     /// </param>
     /// <param name="options">The caller and the options of the call.</param>
     public async ValueTask<Outcome<ApplyResult>> CheckAsync(CommitCommand commit, bool isCounted, CallOptions options)

@@ -22,10 +22,12 @@ internal sealed class LongCalls : IDisposable
             static state => ((StreamMonitor)state!).Check(), monitor, monitor.Interval, monitor.Interval);
     }
 
-    /// <summary>Decides when calls end.</summary>
+    /// <summary>Decides when this member can no longer serve a long-running call.</summary>
     public StreamMonitor Monitor { get; }
 
-    /// <summary>Registers a call; dispose the result. If the member cannot serve it, it fails immediately.</summary>
+    /// <summary>
+    /// Starts tracking a call until the result is disposed. A call that this member cannot serve fails immediately.
+    /// </summary>
     public LongCall Begin(StreamNeeds needs, CancellationToken callerGone) =>
         new(Monitor.Open(needs), _stopping, callerGone);
 

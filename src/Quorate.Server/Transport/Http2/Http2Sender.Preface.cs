@@ -28,7 +28,10 @@ internal sealed partial class Http2Sender
         }
     }
 
-    /// <summary>Closes the connection without writing anything, unless the preface has been sent.</summary>
+    /// <summary>
+    /// Closes the connection without writing anything. If the server preface has already been sent, leaves the
+    /// connection open and returns false.
+    /// </summary>
     public bool TryCloseSilently()
     {
         lock (_gate)

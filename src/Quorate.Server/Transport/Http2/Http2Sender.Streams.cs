@@ -6,8 +6,8 @@ namespace Quorate.Server.Transport.Http2;
 /// </content>
 internal sealed partial class Http2Sender
 {
-    // New streams are rejected while too many handlers of closed streams are still running. The threshold is this
-    // number or the concurrent stream limit, whichever is larger.
+    // A handler may keep running after its stream has closed. New streams are rejected while there are too many such
+    // handlers. The threshold is this number or the concurrent stream limit, whichever is larger.
     private const int LateHandlersMin = 100;
 
     private readonly Dictionary<int, Http2Stream> _open = [];

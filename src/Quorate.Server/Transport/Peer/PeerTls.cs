@@ -32,7 +32,7 @@ internal sealed class PeerTls(TlsContext context, string? discoveryDomain = null
         }
         catch (TlsException failed) when (failed.Failure.Reason == TlsFailure.Plaintext)
         {
-            // Without a response, a member that dials in plaintext would see only a closed connection.
+            // Tell the plaintext peer that TLS is required. Otherwise it would see only a closed connection.
             await socket.SendAsync(TlsRequired, cancellationToken);
             throw;
         }

@@ -4,7 +4,7 @@ namespace Quorate.Server;
 
 /// <summary>The validity period of a certificate file.</summary>
 /// <param name="Flag">The flag that names the file.</param>
-/// <param name="Subject">The subject of the certificate that limits the period.</param>
+/// <param name="Subject">The subject of the certificate in the file that determines the period.</param>
 /// <param name="NotBefore">The start of the period.</param>
 /// <param name="NotAfter">The end of the period.</param>
 internal sealed record CertificateExpiry(string Flag, string Subject, DateTimeOffset NotBefore, DateTimeOffset NotAfter)

@@ -110,13 +110,14 @@ internal sealed class DirectWrite<TRequest, TResponse>(
             return;
         }
 
-        // The buffer is reused only after a success, when no retry, disk read or audit record can still need it.
+        // Release the request's buffer for reuse. This is done only after a successful write, when no retry, disk read
+        // or audit record can still need the bytes.
         request.Release();
         context.Answer(response);
     }
 
-    // Hands a failed write or a large response from the fast path to GrpcEdge. GrpcEdge may relay the failed write to
-    // the leader, and it charges the large response to the memory budget.
+    // Finishes the call through GrpcEdge in two cases that the fast path does not handle. A failed write may need to be
+    // relayed to the leader. A large response must be charged to the memory budget.
     private Task ContinueAsync(
         RequestBytes request, DirectContext context, GrpcEdge.Call call, Outcome<ApplyResult> outcome)
     {

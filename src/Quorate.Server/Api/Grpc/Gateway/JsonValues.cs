@@ -12,8 +12,8 @@ namespace Quorate.Server.Api.Grpc.Gateway;
 /// <param name="memory">Reserves memory for the value being read; null if the transport accounts for it.</param>
 internal sealed class JsonValues(PipeReader input, int bytesMax, MemoryReservation? memory = null)
 {
-    // Protobuf allows 100 nested messages, or 50 nested transactions at two messages each. In JSON each transaction
-    // takes three levels, which gives 150.
+    // Matches protobuf's limit of 100 nested messages. That allows 50 nested transactions of two messages each, and
+    // each transaction takes three JSON levels.
     private const int DepthMax = 150;
 
     private static readonly JsonReaderOptions Form = new() { MaxDepth = DepthMax, AllowMultipleValues = true };
