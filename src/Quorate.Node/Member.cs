@@ -5,7 +5,7 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// One member of a cluster: the resources of its process and its first Raft group. It has no threads of its own; a
+/// One member of a cluster. It holds the process-wide resources and a Raft group. It has no threads of its own; a
 /// <see cref="NodeHost"/> runs its loops by calling the <c>Pump…</c> methods.
 /// </summary>
 /// <remarks>

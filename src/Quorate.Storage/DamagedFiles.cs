@@ -25,8 +25,8 @@ internal sealed class DamagedFiles(IFileSystem files, string directory)
         }
         catch (StorageException)
         {
-            // It is safe to leave the file in place: nothing reads it until the next startup, which finds the damage
-            // again.
+            // The damaged file can safely stay in place. Nothing reads it until the next startup, which detects the
+            // damage again.
             return path;
         }
     }

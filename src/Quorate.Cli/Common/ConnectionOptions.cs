@@ -19,9 +19,7 @@ internal sealed record ConnectionOptions
 
     public ClientCredentials? Credentials { get; init; }
 
-    /// <summary>
-    /// Whether the user's credentials were removed from these options, to avoid sending them without TLS.
-    /// </summary>
+    /// <summary>Whether the user's credentials were left out because one of the endpoints does not use TLS.</summary>
     public bool WithholdsCredentials { get; private init; }
 
     /// <summary>The timeout of one request, across all endpoints.</summary>

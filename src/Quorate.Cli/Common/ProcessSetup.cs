@@ -8,8 +8,7 @@ namespace Quorate.Cli.Common;
 /// </summary>
 internal static class ProcessSetup
 {
-    // Arguments that select a command that runs until it is stopped. The three flags are listed because each one starts
-    // the interactive shell, even if the "shell" command is omitted.
+    // The commands that run until they are stopped, and three flags that imply the "shell" command.
     private static readonly string[] LongRunning =
     [
         "serve", "dev", "shell", "watch", "lock", "elect", "keep-alive", "make-mirror", "check", "--raft-dir",

@@ -7,7 +7,8 @@ namespace Quorate.Client;
 public sealed record BasisAnswer(AnswerHeader Header, Isolation Isolation, long Revision) : Answer(Header)
 {
     /// <summary>
-    /// The last log entry that the transaction's reads can see. Set only if the member had not applied that entry yet.
+    /// The last log entry that the transaction's reads can see. Set only if the responding member had not yet applied
+    /// it.
     /// </summary>
     internal (ulong Term, ulong Index) Tail { get; init; }
 

@@ -52,7 +52,7 @@ internal readonly record struct Interval(Bytes First, Bytes End)
         First < other.First ? First : other.First,
         End.IsEmpty || other.End.IsEmpty ? Bytes.Empty : End > other.End ? End : other.End);
 
-    /// <summary>Returns the part of the interval that a scan has covered, up to and including this key.</summary>
+    /// <summary>Returns the part of the interval that a scan has read once it has returned this key.</summary>
     public Interval Through(Bytes key, bool isReverse) => isReverse ? new(key, End) : new(First, Successor(key));
 
     /// <summary>The part that remains after a scan has returned this key.</summary>

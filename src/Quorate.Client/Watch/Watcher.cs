@@ -97,7 +97,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
         _next = Math.Max(_next, header.Revision + 1);
         if (options.TellProgress)
         {
-            // Drop the progress notification if the buffer is full, since the reader has other responses to read.
+            // If the buffer is full, drop this progress notification. The buffered responses already show progress.
             _answers.Writer.TryWrite(new WatchAnswer(header, []));
         }
     }

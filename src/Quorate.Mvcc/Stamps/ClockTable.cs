@@ -27,8 +27,8 @@ internal sealed class ClockTable : ReplicatedTable
     private const long EarliestMs = 1_767_225_600_000;
     private const long DayMs = 86_400_000;
 
-    // The store's very first timestamp is corrected only if it is at least this far in the future, because there is no
-    // earlier timestamp to confirm that the clock jumped.
+    // Replaces ToleranceMs for the store's first timestamp. It is larger because there is no earlier timestamp to
+    // confirm that the clock jumped.
     private const long FirstToleranceMs = 2 * DayMs;
 
     // The longest gap between revision timestamps that is assumed to be idle time. A longer gap may be a clock jump, so

@@ -26,7 +26,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     private const int WarningPercent = 80;
     private const int CompactionPercent = 50;
 
-    // Compacting to free memory is worthwhile only if history takes at least 1/10 of the memory in use.
+    // A divisor: compacting to free memory is worthwhile only if history takes at least 1/10 of the memory in use.
     private const int HistoryShareMin = 10;
 
     // If the store's size changes by 1/16 of the alarm threshold, it is measured at once instead of at the next health

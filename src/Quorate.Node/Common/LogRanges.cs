@@ -7,8 +7,8 @@ namespace Quorate.Node;
 /// <summary>Reads ranges of durable entries from the WAL. It blocks, so the node loop never calls it.</summary>
 internal sealed class LogRanges(LogStore store)
 {
-    // Small enough that the read buffer, including padding between frames, stays off the large object heap, where each
-    // allocation needs fresh memory.
+    // This limit keeps the read buffer off the large object heap, where each allocation needs fresh memory. It leaves
+    // space for the padding between WAL frames.
     private const int ReadBytesMax = 48 * 1024;
 
     /// <summary>Whether a newer snapshot is needed before a damaged WAL file can be deleted.</summary>

@@ -55,8 +55,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
                 logger.SteppedDown("leader", down.Term, CoreText.Of(down.Because, FindName));
                 return true;
             case RaftFact.PreVoteStarted started when started.Asked != _askedBefore:
-                // Log a pre-vote only once per term, because a member without a quorum repeats it forever. Until this
-                // member has seen a leader, log a pre-vote only if the election was explicitly requested.
+                // Log a pre-vote only once per term, because a member without a quorum repeats it forever. Automatic
+                // pre-votes are not logged at all until this member has seen its first leader.
                 _askedBefore = started.Asked;
                 if (_lastLeader is not null || started.Because == ElectionCause.Asked)
                 {

@@ -1,10 +1,10 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// Runs a loop's work function (its "pump") on one thread at a time. A thread that signals an idle pump runs it inline,
-/// which saves two thread switches per request. That thread does a few units of work, including any that arrive
-/// meanwhile, and leaves the rest to a dedicated thread. If the signaling thread must not run the pump, the dedicated
-/// thread does all the work.
+/// Runs a loop's work function (its "pump") on one thread at a time. If the pump is idle, the thread that signals new
+/// work runs it inline, which saves two thread switches per request. That thread does only a few units of work, even if
+/// more keep arriving. A dedicated thread does the rest, or all of the work if the signaling thread must not run the
+/// pump.
 /// </summary>
 internal sealed class SharedPump : IThreadPoolWorkItem
 {

@@ -10,8 +10,8 @@ internal static class SnapshotFormat
     public const string Extension = ".snap";
 
     /// <summary>
-    /// The extension of a hard link to a WAL file. A segment file has such a link if its large values were left in that
-    /// WAL file instead of being copied.
+    /// The extension of a hard link to a WAL file. The link lets a snapshot use the large values in that WAL file
+    /// without copying them.
     /// </summary>
     public const string ValuesExtension = ".val";
 

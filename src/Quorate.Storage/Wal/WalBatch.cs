@@ -87,8 +87,8 @@ public sealed class WalBatch(GroupId group)
         Invariant.Holds(!IsEmpty, "a marker belongs to a hand-over");
         var last = metadata.Last.Index;
 
-        // Decide whether any entry already in the WAL survives. The snapshot replaces the entries up to `last`, and
-        // this batch replaces those from its first record on. Only entries between the two can remain.
+        // An entry that is already in the WAL survives only if it lies after the snapshot's last index and before this
+        // batch's first record. The snapshot or the batch replaces all other entries.
         var olderStays = (Install is null || KeepSuffix) && (Count == 0 || _headers[0].Id.Index > last.Next);
         Install = metadata;
         KeepSuffix = keepSuffix && olderStays;

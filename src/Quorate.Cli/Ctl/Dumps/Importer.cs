@@ -31,8 +31,8 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
             catch (QuorateException e) when (
                 attempt < AttemptsMax && e.Reason is QuorateErrorReason.Conflict or QuorateErrorReason.Compacted)
             {
-                // Nothing was written, so retry. From the third attempt on, the transaction has priority over other
-                // writers.
+                // The failed transaction wrote nothing, so retry it. From the third attempt on, it has priority over
+                // other writers.
             }
         }
     }

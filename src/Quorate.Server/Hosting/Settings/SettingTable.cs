@@ -267,7 +267,7 @@ internal static class SettingTable
 
     private static Setting[] ProcessRows() =>
     [
-        // The setter does nothing, because the config file has already been opened when settings are applied.
+        // This flag's setter is empty, because the config file is opened before any setter runs.
         HostRow(ConfigFileFlag, key: null, FilePath,
             "YAML config file, as in etcd. Flags and environment variables override it.",
             (_, _) => { }) with { Scope = SettingScope.CommandLine },

@@ -88,7 +88,7 @@ internal sealed class DirectRange(
     }
 
     // Hands the call to the general handler if the value is too large for the fast path, or the read failed. A failure
-    // goes there too, instead of straight to the client, because GrpcEdge may relay the failed call to the leader.
+    // is not sent straight to the client, because GrpcEdge may still forward the call to the leader.
     private Task ContinueAsync(
         RangeRequest request, DirectContext context, GrpcEdge.Call call, Failure? error, CallOptions options)
     {
