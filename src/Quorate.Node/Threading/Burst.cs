@@ -3,10 +3,10 @@ using System.Diagnostics;
 namespace Quorate.Node;
 
 /// <summary>
-/// A scope in which one thread handles one I/O event: a socket read or a finished fsync. Work that is deferred during
-/// the burst runs when the burst ends, on the same thread and with no lock held. This batches work without waking
-/// another thread: all requests from one socket read share one node loop iteration, and all responses to one client
-/// share one socket write.
+/// A burst is the scope in which one thread handles one I/O event: a socket read or a finished fsync. Deferred work
+/// runs at the end of the scope, on the same thread and with no lock held. This batches work without waking another
+/// thread. All requests from one socket read share one node loop iteration, and all responses to one client share one
+/// socket write.
 /// </summary>
 /// <remarks>
 /// Only short work may start in a burst, because its thread may serve all sockets. A burst never spans an await.

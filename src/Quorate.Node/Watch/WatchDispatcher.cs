@@ -115,7 +115,7 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
         }
     }
 
-    /// <summary>Resumes delivery to a watch stream that was blocked and now accepts events again.</summary>
+    /// <summary>Resumes delivery to the watchers of a stream (their owner) that can accept events again.</summary>
     public void Resume(OwnerState owner) => _queue.Unblock(owner);
 
     /// <summary>Does a bounded amount of event delivery. Returns false if there was nothing to do.</summary>

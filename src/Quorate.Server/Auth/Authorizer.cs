@@ -215,10 +215,10 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         }
     }
 
-    // Whether a request may be authorized now. Until the member has caught up, its auth table may wrongly show auth as
-    // disabled.
-    // - Key requests with a token or password wait here, so that they are not treated as anonymous.
-    // - Other key requests pass here, and wait in the service layer instead.
+    // Whether a request can be authorized now, or must wait for this member to catch up. Until then, the member's auth
+    // table may wrongly show auth as disabled.
+    // - Key/value requests with a token or password must wait, so that they are not treated as anonymous.
+    // - Key/value requests without one are admitted, and wait later in the service layer.
     // - Status and join requests are admitted where possible, because restoring a quorum may need them.
     private bool CanAdmit(Access access, bool hasSecret) => (member.CatchUp, access) switch
     {

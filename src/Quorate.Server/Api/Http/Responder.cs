@@ -20,7 +20,7 @@ internal sealed class Responder(ClusterCalls cluster)
     /// <summary>Rents a buffer for a JSON response. <see cref="SendAsync"/> returns it to the pool.</summary>
     public AnswerBuffer Rent() => _buffers.Rent();
 
-    /// <summary>Sets the headers with this member's id and term.</summary>
+    /// <summary>Sets the <c>Quorate-Member</c> and <c>Quorate-Term</c> response headers.</summary>
     public void StampMember(HttpResponse response, RaftStatus raft)
     {
         // Cache the formatted term and member id, which every response needs. There is no lock, because a race only
