@@ -5,9 +5,9 @@ namespace Quorate.Extensions;
 
 /// <summary>Maps cache entries to keys and leases, as docs/format/cache.md describes.</summary>
 /// <remarks>
-/// Any put of a key stores its value again, even a put that changes only the lease. To avoid that cost on reads, a
-/// large entry with sliding expiration has its own lease, which no other write uses, and a small second key (the expiry
-/// key) with its exact expiration. A read extends the entry by renewing the lease and updating the expiry key.
+/// With sliding expiration, a read extends the entry. Doing that with a put would store the whole value again, even if
+/// only the lease changed. A large sliding entry therefore has a lease that no other write uses, and a small second
+/// key, the expiry key, that holds its exact expiration. A read only renews the lease and updates the expiry key.
 /// </remarks>
 internal sealed class EntryStore(IQuorateClient client)
 {

@@ -3,8 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Tells the other members that a connected peer has moved: it advertises URLs other than those in the configuration.
-/// Members that are not yet in the moved peer's log need this hint, because the peer does not know to dial them.
+/// Tells the other members that a connected peer advertises URLs other than those in the configuration. The moved peer
+/// dials only the members that it knows from its own log, so newer members need this hint to reach it.
 /// <code>| member u64 | url count u8 | url string ... |</code>
 /// </summary>
 /// <param name="Member">The member that has moved.</param>
