@@ -34,7 +34,8 @@ await using var log = new WriteAheadLog(
         ChunkSize = 4 << 20,
         ConcurrencyLevel = 256,
 
-        // DotNext documents this as the fastest for writes. Each commit is synced by O_SYNC, so strace shows no fsync.
+        // DotNext documents PrivateMemory as its fastest strategy for writes. Commits are still durable although strace
+        // shows no fsync, because the writes use O_SYNC.
         MemoryManagement = WriteAheadLog.MemoryManagementStrategy.PrivateMemory,
     },
     store);

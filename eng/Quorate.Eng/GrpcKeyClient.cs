@@ -2,7 +2,9 @@ using Quorate.Client;
 
 namespace Quorate.Eng;
 
-/// <summary>The .NET client, pinned to one node at a time. Each caller needs its own instance.</summary>
+/// <summary>
+/// Sends each request to the specified node through the .NET client. Each caller needs its own instance.
+/// </summary>
 internal sealed class GrpcKeyClient(TimeSpan timeout) : IKeyClient
 {
     private readonly Dictionary<string, QuorateClient> _clients = [];

@@ -17,7 +17,9 @@ public sealed class QuorateResource : Resource, IResourceWithConnectionString
     /// <summary>Gets the client addresses of all nodes, in the form that <c>AddQuorateClient</c> accepts.</summary>
     public ReferenceExpression ConnectionStringExpression { get; }
 
-    /// <summary>The assembly that <c>dotnet</c> runs, or null if the nodes' command is Quorate itself.</summary>
+    /// <summary>
+    /// The assembly to run if nodes are started with <c>dotnet</c>; null if they run the Quorate executable directly.
+    /// </summary>
     internal string? AssemblyPath { get; set; }
 
     /// <summary>The parent of the nodes' data directories, or null for a temporary one.</summary>

@@ -2,7 +2,10 @@ using System.Buffers;
 
 namespace Quorate.Mvcc;
 
-/// <summary>A version whose value has not been read yet. Any thread may use it while its view is open.</summary>
+/// <summary>
+/// A key version whose value has not been read yet. Any thread may use it while the read view that it came from is
+/// open.
+/// </summary>
 internal readonly unsafe struct PinnedVersion(SegmentSet? segments, Record* record)
 {
     /// <summary>The length of its key and value.</summary>

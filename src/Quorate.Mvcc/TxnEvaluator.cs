@@ -15,8 +15,8 @@ internal struct TxnEvaluator(
     private int _at;
     private bool _hasPendingReads;
 
-    // Evaluates compares and checks against the state before the transaction. The batch still shows that state, because
-    // nothing is written until all checks have passed.
+    // Evaluates the transaction's compares and validates its operations. It sees the store as it was before the
+    // transaction, because nothing is written to `batch` until validation has passed.
     private readonly TxnJudge Before => new(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
 
     public ApplyResult Evaluate()

@@ -18,8 +18,8 @@ public sealed record RecoveryNote
     public required EntryId Last { get; init; }
 
     /// <summary>
-    /// The last index that was known to be committed. The recovery also applied the entries after it, although they may
-    /// never have been committed.
+    /// The last log index that was known to be committed. The recovery also applied any later entries, committed or
+    /// not.
     /// </summary>
     public required LogIndex KnownCommitted { get; init; }
 

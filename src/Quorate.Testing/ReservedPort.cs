@@ -39,7 +39,8 @@ internal sealed class ReservedPort : IDisposable
         }
         catch (SocketException)
         {
-            // Closed connections may still hold the port. If it is really in use, the next startup reports that.
+            // Ignore the failure: recently closed connections may still hold the port. If something else is using the
+            // port, the node reports that when it next starts.
         }
     }
 

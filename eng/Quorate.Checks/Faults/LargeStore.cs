@@ -39,8 +39,8 @@ internal sealed class LargeStore(CheckContext context) : ICheck
 
     public async Task<string?> FindSkipReasonAsync()
     {
-        // The disk must hold two members' data, the backup with its page overhead, the restored node's data, the WALs
-        // and the disk reserve.
+        // Allow for two members' data, their WALs, the backup file with its bbolt overhead, and the restored node's
+        // data. Also allow for the space that the nodes keep free.
         var needed = (DataBytes * (_restore ? 6 : 5)) + (2L << 30);
         var artifacts = Directory.CreateDirectory(Path.Combine(Checkout.Root, "artifacts")).FullName;
         var free = new DriveInfo(artifacts).AvailableFreeSpace;

@@ -130,8 +130,8 @@ internal sealed class LeaseExpiry(CheckContext context) : ICheck
 
     private static long Later(int seconds) => Stopwatch.GetTimestamp() + (seconds * Stopwatch.Frequency);
 
-    // Pauses the leader for longer than a lease's TTL while the lease is renewed at the new leader. The lease must
-    // survive when the old leader resumes, although by that node's clock it has expired.
+    // Pauses the leader for longer than a lease's TTL, and meanwhile keeps renewing the lease. When the old leader
+    // resumes, the lease looks expired to it. The lease must survive anyway.
     private static async Task PauseAsync(Cluster cluster, ClusterNode leader)
     {
         var follower = cluster.Nodes.First(node => node != leader);

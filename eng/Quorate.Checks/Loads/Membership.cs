@@ -84,7 +84,8 @@ internal sealed class Membership(Cluster cluster) : IDisposable
         });
     }
 
-    // A removal whose response was lost has succeeded if the member no longer exists.
+    // Counts an error response, and returns whether the change is done anyway. A removal that gets a 404 is done: an
+    // earlier attempt may have removed the member and lost its response.
     private async Task<bool> IsDoneAsync(HttpMethod method, HttpResponseMessage answer)
     {
         var error = await answer.Content.ReadFromJsonAsync<JsonElement>();

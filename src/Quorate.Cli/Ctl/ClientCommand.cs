@@ -37,7 +37,7 @@ internal sealed class ClientCommand(
         }
     }
 
-    /// <summary>Runs the body with the given connection, and leaves failures to the caller.</summary>
+    /// <summary>Runs the command with the given connection options. Exceptions propagate to the caller.</summary>
     public async Task<int> RunAsync(ParseResult parsed, ConnectionOptions nodes, CancellationToken cancellationToken)
     {
         await using var call = options.Begin(parsed, nodes, context);

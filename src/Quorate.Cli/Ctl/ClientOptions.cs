@@ -60,8 +60,8 @@ internal sealed class ClientOptions
         Describe(_dialTimeout, "The timeout for connecting to a node", "DIAL_TIMEOUT", "2s");
         _usualForm = FromEnvironment(context, "WRITE_OUT")?.ToLowerInvariant();
 
-        // Read only the ETCDCTL_ variables. QUORATE_DISCOVERY_SRV configures a server, and the domain that it names may
-        // have no SRV records for clients.
+        // Unlike other client settings, DNS discovery ignores the QUORATE_ variables. QUORATE_DISCOVERY_SRV is a server
+        // setting, and its domain may have no SRV records for clients.
         _usualDomain = (
             context.Environment("ETCDCTL_DISCOVERY_SRV")?.Trim(),
             context.Environment("ETCDCTL_DISCOVERY_SRV_NAME")?.Trim());
@@ -227,7 +227,8 @@ internal sealed class ClientOptions
             return (string.Join(',', urls), null);
         }
 
-        // Verify certificates against the domain that the user typed, because the hosts in DNS records can be forged.
+        // Keep only the TLS URLs, and return the user's domain as the name that server certificates must match. The
+        // host names in the SRV records cannot be trusted for that, because DNS responses can be forged.
         return urls.Where(static url => url.StartsWith("https:", StringComparison.Ordinal)).ToArray() is [_, ..] secure
             ? (string.Join(',', secure), domain.TrimEnd('.'))
             : throw new CommandException(

@@ -23,7 +23,7 @@ internal sealed class DevNode(
     /// <summary>The process id; null if the node is not running.</summary>
     public int? Pid => _process?.Id;
 
-    /// <summary>The state of the process, including the faults that were injected.</summary>
+    /// <summary>The state of the node's process, including whether it is paused or cut off from its peers.</summary>
     public TracedProcess Process => new(Pid, _output is { HasTraced: true }, _isPaused, _isIsolated);
 
     /// <summary>Whether the last process was ended by <see cref="Kill"/>.</summary>
@@ -104,7 +104,7 @@ internal sealed class DevNode(
         }
         catch (IOException)
         {
-            // The process has just exited, which the loop is about to report.
+            // The process has just exited. DevLoop will report the exit.
         }
     }
 

@@ -1,13 +1,14 @@
 namespace Quorate.Cli.Serve;
 
 /// <summary>
-/// Makes the runtime run socket completions on the I/O thread, without a hop through the thread pool. All our readers
-/// do only brief work; see docs/adr/0006-socket-completions-inline.md.
+/// Makes the runtime run socket completions on the I/O thread instead of the thread pool. This is safe because our code
+/// does only brief work after a socket read; see docs/adr/0006-socket-completions-inline.md.
 /// </summary>
 internal static class InlineSockets
 {
     /// <summary>
-    /// Call this before creating a socket, since the runtime reads the variables once. User settings win.
+    /// Sets the environment variables for inline socket completions, unless the user has set them. Call this before
+    /// creating any socket, because the runtime reads them only once.
     /// </summary>
     public static void Prefer()
     {

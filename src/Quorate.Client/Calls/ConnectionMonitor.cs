@@ -124,8 +124,8 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
                 CallFault.Of(cause), mayProbePlaintext: false, Caller.TimeLeft(limits), CancellationToken.None)
                 .ConfigureAwait(false);
 
-            // Treat an endpoint that rejects the check as unreachable. A learner rejects it whether or not the cluster
-            // has a quorum, so a rejection does not show that the cluster is available.
+            // Treat an endpoint that rejects the MemberList call as unreachable. Such a response does not prove that
+            // the cluster has a quorum: a learner always rejects the call.
             return IsOutage(fault.Reason) ? fault.ToException(endpoint)
                 : fault.Reason == QuorateErrorReason.Refused
                     ? new(QuorateErrorReason.Unreachable, $"{endpoint.Name} serves no calls: {fault.ServerMessage}")

@@ -75,7 +75,7 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
         }
         catch (RpcException)
         {
-            // An endpoint that fails is not a candidate.
+            // If the status call fails, assume that this endpoint is not the leader.
             return false;
         }
     }

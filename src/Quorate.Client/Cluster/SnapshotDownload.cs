@@ -74,8 +74,8 @@ internal sealed class SnapshotDownload(Stream destination, Action<long, long>? p
         catch (RpcException cause) when (hasBegun && CallFault.Of(cause) is
         { Reason: QuorateErrorReason.Unauthenticated or QuorateErrorReason.PermissionDenied } fault)
         {
-            // Part of the snapshot is already written. Convert the auth error so that the client does not log in again
-            // and retry, which would append a second snapshot to the output.
+            // Throw a QuorateException, which is not retried. Given the RpcException, the client would log in again and
+            // restart the download, appending a second snapshot to the partly written one.
             throw fault.ToException(endpoint);
         }
         catch (TimeoutException)

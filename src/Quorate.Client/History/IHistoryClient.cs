@@ -80,8 +80,8 @@ public interface IHistoryClient
         Bytes source, Bytes destination, CopyOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Permanently discards all but the current version of the given keys. As a side effect, etcd's API reports the
-    /// history of all keys as compacted. Requires the root role.
+    /// Permanently discards all but the current version of the given keys. Afterwards, etcd's API reports earlier
+    /// revisions as compacted, even for keys that were not purged. Requires the root role.
     /// </summary>
     /// <param name="keys">A key or a range of keys.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>

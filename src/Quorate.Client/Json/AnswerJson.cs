@@ -19,7 +19,7 @@ internal sealed partial class AnswerJson : JsonSerializerContext
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Copies = [];
 
-    /// <summary>Returns metadata that follows the caller's options, such as its naming policy.</summary>
+    /// <summary>Returns a type's JSON metadata, with the given options (such as the naming policy) applied.</summary>
     public static JsonTypeInfo Of(Type type, JsonSerializerOptions options) =>
         Copies.GetValue(options, static options => new(options) { TypeInfoResolver = Default }).GetTypeInfo(type);
 }

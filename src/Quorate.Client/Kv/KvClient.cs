@@ -86,7 +86,9 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
 
     /// <summary>Runs a transaction whose <c>Then</c> branch has a put with a TTL.</summary>
     /// <param name="options">The options of the put.</param>
-    /// <param name="createTxn">Creates the transaction from options that have a lease instead of the TTL.</param>
+    /// <param name="createTxn">
+    /// Builds the transaction. It receives the put's options, with the TTL replaced by a newly granted lease.
+    /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public Task<TxnAnswer> TxnExpiringAsync(
         PutOptions options, Func<PutOptions, Txn> createTxn, CancellationToken cancellationToken) => WithLeaseAsync(
@@ -132,7 +134,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
     }
 
-    // A separate method, so that a plain put does not allocate the closure.
+    // This is a separate method so that a put without a TTL does not allocate the lambda's closure.
     private Task<PutAnswer> PutExpiringAsync(
         Bytes key, Bytes value, PutOptions options, CancellationToken cancellationToken) => WithLeaseAsync(
         options, (leased, startedAt) => SendAsync(KvRequests.Of(key, value, leased), startedAt, cancellationToken),

@@ -57,8 +57,8 @@ internal sealed class KeptLease : IKeptLease
     private TimeSpan Interval => TimeToLive / 3 < RenewalIntervalMax ? TimeToLive / 3 : RenewalIntervalMax;
 
     /// <summary>
-    /// Returns a signal that is set when the lease is <see cref="Lost"/>. For another implementation of
-    /// <c>IKeptLease</c>, it wraps the lease's token.
+    /// Returns a signal that is set when the lease is <see cref="Lost"/>. If the lease is not a <c>KeptLease</c>, the
+    /// signal is created from its <c>Lost</c> token.
     /// </summary>
     public static CancellationSignal SignalOf(IKeptLease lease) =>
         (lease as KeptLease)?._lost ?? CancellationSignal.Adapt(lease, lease.Lost);

@@ -52,7 +52,7 @@ internal sealed class TransactionCalls(Caller caller)
     public async ValueTask<TransactionLimits> GetLimitsAsync(CancellationToken cancellationToken) =>
         Limits ?? (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Limits;
 
-    /// <summary>Chooses the snapshot of a transaction.</summary>
+    /// <summary>Begins a transaction by asking a member for the revision that the transaction will read at.</summary>
     public async Task<BasisAnswer> BeginAsync(TransactionOptions options, CancellationToken cancellationToken)
     {
         var isWeak = options.Isolation != Isolation.Linearizable;
@@ -99,7 +99,7 @@ internal sealed class TransactionCalls(Caller caller)
         };
     }
 
-    /// <summary>Waits until all log entries that a transaction's snapshot includes are committed.</summary>
+    /// <summary>Waits until the log entries that a transaction has read from are committed.</summary>
     public Task ConfirmAsync(BasisAnswer basis, CancellationToken cancellationToken) => AskAsync(
         (at, call) => at.ConfirmAsync(new ConfirmRequest { Basis = basis.ToWire() }, call), cancellationToken).AsTask();
 

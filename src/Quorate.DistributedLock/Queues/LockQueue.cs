@@ -16,7 +16,7 @@ internal sealed class LockQueue
     private readonly HoldOptions _options;
 
     /// <summary>
-    /// Creates a queue whose stored name is the configured prefix, followed by the kind of lock and the lock's name.
+    /// Creates the queue for a lock. In the store, the lock is named <c>{options.Prefix}{kind}{name}</c>.
     /// </summary>
     public LockQueue(string kind, string name, IQuorateClient client, QuorateDistributedLockOptions? options)
     {

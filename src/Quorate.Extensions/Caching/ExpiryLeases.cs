@@ -5,9 +5,9 @@ namespace Quorate.Extensions;
 
 /// <summary>Shares leases between cache entries that expire at about the same time.</summary>
 /// <remarks>
-/// A lease serves only to delete expired entries: it expires after all of its entries and is never renewed. Its expiry
-/// is rounded up by at most an eighth of the entry's lifetime (or one second), so that the number of leases does not
-/// grow with every write.
+/// A lease is used only to delete expired cache entries. It outlives all of its entries and is never renewed. Lease
+/// expiry times are rounded up so that many writes can share a lease. Rounding adds at most an eighth of the entry's
+/// lifetime or one second, whichever is longer.
 /// </remarks>
 internal sealed class ExpiryLeases(ILeaseClient leases)
 {
@@ -65,7 +65,7 @@ internal sealed class ExpiryLeases(ILeaseClient leases)
                     _byEnd.Remove(past);
                 }
 
-                // The grant takes no cancellation token, because other writers may be waiting for the same lease.
+                // Do not let this caller cancel the lease grant: other cache writes may be waiting for the same lease.
                 shared = (Task.Run(() => leases.GrantAsync(TimeSpan.FromSeconds(end - present))), 0);
             }
 

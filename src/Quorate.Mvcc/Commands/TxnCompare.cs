@@ -36,8 +36,8 @@ public enum CompareRelation : byte
 }
 
 /// <summary>
-/// One condition of a transaction. With a range end it must hold for every key of the range; a missing key, and an
-/// empty range, count as zeros.
+/// One condition of a transaction. A condition on a range must hold for every key in the range. If no key is found, the
+/// version, revisions and lease are taken to be 0.
 /// </summary>
 /// <param name="Key">The key, or the first key of the range.</param>
 /// <param name="RangeEnd">The end of the range; see <see cref="KeyRange"/>.</param>

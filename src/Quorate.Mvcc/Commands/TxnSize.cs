@@ -5,8 +5,8 @@ namespace Quorate.Mvcc;
 /// <param name="Ranges">Those of them that have a range end, whose cost grows with the number of stored keys.</param>
 internal readonly record struct TxnSize(long Operations, long Ranges)
 {
-    // The size limits, as multiples of --max-txn-ops. Only nested transactions can reach them: a flat one has three
-    // lists of at most --max-txn-ops items each.
+    // The limits on Operations and Ranges, as multiples of --max-txn-ops. Only nested transactions can reach them:
+    // without nesting, the compares and the two branches have at most --max-txn-ops items each.
     private const long OperationsFactor = 128;
     private const long RangesFactor = 4;
 

@@ -6,8 +6,8 @@ internal sealed unsafe partial class KeyIndex
     private const int Half = IndexNode.EntriesMax / 2;
 
     /// <summary>
-    /// Maps a key to <paramref name="value"/>, which holds the position of the key's new record. That record must
-    /// already contain the key. Returns the previous value, or 0 if the key is new.
+    /// Inserts or updates a key. <paramref name="value"/> points to the key's new record, into which the caller must
+    /// already have written the key. Returns the previous value, or 0 if the key is new.
     /// </summary>
     public ulong Upsert(ReadOnlySpan<byte> key, ulong value)
     {

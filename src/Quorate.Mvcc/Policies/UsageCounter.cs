@@ -55,7 +55,10 @@ internal sealed unsafe class UsageCounter
         }
     }
 
-    /// <summary>Checks a change in usage against the policy at an index. Returns the exceeded limit, or null.</summary>
+    /// <summary>
+    /// Checks whether a change in usage would exceed a limit of the policy <c>Prefixes[at]</c>. Returns that limit, or
+    /// null.
+    /// </summary>
     public ExceededLimit? Check(int at, PrefixUsage change) =>
         ExceededLimit.Of(_policies.Prefixes[at], _usage[at], change);
 

@@ -33,7 +33,10 @@ internal readonly unsafe struct KeptVersion(KeptKeys keys, Record* record, long 
     /// </summary>
     public KeptVersion? Before => At(Revision - 1);
 
-    /// <summary>Searches back from this change for the key's version at a revision; null if it had none.</summary>
+    /// <summary>
+    /// Returns the key's version as of a revision, searching this version and older ones. Returns null if there is
+    /// none, or the key was deleted at that point.
+    /// </summary>
     public KeptVersion? At(long revision)
     {
         KeptVersion? version = this;
@@ -52,7 +55,7 @@ internal readonly unsafe struct KeptVersion(KeptKeys keys, Record* record, long 
     public StoredKeyValue Show(ValueReader? values) =>
         values is null ? Mvcc.Record.Show(record, []) : values.Show(record);
 
-    /// <summary>A copy that outlives the view.</summary>
+    /// <summary>Copies this key version. The copy stays valid after the read view is closed.</summary>
     public KeyValue Copy(bool withValue = true)
     {
         using var values = withValue ? new ValueReader(keys.Reader.Segments) : null;

@@ -6,8 +6,8 @@ namespace Quorate.Mvcc;
 internal sealed record PurgeCommand(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd) : Command;
 
 /// <summary>
-/// Discards history that a retention policy has protected from an earlier compaction, once its retention period is
-/// over. Without this command, that history would stay until the next compaction.
+/// Discards key versions that survived a compaction because of a retention policy, and have now outlived the policy's
+/// period. They would otherwise stay until the next compaction.
 /// </summary>
 /// <param name="UnixMs">The cluster's time.</param>
 internal sealed record ExpireHistoryCommand(long UnixMs) : Command;

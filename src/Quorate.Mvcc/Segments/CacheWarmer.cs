@@ -13,8 +13,8 @@ internal static class CacheWarmer
     private const int RowsMax = 64;
 
     /// <summary>
-    /// Caches the values that a segment file stores next to the value numbered <paramref name="row"/>, if they are in
-    /// the OS page cache. Never waits for the disk.
+    /// Adds the values that surround value number <paramref name="row"/> in a segment file to the value cache. Reads
+    /// only from the OS page cache, so it never waits for the disk.
     /// </summary>
     /// <remarks>
     /// The values are not verified here, because their checksums are in their records. They are verified when they are

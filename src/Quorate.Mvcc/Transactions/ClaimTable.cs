@@ -4,9 +4,9 @@ using System.Collections.Immutable;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The replicated state of open transactions: pins that block compaction, and reservations that block other writers. A
-/// transaction has at most one of each, and reservations never overlap. As with leases, the table has no clock: the
-/// leader proposes the release of expired claims.
+/// The replicated claims of open transactions. A claim is either a pin, which protects a revision from compaction, or a
+/// reservation, which protects keys from other writers. A transaction has at most one of each, and reservations never
+/// overlap. Claims expire as leases do: the table has no clock, so the leader proposes their release.
 /// </summary>
 public sealed class ClaimTable : ReplicatedTable
 {
@@ -58,9 +58,8 @@ public sealed class ClaimTable : ReplicatedTable
     }
 
     /// <summary>
-    /// True for the commands that commit a transaction, or that add or release its compaction pins and key
-    /// reservations. <see cref="TransactionApplier"/> applies them, because they need the store's keys as well as this
-    /// table.
+    /// Whether commands of this kind belong to this table: commit, claim and release. They also need access to the
+    /// store's keys, so <see cref="TransactionApplier"/> applies them.
     /// </summary>
     internal override bool Applies(byte kind) =>
         kind is CommandFormat.Commit or CommandFormat.Claim or CommandFormat.Release;

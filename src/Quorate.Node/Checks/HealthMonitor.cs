@@ -99,9 +99,9 @@ internal sealed class HealthMonitor(
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
 
-        // retainedBytes is the history that compaction cannot free, because retention policies keep it. After a purge,
-        // the next compaction may free some of that history, so use 0 instead. LastCompaction differs from
-        // CompactRevision only after a purge.
+        // retainedBytes is the size of the history that retention policies protect from compaction. A purge can make
+        // that figure too high until the next compaction, so use 0 in the meantime. The comparison detects a purge:
+        // nothing else makes LastCompaction differ from CompactRevision.
         var compaction = view.Root.LastCompaction;
         var retainedBytes = compaction == view.CompactRevision ? view.Stats.RetainedBytes : 0;
         Memory.Measure(view.Stats, isCompacted: compaction == view.Revision, retainedBytes);
@@ -153,8 +153,8 @@ internal sealed class HealthMonitor(
         };
     }
 
-    // Sends the health report to each connected peer. The report also tells a corrupt peer whether it may discard its
-    // state to repair itself. That is never allowed while an alarm is waiting for an operator's decision.
+    // Sends this member's health report to each connected peer. AllowsRepair in the report permits a corrupt peer to
+    // discard its state. The permission is withheld while an alarm needs an operator's decision.
     private void Send(Vitals own, ClusterVitals cluster, AlarmTable alarms)
     {
         foreach (var peer in context.Facts.Members.Where(member => member.Id != context.Self && link.IsUp(member.Id)))
@@ -197,8 +197,8 @@ internal sealed class HealthMonitor(
             proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(compaction), deadline, _compactor));
         }
 
-        // The NOSPACE alarm is needed but not active yet. Heavy write load may get its proposal rejected, so retry
-        // soon.
+        // The NOSPACE alarm is needed but not raised yet. The proposal to raise it can be rejected under heavy write
+        // load, so schedule another check soon.
         if (cluster.LacksRoom && !view.Alarms.StopsPuts)
         {
             _extraTick = context.Clock.Now + context.Options.HeartbeatTicks;

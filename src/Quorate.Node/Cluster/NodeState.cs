@@ -22,8 +22,8 @@ public enum NodeState : byte
     Starting = 5,
 
     /// <summary>
-    /// Is bootstrapping, and waits to contact the other initial members. It has not participated in Raft and has no
-    /// data, so any cluster may add it, even the one that it is trying to bootstrap.
+    /// The node is bootstrapping, and is waiting to reach the other initial members. It has no data and has not
+    /// participated in Raft. Any cluster may therefore add it, including one formed by those other members.
     /// </summary>
     FirstStart = 6,
 

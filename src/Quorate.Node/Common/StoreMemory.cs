@@ -4,10 +4,12 @@ namespace Quorate.Node;
 
 /// <summary>The memory that a member's store uses, compared with the limit of its process.</summary>
 /// <param name="UsedBytes">What the store uses.</param>
-/// <param name="AlarmBytes">The use at which puts are rejected.</param>
+/// <param name="AlarmBytes">The memory usage at which puts are rejected.</param>
 /// <param name="LimitBytes">The limit of the whole process.</param>
 /// <param name="IsHigh">Whether the use is close enough to <paramref name="AlarmBytes"/> for a warning.</param>
-/// <param name="ShortMember">A member, possibly this one, whose memory use stops puts; null if there is none.</param>
+/// <param name="ShortMember">
+/// A member, possibly this one, that is so low on memory that puts are rejected; null if there is none.
+/// </param>
 internal sealed record StoreMemory(long UsedBytes, long AlarmBytes, long LimitBytes, bool IsHigh, NodeId? ShortMember)
 {
     /// <summary>The advice to give an operator when memory is short.</summary>

@@ -52,7 +52,7 @@ internal abstract record NodeInput
     /// </summary>
     public sealed record LinkDown(NodeId Peer, bool Refused) : NodeInput;
 
-    /// <summary>The id of a peer's data directory has been persisted. Bootstrap waits for this event.</summary>
+    /// <summary>This node has durably recorded the id of a peer's data directory. Bootstrap waits for that.</summary>
     public sealed record PeerNoted(NodeId Peer) : NodeInput;
 
     /// <summary>A local caller requests a membership change.</summary>
@@ -75,8 +75,8 @@ internal abstract record NodeInput
     public sealed record Invited(Invitation Invitation) : NodeInput;
 
     /// <summary>
-    /// The host asks the node to leave its cluster and take a new identity. The callback gets true if the node has
-    /// left. A node cannot leave if it has data or its cluster has other members.
+    /// Requests that this node leave its cluster and take a new identity. This is allowed only if it is the sole member
+    /// and has no data. The callback gets true if the node has left.
     /// </summary>
     public sealed record LeaveAsked(Action<bool> Told) : NodeInput;
 

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>A change in a <see cref="ChangeQueue"/>, and its progress.</summary>
+/// <summary>A membership change in the <see cref="ChangeQueue"/>, and its progress.</summary>
 internal sealed class PendingChange(
     ProposalId proposal, NodeId asker, MemberChange change, bool force, long deadlineTick)
 {
@@ -25,19 +25,19 @@ internal sealed class PendingChange(
     /// <summary>The index of the URL being probed.</summary>
     public int UrlAt { get; set; }
 
-    /// <summary>The id of the probe in flight; 0 for none.</summary>
+    /// <summary>The id of the pending probe of one of the <c>Urls</c>; 0 if no probe is pending.</summary>
     public ulong Token { get; set; }
 
-    /// <summary>The tick at which the probe started.</summary>
+    /// <summary>The tick at which the probe of the current URL started.</summary>
     public long AskedAt { get; set; }
 
-    /// <summary>The node that responded to the probe.</summary>
+    /// <summary>The handshake message of the node that responded at one of the <c>Urls</c>.</summary>
     public PeerHello? Found { get; set; }
 
     /// <summary>The id to assign if the change adds a member.</summary>
     public NodeId NewId { get; set; }
 
-    /// <summary>The member that the change affects, as determined when the change was last planned.</summary>
+    /// <summary>The member that the change affects. It is determined again each time the change is evaluated.</summary>
     public NodeId Member { get; set; }
 
     /// <summary>Whether a quorum has confirmed this member's leadership since the change was requested.</summary>

@@ -21,12 +21,12 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
 
     private const int AgreementMs = 1000;
 
-    // How far network delay is assumed to distort the peers' clock reports. If the local clock is this close to the
-    // median of all clocks, it is used instead of the median, because it has no such delay.
+    // The assumed error in peers' clock reports due to network delay. The local clock has no such error, so it is
+    // preferred to the median when the two differ by no more than this.
     private const int DelayMs = 250;
 
-    // How long the local clock must differ from the cluster time before a warning is logged. Peer reports that were
-    // queued during a process pause expire sooner than this, so they cause no false warning.
+    // How long the local clock must differ from the cluster time before a warning is logged. After a process pause,
+    // stale clock reports from peers can make the local clock look wrong. This delay lets them expire first.
     private const int WarningTicks = ReportTicks * 3 / 2;
 
     private readonly Lock _gate = new();
@@ -38,8 +38,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
     private long _ticks;
     private double _local;
 
-    // The cluster time, once a majority has agreed on one. It breaks ties for the median, and stays in use while there
-    // is no majority.
+    // The last cluster time that a majority of the voters agreed on; null if there has been none. It stays in use while
+    // no majority agrees. It also decides which middle clock is the median if the number of clocks is even.
     private double? _established;
     private double _offset = double.NaN;
     private volatile bool _isAgreed;
@@ -94,7 +94,9 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         }
     }
 
-    /// <summary>Reads the local wall clock and expires reports. Called by the node loop.</summary>
+    /// <summary>
+    /// Reads the local wall clock, and discards outdated clock reports from peers. Called by the node loop.
+    /// </summary>
     /// <param name="config">The latest configuration.</param>
     /// <param name="lastStampMs">The time of the last applied revision, or 0.</param>
     public void Tick(ClusterConfig config, long lastStampMs)
@@ -165,8 +167,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         {
             if (voters.Contains(peer.Id))
             {
-                // Network delay can only make a peer's clock seem behind, so taking the later of its last two reports
-                // filters out a delayed one.
+                // A delayed report makes a peer's clock appear to be behind, never ahead. The higher of the last two
+                // clock offsets therefore has the smaller delay.
                 _votes.Add(Math.Max(peer.Latest, peer.Previous));
             }
         }

@@ -15,8 +15,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     private const int RefusedFramesMax = 16;
     private const int HintsMax = 8;
 
-    // The frame kinds and groups that the peer has rejected, so that each is logged once. The list stays short, because
-    // versions differ in only a few of them.
+    // The frame kinds and Raft groups that the peer has rejected as unknown, recorded so that each is logged only once.
+    // The list stays short, because a peer on another release still knows most of them.
     private readonly List<FrameRefusal> _refusedFrames = [];
     private string[] _hints = [];
     private PeerSession? _current;
@@ -40,7 +40,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <summary>The newest incoming connection from the peer.</summary>
     public PeerSession? Accepted { get; private set; }
 
-    /// <summary>The directory id that the peer presented on first contact.</summary>
+    /// <summary>The id of the peer's data directory, as reported in its first handshake with this process.</summary>
     public UInt128? MetDirectory { get; private set; }
 
     /// <summary>The terms and indexes that the peer has reported to this process as durable.</summary>
@@ -79,7 +79,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     }
 
     /// <summary>
-    /// Whether our handshake may invite the peer to join this cluster. True if it is in a committed configuration.
+    /// Whether our handshake may invite the peer to join this cluster. True once a committed configuration lists the
+    /// peer.
     /// </summary>
     public bool IsInvited { get; set; }
 
@@ -89,14 +90,14 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     public int RemovedTicks { get; set; }
 
     /// <summary>
-    /// Whether to report that the peer's process has exited if a dial is refused. Set when the peer becomes connected,
-    /// and cleared when the exit is reported.
+    /// Whether the next "connection refused" should be reported as an exit of the peer's process. Set when the peer
+    /// connects and cleared after the report, so that each exit is reported once.
     /// </summary>
     public bool IsLossOpen { get; set; }
 
     public bool IsUp => _current is not null;
 
-    /// <summary>The connection that we send on; null without a link.</summary>
+    /// <summary>The connection that we send on; null if the peer is not connected.</summary>
     public PeerSession? Current => _current;
 
     /// <summary>The lowest feature level that the peer reports on its open connections; 0 if it has none.</summary>
@@ -186,8 +187,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         NeedsSmallFrames = !hello.AcceptsLargeFrames;
         MetDirectory ??= hello.DirectoryId;
 
-        // If the peer has restarted, reset the redial backoff. A refused dial is how we learn that a peer has exited.
-        // If this peer exits again while it is the leader, a long backoff would delay the election.
+        // Reset the reconnect backoff if the peer has restarted. We detect a peer's exit when reconnecting to it is
+        // refused. If this peer later exits as the leader, a long backoff would delay that detection, and thus the
+        // election.
         if (hello.BootNonce != _metProcess)
         {
             _metProcess = hello.BootNonce;
@@ -212,7 +214,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         return older == session ? null : older;
     }
 
-    /// <summary>Removes a closed session. If the other session is up, sending switches to it.</summary>
+    /// <summary>
+    /// Removes a closed session. If we were sending on it, switches to the peer's remaining session, if any.
+    /// </summary>
     public void Leave(PeerSession session)
     {
         Dialed = Dialed == session ? null : Dialed;
@@ -223,7 +227,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         }
     }
 
-    /// <summary>The result of checking a connecting process for duplicates.</summary>
+    /// <summary>
+    /// Whether a connecting process is the only one running as this peer, and if not, which one is accepted.
+    /// </summary>
     internal enum Succession
     {
         /// <summary>No other process is running as this peer. Any connections to an earlier process are dead.</summary>
@@ -232,7 +238,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         /// <summary>It is not yet known whether another process is running as this peer.</summary>
         Open,
 
-        /// <summary>Two processes are running as this peer. The connecting one is older, so it is accepted.</summary>
+        /// <summary>
+        /// Two processes run as this peer. The connecting one has been running longer, so it is accepted.
+        /// </summary>
         IsOlder,
 
         /// <summary>An older process is running, so the connecting one is rejected.</summary>

@@ -102,7 +102,7 @@ public sealed class PeerMetrics
 
     internal void HandshakeRefused(RefusedBecause because) => Interlocked.Increment(ref _refusals[Slot(because)]);
 
-    // An unknown reason, sent by a later version, is counted in slot 0.
+    // Returns the counter index for a rejection reason. Reasons that only a newer release knows share index 0.
     private static int Slot(RefusedBecause because) => (int)because <= ReasonsMax ? (int)because : 0;
 
     private static int Slot(FrameRefused why) => (int)why <= FrameReasonsMax ? (int)why : 0;

@@ -3,7 +3,9 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <content>Large values that stay in a hard-linked WAL file.</content>
+/// <content>
+/// Lets a checkpoint's segment file refer to large values in a hard-linked WAL file instead of copying them.
+/// </content>
 internal sealed partial class SegmentFile
 {
     /// <summary>
@@ -47,9 +49,9 @@ internal sealed partial class SegmentFile
     }
 
     /// <summary>
-    /// Marks the segment as damaged if one of its files is missing. It also checks the content of the map file, which
-    /// locates the values stored in a hard-linked WAL file. The next checkpoint can rewrite the segment, because the
-    /// open file handles and the in-memory map still work.
+    /// Marks this checkpoint segment as damaged if its own file, its hard-linked WAL file or its <c>LinkMap</c> file is
+    /// missing, or if the map file is corrupt. The values stay readable through the open file handles and the in-memory
+    /// map, so the next checkpoint can rewrite the segment.
     /// </summary>
     public void CheckFiles()
     {
@@ -77,12 +79,14 @@ internal sealed partial class SegmentFile
         }
         catch (StorageException fault)
         {
-            // A file that exists but cannot be opened may be intact: the process may be out of file descriptors.
+            // Assume that the file is intact unless it is missing or known to be damaged. The error may have another
+            // cause, such as running out of file descriptors.
             return fault is not DamageException && store.Files.FileExists(path);
         }
     }
 
-    // Returns the file that stores the bytes at an offset of the segment, and how many are contiguous there.
+    // Maps a byte range of the segment to its location in the segment's own file or the linked WAL file. The returned
+    // length covers only the first contiguous piece.
     private (IFile File, long Offset, int Length) Locate(long offset, int length) =>
         Link?.Map.Locate(offset, length) is { } piece
             ? (piece.IsLinked ? Link.File : file, piece.Offset, piece.Length)

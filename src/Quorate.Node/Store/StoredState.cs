@@ -14,7 +14,10 @@ namespace Quorate.Node;
 internal sealed record StoredState(SnapshotMetadata Metadata, Checkpoint? Checkpoint, SnapshotReader? Whole)
     : IDisposable
 {
-    /// <summary>Opens the snapshot in a file, and takes ownership of the file.</summary>
+    /// <summary>
+    /// Opens a snapshot, and takes ownership of the reader. The file holds either the whole state, or a checkpoint's
+    /// root, which lists the segment files that hold the data.
+    /// </summary>
     /// <exception cref="DamageException">The checkpoint's root file is damaged, or a segment is missing.</exception>
     /// <exception cref="StateFormatException">The snapshot is intact, but a later version wrote it.</exception>
     public static StoredState Open(SnapshotReader reader, StateMachineOptions options)
@@ -40,7 +43,7 @@ internal sealed record StoredState(SnapshotMetadata Metadata, Checkpoint? Checkp
     /// <summary>
     /// Passes the content of a single-file snapshot to the callback, in order, and then verifies the file.
     /// </summary>
-    /// <returns>How many bytes have been passed on, after each piece.</returns>
+    /// <returns>The running total of bytes read, yielded after each call of the callback.</returns>
     public IEnumerable<long> ReadWhole(Action<ReadOnlySpan<byte>> feed, int stepBytes)
     {
         var (buffer, offset) = (new byte[stepBytes], 0L);
@@ -72,8 +75,9 @@ internal sealed record StoredState(SnapshotMetadata Metadata, Checkpoint? Checkp
         return root;
     }
 
-    // If parsing fails, verify the whole file before reporting an unknown format. The cause may be a misplaced block
-    // from another snapshot: its own checksum is valid, so only the file's footer reveals the damage.
+    // Runs `parse`. On a format error, verifies the whole file first, so that damage is not reported as an unknown
+    // format. Block checksums are not enough: a stray block from another snapshot is detected only by the file's
+    // footer.
     private static void Verified(SnapshotReader reader, Action parse)
     {
         try

@@ -1,8 +1,8 @@
 namespace Quorate.Node;
 
 /// <summary>
-/// The callbacks that wake a member's idle loops. Passing true to <c>Node</c> allows the node loop to run inline on the
-/// calling thread.
+/// The callbacks that wake a member's idle loops. The <c>Node</c> callback's argument specifies whether the node loop
+/// may run inline on the calling thread.
 /// </summary>
 internal sealed record HostSignals(
     Action<bool> Node, Action Apply, Action Background, Action Host, Action Watches)
@@ -14,7 +14,10 @@ internal sealed record HostSignals(
     /// <inheritdoc cref="ApplyLoop.BriefSignal"/>
     public Action? BriefApply { get; init; }
 
-    /// <summary>Called when watch events need values from disk. If null, the watch loop reads them itself.</summary>
+    /// <summary>
+    /// Signals that values must be read from disk for watch events. If this callback is null, the watch loop reads the
+    /// values itself.
+    /// </summary>
     public Action? WatchReads { get; init; }
 
     /// <summary>Wakes the node, apply and background loops.</summary>

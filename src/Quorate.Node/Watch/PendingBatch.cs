@@ -3,7 +3,10 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>Events that were collected for a watcher and wait for values from disk, or for an earlier batch.</summary>
+/// <summary>
+/// A watcher's events that cannot be delivered yet. Either their values must be read from disk, or an earlier batch
+/// must be delivered first.
+/// </summary>
 /// <param name="watcher">The watcher.</param>
 /// <param name="events">Its events; at least one.</param>
 /// <param name="next">The first revision that the events do not cover.</param>
@@ -24,8 +27,8 @@ internal sealed class PendingBatch(Watcher watcher, List<WatchEvent> events, lon
     public long Bytes { get; } = events.Sum(change => change.SizeFor(watcher));
 
     /// <summary>
-    /// Whether this batch holds past events for a watcher that is catching up. While its values are being loaded, other
-    /// lagging watchers that deliver to the same <c>IWatchOwner</c> must wait.
+    /// Whether this batch holds past events for a watcher that is catching up. Other watchers of the same
+    /// <c>IWatchOwner</c> cannot catch up until this batch's values are loaded.
     /// </summary>
     public bool IsCatchUp { get; } = watcher.Index is null;
 

@@ -49,8 +49,8 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     internal long OldestAllowed { get; set; }
 
     /// <summary>
-    /// The next revision to deliver to this watcher. If the watcher is in a <see cref="WatcherGroup"/> whose next
-    /// revision is higher, the group's is used instead.
+    /// The next revision to deliver to this watcher. For a watcher in a <see cref="WatcherGroup"/>, delivery continues
+    /// at the higher of this value and the group's next revision.
     /// </summary>
     internal long Next { get; set; }
 
@@ -133,9 +133,9 @@ public interface IWatchOwner
     void Added(Watcher watcher, Revision at);
 
     /// <summary>
-    /// Offers the owner a watcher's events for whole revisions, up to <paramref name="upTo"/>. Returns false if the
-    /// owner's buffer is full. Delivery to all of the owner's watchers then pauses until <see cref="WatchHub.Resume"/>
-    /// is called.
+    /// Delivers a watcher's events up to revision <paramref name="upTo"/>; a revision is never split across calls.
+    /// Returns false if this receiver's buffer is full. All of its watchers then pause until
+    /// <see cref="WatchHub.Resume"/> is called.
     /// </summary>
     bool TryTake(Watcher watcher, IReadOnlyList<WatchEvent> changes, Revision upTo);
 

@@ -6,8 +6,8 @@ namespace Quorate.Server;
 /// <summary>Formats keys for <see cref="AuditEvent.Target"/>.</summary>
 internal static class AuditKeys
 {
-    // These limits are higher than the audit log's own length limit. Text that is cut here is therefore cut again by
-    // the audit log, which marks it as truncated.
+    // Text is cut at these limits without a truncation mark. The audit log adds the mark, because its own length limit
+    // is lower and so it cuts the text again.
     private const int KeyBytesMax = 2048, ItemsMax = 128;
 
     /// <summary>Formats a key or a key range.</summary>

@@ -40,15 +40,16 @@ public sealed class BackupFile
 
         Hash = _bolt.ComputeChecksum();
 
-        // Treat a scheduled compaction as done, even if it did not finish. The store's revision, computed below, must
-        // be at least the compact revision: if the newest change was a delete, compaction may have dropped it.
+        // Treat a scheduled compaction as done, even if it did not finish.
+        // Compaction can drop the newest entry if it is a delete, so that entry alone does not give the store's
+        // revision. The code below therefore also uses CompactRevision as a lower bound.
         CompactRevision = new[] { BackupSchema.FinishedCompaction, BackupSchema.ScheduledCompaction }
             .Max(name => RevisionOf(Find(BackupSchema.Meta, name)));
         var newest = ReadOnlyMemory<byte>.Empty;
         foreach (var entry in EntriesOf(BackupSchema.Keys))
         {
-            // Each restore with --bump-revision writes a marker entry. Remember only the last one, because etcd treats
-            // all markers as versions of one key.
+            // Each restore with --bump-revision adds an empty entry (a marker) to raise the revision. etcd treats the
+            // markers as versions of one key, so the last marker supersedes the others.
             (newest, _marker) = (entry.Key, BackupSchema.IsBumpMarker(entry) ? entry.Key : _marker);
         }
 
@@ -158,8 +159,8 @@ public sealed class BackupFile
             .Select(static version => version.Fact).Distinct().Order()
             .Select(static id => new Lease(id, RecreatedLeaseSeconds, RenewedAt: 1));
 
-        // Mix the chosen revision into the hash, so that members restored to different revisions reject each other,
-        // even if --bump-revision later makes their revisions equal.
+        // Members that were restored to different revisions must reject each other. Comparing revisions is not enough,
+        // because --bump-revision can make them equal. So mix the restored revision into the state hash.
         return state with
         {
             Leases = [.. ReadLeases(at), .. recreated],

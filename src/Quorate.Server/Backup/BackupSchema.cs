@@ -88,7 +88,8 @@ internal static class BackupSchema
     }
 
     /// <summary>
-    /// Decodes a lease. It counts as renewed by the restored cluster's first log entry, so it gets its full TTL again.
+    /// Decodes a lease from a backup. The lease gets its full TTL again, as if the restored cluster had renewed it at
+    /// log index 1.
     /// </summary>
     /// <exception cref="InvalidDataException">The entry is not a valid lease.</exception>
     public static Lease DecodeLease(BoltEntry entry)

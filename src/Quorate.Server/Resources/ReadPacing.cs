@@ -3,12 +3,12 @@ namespace Quorate.Server;
 /// <summary>Keeps expensive reads from delaying lease renewals.</summary>
 internal static class ReadPacing
 {
-    /// <summary>Reads pause briefly while lease renewals are in progress.</summary>
+    /// <summary>Tracks the lease renewals in progress, so that expensive reads can pause briefly for them.</summary>
     public static PriorityGate Renewals { get; } = new(TimeProvider.System, TimeSpan.FromMilliseconds(2));
 
     /// <summary>
-    /// Yields the CPU to other threads; a read calls this after every 32 KiB. A lease renewal passes through several
-    /// threads, and on a busy machine each of them would otherwise wait until a read's time slice ends.
+    /// Yields the CPU, so that an expensive read does not delay lease renewals. Reads call this every 32 KiB. Without
+    /// it, on a busy machine, a renewal would wait out a read's time slice each time it moves to another thread.
     /// </summary>
     public static void Yield()
     {

@@ -34,8 +34,8 @@ internal sealed class ThreadScheduler : WorkScheduler
     }
 
     /// <summary>
-    /// Whether the current thread belongs to the pool for this kind of work. Always false while the thread handles a
-    /// completed socket read or fsync (<c>Burst.IsOpen</c>), because it may then be running the node loop.
+    /// Whether the current thread belongs to the worker pool for this kind of work. Returns false during a <c>Burst</c>
+    /// (the handling of a socket read or a finished fsync), when even a pool thread may be running the Raft node loop.
     /// </summary>
     protected override bool IsCurrent(WorkKind kind) =>
         WorkerPool.Current is { } pool && pool == PoolOf(kind) && !Burst.IsOpen;

@@ -20,7 +20,7 @@ internal enum FailureCode
     /// <summary>The request conflicts with the current state or with an operation in progress.</summary>
     Conflict,
 
-    /// <summary>The node already has data of its own.</summary>
+    /// <summary>The node cannot join the cluster, because it already has data of its own.</summary>
     HasData,
 
     /// <summary>The node belongs to another cluster.</summary>
@@ -38,7 +38,7 @@ internal enum FailureCode
     /// <summary>The store has not reached the revision yet.</summary>
     FutureRevision,
 
-    /// <summary>A put that keeps the value or the lease found no key.</summary>
+    /// <summary>A put with <c>ignore_value</c> or <c>ignore_lease</c> named a key that does not exist.</summary>
     KeyNotFound,
 
     /// <summary>There is no such lease.</summary>
@@ -53,7 +53,7 @@ internal enum FailureCode
     /// <summary>The lock or election has no holder, or not the one that the caller expects.</summary>
     NotHeld,
 
-    /// <summary>The caller gave up waiting for keys that a transaction with priority has reserved.</summary>
+    /// <summary>The caller gave up waiting to write keys that another transaction has reserved.</summary>
     Reserved,
 
     /// <summary>
@@ -110,7 +110,9 @@ internal enum FailureCode
 /// <summary>Whether a failed call may have changed anything.</summary>
 internal enum Effect
 {
-    /// <summary>A lookup found nothing. The error response does not say whether the call took effect.</summary>
+    /// <summary>
+    /// The call failed with <c>NotFound</c>. The error response omits its usual <c>outcome</c> field.
+    /// </summary>
     Asks,
 
     /// <summary>The call had no effect, and never will.</summary>
@@ -140,13 +142,14 @@ internal sealed record Failure(FailureCode Code, string Message)
     public bool IsPartlyDone { get; init; }
 
     /// <summary>
-    /// The store's result, if the failure concerns a transaction, a compaction pin, a key reservation or a request id.
+    /// The state machine's result for the failed command. Set only if the failure concerns a request id, a transaction,
+    /// or a transaction's claim on a revision or on keys.
     /// </summary>
     public ApplyResult? Result { get; init; }
 
     /// <summary>
-    /// A key prefix under which a revision's changes can still be undone. It is set when undoing the whole revision
-    /// fails because part of the history is compacted or purged.
+    /// Set if a revision cannot be reverted because some of its keys' history was compacted or purged. The caller can
+    /// still revert the keys under this prefix.
     /// </summary>
     public byte[]? KeptPrefix { get; init; }
 

@@ -12,7 +12,7 @@ internal sealed class ServiceLayer : IDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
 
-    /// <summary>Creates the services, which always use the node's current member.</summary>
+    /// <summary>Creates the services. They keep working if the node replaces its member instance.</summary>
     /// <param name="member">The local member.</param>
     /// <param name="options">The node's options, including its limits.</param>
     /// <param name="settings">The member's settings.</param>
@@ -21,8 +21,8 @@ internal sealed class ServiceLayer : IDisposable
     /// <param name="logger">Where slow requests are logged.</param>
     /// <param name="jwtKeys">The keys of <see cref="AuthOptions.Jwt"/>; null for simple tokens.</param>
     /// <param name="backups">The directory of <see cref="BackupOptions"/>; null for no scheduled backups.</param>
-    /// <param name="connections">The limit that the listeners already use; null to create one.</param>
-    /// <param name="scheduler">Decides where work runs; null for threads.</param>
+    /// <param name="connections">The listeners' limit on client connections; null to create a new one.</param>
+    /// <param name="scheduler">Decides where work runs; null to use a <c>ThreadScheduler</c>.</param>
     public ServiceLayer(
         IHostedMember member, ServerOptions options, MemberOptions settings, TimeProvider time, INodeControl node,
         ILogger logger, JwtKeys? jwtKeys = null, BackupCatalog? backups = null, ConnectionLimit? connections = null,
@@ -161,7 +161,7 @@ internal sealed class ServiceLayer : IDisposable
     /// <summary>The timeout of calls that do not specify one.</summary>
     public TimeSpan UsualTimeout { get; }
 
-    /// <summary>Ends streams and waits that this member can no longer serve.</summary>
+    /// <summary>Ends streams and blocking requests when this member can no longer serve them.</summary>
     public LongCalls LongCalls { get; }
 
     /// <summary>Cancelled when the node begins to shut down, which ends long-running calls.</summary>

@@ -21,17 +21,22 @@ internal readonly record struct Format1Frame
     public ulong PreviousHash { get; private init; }
 
     /// <summary>
-    /// The hash that the next frame is chained to. If this frame is stored twice, both copies have the same hash.
+    /// The hash that the next frame stores as its <c>PreviousHash</c>. If this frame is stored twice, both copies have
+    /// the same hash.
     /// </summary>
     public ulong Hash { get; private init; }
 
     /// <summary>The frame's changes to the log of the only Raft group that format 1 supports.</summary>
     public FramePart Part { get; private init; }
 
-    /// <summary>The offset at which the frame begins; that of the first copy if it is stored twice.</summary>
+    /// <summary>
+    /// The offset at which the frame begins. For a frame that is stored twice, this is the start of the first copy.
+    /// </summary>
     public int Start => Copy == FrameCopy.SecondOfTwo ? Offset - Size : Offset;
 
-    /// <summary>The offset at which the frame ends; that of the second copy if it is stored twice.</summary>
+    /// <summary>
+    /// The offset at which the frame ends. For a frame that is stored twice, this is the end of the second copy.
+    /// </summary>
     public int End => Start + (Copy == FrameCopy.Only ? Size : 2 * Size);
 
     private int Records { get; init; }
@@ -40,7 +45,10 @@ internal readonly record struct Format1Frame
 
     private int Size => (HeaderBytes + Part.RecordBytes + Block - 1) / Block * Block;
 
-    /// <summary>Reads the header at an offset; null unless it was written by this member for this position.</summary>
+    /// <summary>
+    /// Reads the frame header at an offset. Returns null if it is invalid, or was written for another member's log,
+    /// another WAL segment or another offset.
+    /// </summary>
     public static Format1Frame? Read(SegmentImage image, int at, uint crcStart)
     {
         var bytes = image.Bytes[at..];
@@ -74,7 +82,7 @@ internal readonly record struct Format1Frame
         return frame.Size <= bytes.Length ? frame : null;
     }
 
-    /// <summary>Whether all of its records, and the zeros after them, are as they were written.</summary>
+    /// <summary>Whether the frame's records match their checksums, and its padding is all zeros.</summary>
     public bool IsIntact(SegmentImage image)
     {
         var body = image.Bytes.Slice(Offset, Size)[HeaderBytes..];

@@ -7,10 +7,12 @@ namespace Quorate.Storage;
 /// <param name="Id">Its term and index.</param>
 /// <param name="Kind">Its kind.</param>
 /// <param name="Payload">Its payload.</param>
-/// <param name="IsReliable">False if it matches only after a correction that may be a coincidence.</param>
+/// <param name="IsReliable">
+/// False if a byte was changed to make the checksum match, and the match could be a coincidence.
+/// </param>
 internal sealed record SalvagedRecord(EntryId Id, EntryKind Kind, byte[] Payload, bool IsReliable);
 
-/// <summary>One copy of a WAL frame, with the records that could be read.</summary>
+/// <summary>A WAL frame and its readable records. A frame that was written twice is salvaged once per copy.</summary>
 internal sealed record SalvagedFrame(string Path, FrameHeader Header, List<SalvagedRecord> Records)
 {
     /// <summary>Where the first unreadable record is; null if there is none.</summary>
@@ -45,8 +47,8 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
                 var frame = ReadRecords(header);
                 yield return frame;
 
-                // Jump to the end of an intact frame. Keep scanning inside a damaged one, because later frames may have
-                // been written over a torn write.
+                // Skip to the end of an intact frame. A damaged frame may be a torn write that newer frames have partly
+                // overwritten, so search its blocks for more headers.
                 at += frame.DamagedAt is null ? header.Size - segment.Block : 0;
             }
         }
@@ -58,8 +60,8 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
         return files.Read(file, 0, (int)Math.Clamp(length, SegmentHeader.Bytes, Array.MaxLength));
     }
 
-    // Tries to repair a frame header that has one damaged byte. Such a header still has the right segment id or the
-    // right offset, so no repair is attempted if both are wrong.
+    // Tries to repair a frame header that has one damaged byte. One byte cannot corrupt both the segment id field and
+    // the offset field, so give up if both are wrong.
     private bool TryCorrectHeader(int at) =>
         (BinaryPrimitives.ReadUInt64LittleEndian(_bytes.AsSpan(at + SegmentIdOffset)) == id
             || BinaryPrimitives.ReadInt64LittleEndian(_bytes.AsSpan(at + PositionOffset)) == at)

@@ -60,7 +60,7 @@ public sealed class SnapshotWriter : IDisposable
         }
     }
 
-    /// <summary>Syncs and renames the file, and syncs the directory. The snapshot then survives a crash.</summary>
+    /// <summary>Makes the snapshot durable: syncs the file, renames it, and syncs its directory.</summary>
     public void Complete() => Complete(verifies: false);
 
     /// <summary>

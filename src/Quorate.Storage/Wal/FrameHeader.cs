@@ -79,7 +79,9 @@ internal readonly record struct FrameHeader
     /// <summary>The frame's size on disk, including the second copy if it is written twice.</summary>
     public int TotalSize => Copy == FrameCopy.Only ? Size : 2 * Size;
 
-    /// <summary>The offset at which the frame begins; that of the first copy if it is written twice.</summary>
+    /// <summary>
+    /// The offset at which the frame begins. For a frame that is written twice, this is the start of the first copy.
+    /// </summary>
     public int Start => Copy == FrameCopy.SecondOfTwo ? Offset - Size : Offset;
 
     /// <summary>The header size of a frame with this many parts.</summary>

@@ -13,8 +13,8 @@ internal sealed class PartPlan(GroupLog log)
     public InstallMarker? Marker { get; set; }
 
     /// <summary>
-    /// The id of the group's newest write in this frame. <c>WriteId.None</c> if the frame has no new write for the
-    /// group and only repeats its state.
+    /// The id of the last write request that this frame stores for the Raft group; <c>WriteId.None</c> if the frame
+    /// only repeats the group's state.
     /// </summary>
     public WriteId UpTo { get; set; }
 
@@ -28,8 +28,8 @@ internal sealed class PartPlan(GroupLog log)
     public List<EntryPlace> Places { get; } = [];
 
     /// <summary>
-    /// Fills <c>Places</c> with the file locations of the batch's entries. They are stored after any
-    /// <see cref="InstallMarker"/>, and end at the offset <c>end</c> of the segment.
+    /// Fills <c>Places</c> with the location of each of the batch's entries in a WAL segment. The entries follow any
+    /// <see cref="InstallMarker"/>, and the last one ends at offset <c>end</c>.
     /// </summary>
     public void Place(WalBatch? batch, ulong segment, int end)
     {

@@ -70,13 +70,16 @@ internal sealed class GroupReplay(GroupId id)
 
         _hardState = part.HardState;
 
-        // Never lower the commit index: the empty frame that is appended to an idle log may carry an older one.
+        // Never lower the commit index. The WAL appends an empty frame when it is idle, and that frame's commit index
+        // may be out of date.
         _commitHint = LogIndex.Max(_commitHint, part.CommitHint);
         _install = marker?.Metadata ?? _install;
     }
 
     /// <summary>Records that the recovered log could not be made durable yet, because the disk is full.</summary>
-    /// <param name="unconfirmed">Each group's part of the last frame; empty if it is known to be durable.</param>
+    /// <param name="unconfirmed">
+    /// The last WAL frame's parts, one per Raft group; empty if that frame is known to be durable.
+    /// </param>
     public void PostponeSync(ReadOnlySpan<FramePart> unconfirmed)
     {
         _pendingSync = new PendingSync(DurableUpTo: null);
@@ -144,8 +147,8 @@ internal sealed class GroupReplay(GroupId id)
         return null;
     }
 
-    // Drops the headers and configurations of the entries that were removed from Table. Entries are removed only from
-    // the start or the end of the log.
+    // Trims _headers and _configs to the log entries that remain in Table. Table loses entries only at its start or its
+    // end.
     private void KeepInStep(LogIndex before)
     {
         if (Table.Count == 0)

@@ -61,7 +61,7 @@ internal static class CertificateFiles
             throw file.Error("is encrypted; remove the passphrase with `openssl pkey -in FILE -out NEW_FILE`");
         }
 
-        // Some tools write one format under the label of another, so the label is not trusted.
+        // Try every key format regardless of the PEM label, because some tools write the wrong label.
         var der = file.Decode(block);
         return Import(RSA.Create(), key => key.ImportPkcs8PrivateKey(der, out _))
             ?? Import(ECDsa.Create(), key => key.ImportPkcs8PrivateKey(der, out _))

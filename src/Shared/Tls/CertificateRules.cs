@@ -26,7 +26,10 @@ internal static class CertificateRules
         "1.3.101.112",
     ];
 
-    /// <summary>Compares all bytes. <see cref="X509Certificate.Equals(object)"/> compares issuer and serial.</summary>
+    /// <summary>
+    /// Whether two certificates have identical bytes. <see cref="X509Certificate.Equals(object)"/> compares only the
+    /// issuer and the serial number.
+    /// </summary>
     public static bool AreSame(X509Certificate2 one, X509Certificate2 other) =>
         one.RawDataMemory.Span.SequenceEqual(other.RawDataMemory.Span);
 

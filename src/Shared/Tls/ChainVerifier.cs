@@ -24,7 +24,7 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
     /// <summary>Checks whether a certificate of a path is revoked.</summary>
     public Func<X509Certificate2, CertificateError?>? CheckRevocation { get; init; }
 
-    /// <summary>A policy that trusts nothing and never uses the network.</summary>
+    /// <summary>Creates a chain policy that has no trusted roots yet and never uses the network.</summary>
     public static X509ChainPolicy OfflinePolicy()
     {
         UserStores.Prepare();
@@ -77,7 +77,8 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
 
     private bool IsAnchor(X509Certificate2 certificate) => trusted?.Any(ca => AreSame(ca, certificate)) == true;
 
-    // Tries the shortest paths first. If all fail, prefers the error of a path that reaches a trust anchor.
+    // Searches for a valid certificate chain, shortest first, and returns null if it finds one. Otherwise it returns an
+    // error, preferring a specific one to "unknown authority".
     private CertificateError? Search(PresentedCertificate certificate, CertificateError error)
     {
         X509Certificate2[] issuers = [.. trusted ?? [], .. certificate.Intermediates.Where(one => !IsAnchor(one))];
@@ -103,8 +104,8 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
         return error.Problem == CertificateProblem.UnknownAuthority ? CheckNamesake(certificate.Leaf) ?? error : error;
     }
 
-    // Returns a specific error for a leaf that has the same subject as its CA and no key ids. OpenSSL treats such a
-    // leaf as self-signed, and never tries the CA's key.
+    // Returns an error if a leaf certificate has the same subject as its CA and no authority key identifier. OpenSSL
+    // cannot verify such a certificate, because it mistakes it for a self-signed one.
     private CertificateError? CheckNamesake(X509Certificate2 leaf) =>
         leaf.Subject == leaf.Issuer && IssuerKeyIdOf(leaf) is null
         && trusted?.Any(ca => MayHaveIssued(ca, leaf)) == true
@@ -121,7 +122,8 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
         (policy.VerificationTime, policy.VerificationTimeIgnored) = (now.LocalDateTime, false);
         if (anchors is null)
         {
-            // Pass the key usages too, because the system may trust a root for some purposes only.
+            // Use the system's trust store. Specify the extended key usages, because the system may trust a root CA for
+            // some usages only.
             policy.TrustMode = X509ChainTrustMode.System;
             Array.ForEach(usages, usage => policy.ApplicationPolicy.Add(new Oid(usage)));
         }

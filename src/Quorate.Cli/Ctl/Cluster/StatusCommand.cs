@@ -44,7 +44,8 @@ internal static class StatusCommand
     private static async Task<ClusterSurvey> SurveyAsync(
         ClientCall call, bool findsMembers, CancellationToken cancellationToken)
     {
-        // Use a client without --wait, so that a member that hangs delays each round by at most --timeout.
+        // The loop below implements --wait, so turn it off in the client. A hung member then delays each poll by at
+        // most --timeout.
         await using var client = new QuorateClient(call.Options.WithoutWaiting().ToClientOptions());
         var time = call.Context.Time;
         var started = time.GetTimestamp();

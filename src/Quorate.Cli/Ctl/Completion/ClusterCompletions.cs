@@ -32,7 +32,8 @@ internal sealed class ClusterCompletions(string[] words, CliContext context)
                 return;
             }
 
-            // Skip the rest of a large folder, so that it does not hide the entries after it.
+            // If the last completion is a prefix such as "a/", continue after all keys under it. They would only fill
+            // further pages with the same completion.
             var last = steps[^1];
             rest = rest with { Key = last.Span[^1] == '/' ? KeyRange.Prefix(last).End : (byte[])[.. last.Span, 0] };
         }

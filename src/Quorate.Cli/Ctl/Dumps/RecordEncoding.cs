@@ -35,8 +35,8 @@ internal static class RecordEncodings
         JsonRecord? first = null;
         foreach (var record in records.Take(SampleRecords))
         {
-            // `kvsave --text` labels binary records as base64 and leaves text records unlabeled. So one labeled record
-            // suggests that the unlabeled ones are text.
+            // In a file written by `kvsave --text`, only base64 records state their encoding. Finding such a record
+            // therefore suggests that the records with no stated encoding are plain text.
             hasMarked |= record is { StatedEncoding: RecordEncoding.Base64, IsInResponse: false };
             if (record.StatedEncoding is not null)
             {

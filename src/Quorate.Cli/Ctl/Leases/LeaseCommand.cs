@@ -92,7 +92,7 @@ internal static class LeaseCommand
             }
             catch (OperationCanceledException) when (interruption.HasCome)
             {
-                // Renewals stop here, and the lease expires after its remaining TTL.
+                // The user interrupted the command. The lease is left to expire after its remaining TTL.
             }
         });
     }

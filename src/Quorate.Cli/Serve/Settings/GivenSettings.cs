@@ -2,7 +2,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Settings;
 
-/// <summary>The parsed settings together with their sources, for the rules that involve several of them.</summary>
+/// <summary>The parsed settings and where each was set. Used to validate combinations of settings.</summary>
 internal sealed class GivenSettings(SettingSources sources, SettingValues values)
 {
     public SettingValues Values => values;

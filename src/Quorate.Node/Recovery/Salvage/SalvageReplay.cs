@@ -5,8 +5,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Applies a log that may lack entries to a state that may lack keys. After a gap, a conditional write may take another
-/// branch than it did originally, so every key that it could write is uncertain.
+/// Replays a salvaged log onto a salvaged store; either may be incomplete. Once log entries are missing, a later
+/// transaction may take a different branch than it did originally. Every key that it could write is therefore reported
+/// as uncertain.
 /// </summary>
 internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) : IApplySink
 {
@@ -27,7 +28,7 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
         SkipTo(last.Value);
     }
 
-    /// <summary>Records that unknown entries are missing at this point.</summary>
+    /// <summary>Records that log entries are missing after the current revision, so any key may have changed.</summary>
     public void AddGap(string what)
     {
         var revision = machine.CurrentRevision.Value;

@@ -16,7 +16,7 @@ internal sealed class GrpcApi : IAsyncDisposable
     // service, which rejects them with an explicit error. The transport itself rejects larger ones.
     private const int OverheadBytes = 512 << 10;
 
-    // Both are built on first use, because building them would delay startup by about a tenth of a second.
+    // The pipeline and the gateway are built on first use, which saves about 100 ms at startup.
     private readonly Lazy<GrpcPipeline> _pipeline;
     private readonly Lazy<JsonGateway> _gateway;
     private readonly LeaderRelay _relay;

@@ -13,7 +13,7 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
     // a slow disk would let leases expire.
     private const int RenewalsMax = 1024;
 
-    // What one renewal in progress is charged to the memory budget.
+    // The bytes charged to the memory budget for each renewal in progress.
     private const int RenewalBytes = MemoryReservation.FreeBytes;
 
     // A keep-alive stream stays open only while this node is a member. If the client sent the hasleader header, the

@@ -8,7 +8,7 @@ internal sealed class HealthQuery
     /// <summary>List every check.</summary>
     public bool Verbose { get; private set; }
 
-    /// <summary>Skip the read that needs a quorum.</summary>
+    /// <summary>Whether the health check skips its linearizable read, which needs a quorum.</summary>
     public bool Serializable { get; private set; }
 
     public static HealthQuery Parse(ReadOnlySpan<char> query)

@@ -15,7 +15,7 @@ internal sealed record TransitionPage(ReadPoint At, KeyTransition[] Items, byte[
 /// </summary>
 internal sealed record PurgeResult(Revision At, Revision Compacted, long Matched);
 
-/// <summary>Reads and purges history, including what policies keep across compactions.</summary>
+/// <summary>Reads and purges key history, including versions that retention policies protect from compaction.</summary>
 internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvider time)
 {
     /// <summary>
@@ -55,7 +55,8 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
     }
 
     /// <summary>
-    /// Starts to read a range as of a given revision or time. A revision from a paging cursor takes precedence.
+    /// Starts to read a range as of the revision or time <c>at</c>. If the query has its own revision, as when it
+    /// continues a paged read, <c>at</c> is ignored.
     /// </summary>
     public async ValueTask<Outcome<RangeReading>> RangeAsync(RangeQuery query, StorePoint at, CallOptions options)
     {

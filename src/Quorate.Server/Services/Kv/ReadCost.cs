@@ -33,7 +33,8 @@ internal static class ReadCosts
         {
             if (query.OrderBy != SortTarget.Key)
             {
-                // Assume a large response: which keys the query returns is known only after sorting.
+                // Assume a large response. Measuring it would require sorting the range to find which keys are
+                // returned.
                 return false;
             }
 

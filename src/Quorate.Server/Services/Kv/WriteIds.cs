@@ -16,8 +16,8 @@ internal static class WriteIds
         $"{Header} must be a slot, a sequence number and a floor, each as 16 hexadecimal digits and greater than 0");
 
     /// <summary>
-    /// Returns this member's applied log index, or -1 if write ids are not available yet. A client puts it in new write
-    /// ids as the "floor": a log index that is known to precede the write's first attempt.
+    /// Returns this member's applied log index, or -1 if write ids are not available yet. A client includes the index
+    /// in each new write id, as a lower bound ("floor") on where that write can be in the log.
     /// </summary>
     public static long FloorAt(ReadPipeline reads, Caller caller)
     {

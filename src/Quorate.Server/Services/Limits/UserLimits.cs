@@ -25,15 +25,15 @@ internal enum OverRate
 internal sealed class UserLimits(
     UserRules rules, LimitRejections rejections, ReadPipeline reads, MemoryBudget memory, TimeProvider time)
 {
-    // The time within which a lease grant with an unknown outcome is expected to take effect, if it ever does.
+    // A lease grant with an unknown outcome may still be applied later. This is the longest delay that we expect.
     private static readonly TimeSpan GrantDoubt = TimeSpan.FromSeconds(10);
 
     private readonly WatcherCounts _watchers = new();
     private readonly LeaseCounts _leases = new(() => ReadLeases(reads), time);
 
     /// <summary>
-    /// The default handling of a call that exceeds the rate limit. An API overrides it for calls that only free
-    /// resources.
+    /// Returns how a call with this access level is handled if it exceeds the rate limit. Callers may override this
+    /// default for calls that only free resources.
     /// </summary>
     public static OverRate DefaultFor(Access access) => access switch
     {
@@ -125,7 +125,7 @@ internal sealed class UserLimits(
         }
         catch (ObjectDisposedException)
         {
-            // The node has stopped since this recount of leases was queued.
+            // The node has stopped, so its leases can no longer be read.
             return null;
         }
     }
@@ -144,8 +144,8 @@ internal sealed class UserLimits(
             return null;
         }
 
-        // The attempts above may have used a stale lease count, because recounting a user's leases is rate-limited.
-        // Wait, then try once more.
+        // A user's leases are recounted only at a limited rate, so the count may still include leases that have ended.
+        // Wait, then check the limit once more.
         await DelayAsync(options.Caller, limit.Rejecting, bytes: 0, options.Deadline.Left);
         return await SweepAndBeginAsync(name, limit) ? null : rejections.Count(options.Caller, limit.TooManyLeases);
     }

@@ -6,15 +6,16 @@ using Quorate.Storage;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Writes a backup whenever the newest one in the destination is an interval old, so the schedule survives restarts and
-/// elections. Only the leader writes to a shared destination. A failure is retried, and never stops the node.
+/// Writes a backup whenever the newest stored backup is older than the backup interval. The schedule is based on the
+/// stored backups, so restarts and elections do not reset it. If the members share a destination, only the leader
+/// writes to it. A failed backup is retried, and never stops the node.
 /// </summary>
 internal sealed partial class BackupScheduler(
     BackupCatalog catalog, BackupOptions options, IHostedMember member, KvCalls kv, ClusterCalls cluster,
     TimeProvider time, ILogger logger)
 {
-    // A failed backup can leave behind a file that could be neither verified nor deleted. With more such files than
-    // this, retry only at the normal backup interval, because quick retries would fill the destination.
+    // How many unverified files may pile up before failed backups are no longer retried early. A failed backup leaves
+    // such a file if it can neither verify nor delete it, so frequent retries could fill the destination.
     private const int UnverifiedMax = 2;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
@@ -82,8 +83,8 @@ internal sealed partial class BackupScheduler(
             }
             catch (Exception error)
             {
-                // Report only the failures of backup attempts, to avoid flooding the log. An error between attempts is
-                // left for the next attempt to report.
+                // Report the error only if it came from a backup attempt. The rest of this loop runs on every tick, so
+                // its errors would flood the log. They are left for the next backup attempt to report.
                 next = isAttempt && !stopping.IsCancellationRequested ? OnFailed(error) + Uptime : next;
             }
 
@@ -113,9 +114,9 @@ internal sealed partial class BackupScheduler(
         return IsStandby || UntilDue > Pause ? Pause : UntilDue;
     }
 
-    // A backup is also due if the store's revision is below the latest backup's, which means that the disks were rolled
-    // back. A backup with the lower revision reveals the rollback to the rules that delete old backups. It must be
-    // taken before new writes raise the revision again.
+    // A backup is due when the interval has passed, or when the store was rolled back to before the latest backup. The
+    // cleanup of old backups detects a rollback by finding a newer backup with a lower revision. So back up at once,
+    // before new writes raise the revision again.
     private bool IsDue(long revision) => UntilDue <= TimeSpan.Zero || revision < Latest?.Name.Revision;
 
     // The read is linearizable, so that a partitioned member does not replace good backups with stale ones.

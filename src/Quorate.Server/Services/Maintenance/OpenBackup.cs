@@ -7,8 +7,8 @@ using Quorate.Storage;
 namespace Quorate.Server.Services;
 
 /// <summary>A backup in progress. It keeps a view of the store open until it is disposed.</summary>
-/// <param name="view">The state.</param>
-/// <param name="member">The member whose state it is.</param>
+/// <param name="view">The read view to back up.</param>
+/// <param name="member">The member that is being backed up.</param>
 /// <param name="values">Logs when damaged history is left out of the backup.</param>
 internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads values) : IDisposable
 {
@@ -59,10 +59,10 @@ internal sealed class OpenBackup(ReadView view, IHostedMember member, ValueReads
     /// <inheritdoc/>
     public void Dispose() => view.Dispose();
 
-    // Returns the revision from which all history is readable. The backup needs this first, because it cannot skip a
-    // damaged key version once it has sent the layout of its file.
-    // Normally only segment files with known damage are scanned, since a peer can repair damage found later. With a
-    // single voter or no leader such a repair is unlikely, so all files are scanned.
+    // Returns the revision from which all history is readable. This must be known before sending starts, because the
+    // backup's layout is then fixed and a damaged value can no longer be left out.
+    // Normally this scans only segment files with known damage, and relies on peers to repair any other damage. With a
+    // single voter or no leader, such a repair is unlikely, so it scans all files.
     private Revision FindIntactHistory(CancellationToken cancellationToken)
     {
         var (raft, start) = (member.Raft, view.Root.Floors.Lowest);

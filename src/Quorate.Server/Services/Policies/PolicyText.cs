@@ -8,7 +8,8 @@ namespace Quorate.Server.Services;
 /// <summary>Describes policies in errors, metrics and the audit log.</summary>
 internal static class PolicyText
 {
-    // The most bytes of a prefix that an error shows. Even fully escaped, the message then fits in a gRPC status.
+    // Error messages truncate a key prefix to this length, so that they fit in a gRPC status even if every byte is
+    // escaped.
     private const int ShownBytesMax = 200;
 
     private static readonly string[] PrefixSettings = ["keep-history-seconds", "max-bytes", "max-keys"];

@@ -22,8 +22,8 @@ internal sealed record SetupPlan(SetupNode Leader, IReadOnlyList<SetupNode> Othe
         : DoubleOf(All.Select(node => node.ClientUrl)) is { } client ? $"duplicate address {client}"
         : All.Select(FindFault).FirstOrDefault(static fault => fault is not null);
 
-    // Validates one node. The leader's client URL is not checked, because it is never dialed. The leader may also have
-    // a wildcard peer address, because it starts as a single-node cluster.
+    // Validates one node's name and URLs. The planned leader has two exemptions. Its client URL is not checked, because
+    // setup never connects to it. Its peer URL may be a wildcard such as 0.0.0.0, because it starts with no peers.
     private string? FindFault(SetupNode node) =>
         MemberRules.FindNameFault(node.Name) ?? MemberRules.FindUrlFault(node.PeerUrl, isAlone: node == Leader)
         ?? (node != Leader && !OutgoingConnections.IsValid(node.ClientUrl)
@@ -39,8 +39,8 @@ internal readonly record struct SetupResult(SetupNode Node, string? Fault);
 
 /// <summary>The result of a setup request.</summary>
 /// <param name="Refused">The failure, or null on success.</param>
-/// <param name="Nodes">The result for each of the other nodes.</param>
+/// <param name="Nodes">The result for each node except the leader.</param>
 /// <param name="IsBegun">
-/// Whether anything was changed. If not, a node without a fault has only passed the checks.
+/// Whether setup has changed anything. If false, the results in <c>Nodes</c> come from validation only.
 /// </param>
 internal sealed record SetupOutcome(Failure? Refused, IReadOnlyList<SetupResult> Nodes, bool IsBegun);

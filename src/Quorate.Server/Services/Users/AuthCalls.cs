@@ -13,8 +13,8 @@ namespace Quorate.Server.Services;
 internal sealed class AuthCalls(
     IHostedMember member, KvCalls kv, PasswordChecker passwords, JwtTokens? jwt, TimeProvider time)
 {
-    // The highest bcrypt cost accepted in a client's hash, unless the configured cost is higher. Anyone can make a
-    // member check a password, and a check at this cost already takes seconds.
+    // The highest bcrypt cost allowed in a password hash that a client supplies, unless the configured cost is higher.
+    // Checking such a hash takes seconds, and anyone can trigger a check by trying to log in.
     private const int ImportedCostMax = 16;
 
     private static readonly KeyPermission Everything = new(KeyAccess.ReadWrite, [], [0]);
@@ -81,7 +81,8 @@ internal sealed class AuthCalls(
             return failure;
         }
 
-        // Reject a password for a certificate-only user. Apply would discard it and report success, as etcd does.
+        // Reject a password for a certificate-only user before proposing the change. The state machine would silently
+        // ignore the password, as etcd's does.
         return hash.Length > 0 && table.Users.Find(name) is { NoPassword: true }
             ? UserFailures.CertificateOnly
             : await ChangeAsync(new AuthCommand.ChangePassword(name, hash), options);
@@ -118,8 +119,8 @@ internal sealed class AuthCalls(
             : failure;
     }
 
-    // Issues a JWT, unless the password has changed since this login verified it. Without this check, the old password
-    // would yield a valid token: the token gets the latest auth revision, so it would look newer than the change.
+    // Issues a JWT, unless the password was changed during this login. A token carries the current auth revision, so a
+    // password change that came before it would not invalidate it.
     private async ValueTask<Outcome<string>> IssueJwtAsync(JwtTokens tokens, AuthUser user)
     {
         try

@@ -76,8 +76,8 @@ internal sealed class Http2Response(Http2Sender sender, Http2Stream stream, Func
     {
         lock (_gate)
         {
-            // Send a copy of the body, because the handler may still be writing to its buffers. Sending the buffers
-            // themselves would let another response reuse them.
+            // Send a copy of the body. Buffers are recycled for other responses once they are sent, and the handler may
+            // still be writing to the original ones.
             var rest = new ByteChain();
             BodyToSend.CopyTo(rest);
             return sender.SendAsync(stream, TakeHeaders(), rest, Encode([], Trailers));

@@ -34,7 +34,7 @@ internal sealed partial class Http2Sender
             _nextExpiry = DateTime.MaxValue;
             ForAllOpen(stream =>
             {
-                // Skip calls that are not on the fast path. The gRPC library serves them, and enforces their deadlines.
+                // A stream with a Body is served by the gRPC library, which enforces the deadline itself.
                 if (stream.Body is not null)
                 {
                     return;
@@ -55,7 +55,8 @@ internal sealed partial class Http2Sender
 
     private void EndExpired(Http2Stream stream)
     {
-        // A gRPC status cannot follow a partial message, so reset a stream whose response has begun.
+        // If the response has begun, reset the stream instead of sending a deadline error. Part of a message may have
+        // been sent, and a gRPC status cannot follow that.
         if (stream.HasResponded)
         {
             Reset(stream, Http2Error.Cancel);

@@ -3,9 +3,9 @@ using Quorate.Node;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>
-/// Tracks a connection's open streams and writes all its output. Thread-safe; no handler runs under its lock. The
-/// output of one <see cref="Burst"/> (a thread's work for one socket read or finished fsync) is sent in a single write.
-/// Long bodies are interleaved frame by frame.
+/// Tracks a connection's open streams and writes all its output. Frames produced while handling one socket read or
+/// finished fsync (a <see cref="Burst"/>) are sent in a single write. Long response bodies are interleaved frame by
+/// frame. Thread-safe; request handlers never run under this object's lock.
 /// </summary>
 internal sealed partial class Http2Sender : IThreadPoolWorkItem
 {
@@ -188,8 +188,8 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
 
     private bool HasRoom => _window > 0 && _frames.Buffer.Length < BufferedBytesMax;
 
-    // Writes as much of a stream's response as flow control allows. The stream then either ends, or waits for more data
-    // from its handler, a window update or its next turn to send.
+    // Writes as much of a stream's response as flow control allows. Streams send round-robin, and `hasTurn` is true if
+    // this one may send now. An unfinished stream then waits for more data, a window update or its next turn.
     private void Advance(Http2Stream stream, bool hasTurn)
     {
         while (hasTurn && HasRoom && Sendable(stream) is var sendable and > 0)
@@ -263,7 +263,8 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
         }
     }
 
-    // Makes only one write and leaves the next to the thread pool, because this may be an I/O thread.
+    // Writes to the socket once, and leaves any further output to the thread pool. Looping here could tie up a socket
+    // I/O thread.
     private async Task WriteAsync()
     {
         try

@@ -41,7 +41,8 @@ internal static class HuffmanCode
         var most = coded.Length * 8 / ShortestBits;
         var text = most <= 256 ? stackalloc byte[256] : new byte[most];
 
-        // Tracks the bits read of the current code, the first code of that length, and the number of shorter codes.
+        // `word` holds the `length` bits read so far of the current code. `first` is the lowest code of that length,
+        // and `shorter` is the number of codes with fewer bits.
         int length = 0, word = 0, first = 0, shorter = 0, count = 0;
         for (var at = 0; at < 8 * coded.Length; at++)
         {

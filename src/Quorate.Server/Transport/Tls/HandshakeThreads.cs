@@ -26,7 +26,9 @@ internal sealed class HandshakeThreads(string name, int count)
         !Burst.IsOpen && (WorkerPool.Current is not null || Thread.CurrentThread.IsThreadPoolThread),
         "a TLS handshake never runs on a socket thread or in a burst");
 
-    /// <summary>Continues the awaiting method on one of the threads, until it next has to wait.</summary>
+    /// <summary>
+    /// Await this to move to a handshake thread. The caller stays on that thread until its next asynchronous wait.
+    /// </summary>
     /// <param name="address">The remote address.</param>
     /// <param name="isUnderway">
     /// Whether the handshake has begun. If so, it runs before new handshakes from the same address, so that overload
@@ -76,7 +78,7 @@ internal sealed class HandshakeThreads(string name, int count)
     public readonly struct Switch(HandshakeThreads threads, IPAddress address, bool isUnderway) : INotifyCompletion
     {
         /// <summary>
-        /// Whether the await can continue inline, because the handshake has begun and is already on a handshake thread.
+        /// Whether no thread switch is needed: the handshake has begun, and this is already a handshake thread.
         /// </summary>
         public bool IsCompleted => isUnderway && WorkerPool.Current == threads._pool;
 

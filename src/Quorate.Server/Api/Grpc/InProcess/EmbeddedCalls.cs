@@ -4,7 +4,9 @@ using CallOptions = Grpc.Core.CallOptions;
 
 namespace Quorate.Server.Api.Grpc.InProcess;
 
-/// <summary>Calls an embedded node. Until its host has started it, calls fail with "no leader".</summary>
+/// <summary>
+/// Sends gRPC calls to an embedded node. They fail with "no leader" until the application has started the node.
+/// </summary>
 internal sealed class EmbeddedCalls(Func<CallInvoker?> find) : CallInvoker
 {
     public const string NotStarted = "the embedded node is not running, because its host has not started yet";

@@ -23,7 +23,8 @@ internal sealed class RequestBytes
 
     public IMessage Message => field ??= _parser.ParseFrom(_buffer, 0, Length);
 
-    // Large requests are not pooled: a pooled buffer could be up to twice the size charged to the memory budget.
+    // Only small requests use pooled buffers. A pooled buffer can be twice as large as the request, and the memory
+    // budget would not count the excess.
     private bool IsPooled => Length <= WriteBuffers.SmallBytesMax;
 
     /// <summary>Lets another request reuse the buffer. Without this call, it is garbage collected.</summary>

@@ -12,7 +12,7 @@ namespace Quorate.Server.Api.Http;
 /// </summary>
 internal static class WriteHeaders
 {
-    /// <summary>The entity tag of a key that was last written in a revision.</summary>
+    /// <summary>Formats a key's mod revision as an HTTP entity tag.</summary>
     public static string TagOf(Revision modified) =>
         string.Create(CultureInfo.InvariantCulture, $"\"{modified.Value}\"");
 

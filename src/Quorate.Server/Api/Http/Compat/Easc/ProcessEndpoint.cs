@@ -10,7 +10,7 @@ namespace Quorate.Server.Api.Http.Compat;
 internal sealed class ProcessEndpoint(ClusterCalls cluster, EndCalls ends, Responder responder, MemberOptions settings)
 {
     /// <summary>
-    /// Stops all members, this one last. Members that are already down are skipped, and listed in the response.
+    /// Stops the other members, and then this one. The response also lists members that were already down.
     /// </summary>
     public async Task ShutdownAsync(ClusterRequest request)
     {
