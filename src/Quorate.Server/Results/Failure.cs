@@ -111,7 +111,7 @@ internal enum FailureCode
 internal enum Effect
 {
     /// <summary>
-    /// The call failed with <c>NotFound</c>. The error response omits its usual <c>outcome</c> field.
+    /// The call failed with <c>NotFound</c>. The HTTP error response reports no <c>outcome</c>.
     /// </summary>
     Asks,
 
