@@ -45,7 +45,7 @@ public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDis
     }
 
     [Fact]
-    public async Task Idle_client_reports_an_outage_fails_fast_and_recovers()
+    public async Task Client_with_FailFast_detects_an_outage_while_idle_and_rejects_calls_until_it_reconnects()
     {
         var states = new ConcurrentQueue<QuorateConnectionState>();
         await using var client = new QuorateClient(Patient with { FailFast = true });

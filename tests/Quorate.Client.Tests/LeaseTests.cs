@@ -13,7 +13,7 @@ public abstract class LeaseTests(QuorateClient client)
     private readonly ILeaseClient _leases = client.Lease;
 
     [Fact]
-    public async Task Lease_is_granted_read_renewed_and_revoked_with_its_keys()
+    public async Task Lease_lifecycle_works_from_grant_to_revocation()
     {
         var granted = await _leases.GrantAsync(TimeSpan.FromMinutes(5), new LeaseId(77));
         await client.Kv.PutAsync("leased", "v", new PutOptions { Lease = granted.Id });

@@ -7,7 +7,7 @@ public sealed class LockOverSocketTests(OneNode node) : LockTests(node.OverSocke
 public sealed class LockInProcessTests(OneNode node) : LockTests(node.InProcess), IClassFixture<OneNode>
 {
     [Fact]
-    public async Task Lock_service_and_client_lock_exclude_each_other_only_for_the_same_name()
+    public async Task Lock_held_through_the_grpc_service_blocks_only_the_client_library_lock_of_the_same_name()
     {
         var service = new Protocol.Lock.LockClient(node.Server.CallInvoker);
         var held = await service.LockAsync(new() { Name = Google.Protobuf.ByteString.CopyFromUtf8("both") });

@@ -114,7 +114,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
     }
 
     [Fact]
-    public async Task Disposing_the_client_ends_readers_and_waiters()
+    public async Task Disposing_the_client_ends_pending_watch_and_wait_calls_on_its_view()
     {
         var client = new QuorateClient(SecureNode.Patient(_proxy.Endpoint));
         await using var view = await client.OpenViewAsync("ends/");
@@ -127,8 +127,9 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
         await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting);
     }
 
-    // Makes two single nodes report the same cluster ID, as a larger cluster does before and after a restore. A single
-    // node's ID is random, whereas a larger cluster derives it from its members and token.
+    // Gives all watch responses the same cluster ID, so that two single-node clusters look like one cluster before and
+    // after a restore. A multi-node cluster keeps its ID, which derives from its members and token. A single-node
+    // cluster gets a random ID.
     private sealed class SameClusterId : Interceptor
     {
         public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(

@@ -79,7 +79,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Outcome_of_a_retried_write_stays_unknown_if_the_requested_previous_value_was_compacted()
+    public async Task Retried_put_reports_OutcomeUnknown_if_the_previous_value_it_must_return_was_compacted()
     {
         _proxy.AfterFirst = async () => await Other.CompactAsync((await Other.GetAsync(_key)).Header.Revision);
 

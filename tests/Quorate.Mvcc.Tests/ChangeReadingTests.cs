@@ -4,7 +4,7 @@ namespace Quorate.Mvcc.Tests;
 public sealed class ChangeReadingTests
 {
     [Fact]
-    public void Reading_changes_starts_at_the_requested_revision_despite_later_writes_or_earlier_compactions()
+    public void Read_view_returns_all_of_its_changes_from_the_requested_revision_onward()
     {
         using var store = new StoreDriver();
         var random = new Random(1);

@@ -61,8 +61,8 @@ public sealed class KvHashTests
         Assert.Equal(Crc([.. a, .. b]), HashOf(store, 3).Hash);
         Assert.Equal(Crc([.. b, .. gone]), HashOf(store, 0).Hash);
 
-        // If no key exists at the hashed revision, etcd hashes every stored version except a tombstone at the compact
-        // revision.
+        // Test a special case in etcd's hash: all keys are deleted at the requested revision. The hash then covers
+        // every stored version, except for a tombstone at the compact revision.
         store.Delete("b");
         byte[] last = [.. Key(5, 0), (byte)'t', 0x0A, 1, (byte)'b'];
         Assert.Equal(Crc([.. a, .. b, .. gone, .. last]), HashOf(store, 5).Hash);

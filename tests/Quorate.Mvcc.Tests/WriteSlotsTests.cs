@@ -63,7 +63,7 @@ public sealed class WriteSlotsTests : IDisposable
     }
 
     [Fact]
-    public void Retry_returns_the_original_delete_count_but_fails_if_the_result_was_too_large_to_store()
+    public void Retried_delete_returns_its_original_result_unless_that_was_too_large_to_remember()
     {
         var delete = new DeleteRangeCommand(Bytes("k"), Bytes("l"));
         var many = new TxnCommand([], [.. Enumerable.Repeat(new TxnOperation.DeleteRange(delete), 256)], []);
@@ -76,7 +76,7 @@ public sealed class WriteSlotsTests : IDisposable
     }
 
     [Fact]
-    public void Put_with_a_write_id_qualifies_for_the_fast_path_and_fails_to_decode_if_truncated()
+    public void Put_with_a_write_id_can_use_the_fast_decoding_path()
     {
         var put = CommandCodec.ToBytes(Put("a"), Id(1, 1) with { Principal = "user" });
 

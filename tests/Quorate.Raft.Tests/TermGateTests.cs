@@ -45,8 +45,9 @@ public class TermGateTests
         Assert.Equal(NodeId.None, solo.Status.Leader);
     }
 
-    // The follower ignores a snapshot from an old term, and responds with the current term. The sender may have become
-    // leader of that term by the time the response arrives, and would then trust any index that it acknowledges.
+    // A follower ignores a snapshot from an old term and responds with its current term. By the time the response
+    // arrives, the snapshot's sender may be the leader of that current term. It would then treat any index in the
+    // response as replicated, so the response must not contain one.
     [Fact]
     public void The_response_to_a_stale_snapshot_offer_acknowledges_no_entries()
     {

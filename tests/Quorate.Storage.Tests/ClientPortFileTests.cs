@@ -10,7 +10,7 @@ public sealed class ClientPortFileTests
     public ClientPortFileTests() => _files.CreateDirectory(Directory);
 
     [Fact]
-    public void Saved_port_is_read_until_it_is_replaced()
+    public void Read_returns_the_most_recently_saved_port()
     {
         Assert.Null(ClientPortFile.Read(_files, Directory));
 

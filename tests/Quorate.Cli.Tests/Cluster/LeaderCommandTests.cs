@@ -20,7 +20,7 @@ public sealed class LeaderCommandTests
     }
 
     [Fact]
-    public async Task Leader_is_a_table_on_a_terminal()
+    public async Task Leader_command_prints_a_table_on_a_terminal()
     {
         await using var node = await FakeCluster.StartAsync();
 

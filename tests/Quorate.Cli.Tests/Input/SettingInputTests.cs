@@ -70,7 +70,7 @@ public sealed class SettingInputTests : IDisposable
         Assert.Single(StartLineRun.Of("", ("etcd_data_dir", "d"), ("quorate_home", "x")).Settings.Notes));
 
     [Fact]
-    public void Startup_notes_that_a_positional_data_directory_changes_the_default_client_port()
+    public void Data_directory_given_without_a_flag_causes_a_notice_that_the_client_port_is_11000()
     {
         Assert.Matches("11000.*2379.*--endpoints localhost:11000", StartLineRun.Of("./data").Settings.Notes.Single());
         Assert.Empty(StartLineRun.Of("-haddr :11001 ./data").Settings.Notes);

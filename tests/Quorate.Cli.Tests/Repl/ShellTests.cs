@@ -188,7 +188,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Error_hint_in_the_shell_suggests_a_shell_command()
+    public async Task Error_from_an_unconfigured_node_suggests_the_raft_add_shell_command()
     {
         var unconfigured = new RealNode { IsUnconfigured = true };
         await unconfigured.InitializeAsync();
@@ -231,7 +231,8 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
         var history = Path.GetTempFileName();
         await File.WriteAllTextAsync(history, "kvput 01 02\n");
 
-        // Ctrl-C (\u0003) is typed on the first line. On a later line, it could cancel the previous command instead.
+        // Type Ctrl-C (\u0003) before any command has been entered. It should discard the current line, but typed later
+        // it could cancel a command that is still running.
         var keys = new TypedKeys("kvput 01 \u0003^\nkvg\t01\n\u0004");
 
         var run = await TypeAsync(node.Endpoint, keys, "--kv-mode", "--history-file", history);

@@ -10,7 +10,7 @@ public sealed class CertRevokeTests : IDisposable
     public void Dispose() => Directory.Delete(_certs, recursive: true);
 
     [Fact]
-    public async Task Revoking_a_renewed_certificate_revokes_its_predecessors_and_a_reissue_gets_a_new_key()
+    public async Task Revoking_a_renewed_certificate_also_revokes_its_earlier_versions()
     {
         await CertAsync("--client", "app,other", "--node", "n1");
         List<X509Certificate2> revoked = [Load("client-app")];

@@ -12,7 +12,7 @@ internal sealed class CalmNodes : IAsyncDisposable
     private readonly TestCluster _cluster = new();
     private readonly List<QuorateClient> _clients = [];
 
-    /// <summary>The limits of the nodes.</summary>
+    /// <summary>The limits that each node imposes on its clients.</summary>
     public ClientLimits Limits { get; init; } = new();
 
     public static string NewPeerUrl() => $"http://127.0.0.1:{FreePorts.Take(1)[0]}";

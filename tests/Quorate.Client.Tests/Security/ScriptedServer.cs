@@ -25,7 +25,7 @@ internal sealed class ScriptedServer : IDisposable
     /// <summary>Where every POST is redirected; null to accept it.</summary>
     public string? RedirectsTo { get; init; }
 
-    /// <summary>The client URL of the only member in its member list.</summary>
+    /// <summary>The server returns a member list with one member. This is that member's client URL.</summary>
     public string Member { get; init; } = "";
 
     /// <summary>The request line and headers of each request.</summary>

@@ -8,7 +8,8 @@ internal sealed record Seeds(int First, int Last)
     /// <summary>How many calls one seed makes.</summary>
     public const int Calls = 1000;
 
-    // The name is not QUORATE_SEEDS, because an unknown QUORATE_ variable fails node startup.
+    // This environment variable has no QUORATE_ prefix, because a node fails to start if it sees an unknown variable
+    // with that prefix.
     private const string Variable = "COMPAT_SEEDS";
 
     public static readonly Seeds Usual = new(1, 8);

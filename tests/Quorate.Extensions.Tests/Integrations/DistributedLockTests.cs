@@ -16,7 +16,7 @@ public sealed class DistributedLockTests(OneNode node) : IClassFixture<OneNode>
     private string ReaderWriterKeys => "_rwlocks/" + _name;
 
     [Fact]
-    public async Task AddQuorateDistributedLock_registers_every_provider_and_blocking_calls_do_not_deadlock()
+    public async Task Every_lock_provider_from_AddQuorateDistributedLock_can_be_called_synchronously()
     {
         await using var app = await App.StartAsync(
             node.Client, services => services.AddQuorateDistributedLock(options => options.Prefix = _name));
@@ -37,7 +37,7 @@ public sealed class DistributedLockTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_provider_lock_and_a_client_lock_exclude_each_other()
+    public async Task A_DistributedLock_and_a_QuorateClient_lock_of_the_same_name_exclude_each_other()
     {
         var first = (QuorateDistributedLockHandle)await _locks.AcquireLockAsync(_name);
         Assert.Null(await node.Client.Lock.TryAcquireAsync(_name));
@@ -157,7 +157,7 @@ public sealed class DistributedLockTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task An_upgrade_to_a_write_lock_waits_for_readers_and_stops_blocking_new_ones_if_it_times_out()
+    public async Task An_upgrade_to_a_write_lock_that_times_out_does_not_block_later_readers()
     {
         await using var upgradeable = await _locks.AcquireUpgradeableReadLockAsync(_name);
         var reader = await _locks.AcquireReadLockAsync(_name, Wait.Limit);

@@ -5,7 +5,10 @@ using Quorate.Client;
 
 namespace Quorate.Extensions.Tests.Integrations;
 
-/// <summary>A client whose next response to a method is held back after the server has handled the request.</summary>
+/// <summary>
+/// Provides a client whose next call to the given gRPC method is delayed. The server handles the request, but the
+/// client gets the response only when the test releases it.
+/// </summary>
 internal sealed class HeldResponses : Interceptor, IAsyncDisposable
 {
     private readonly GrpcChannel _channel;

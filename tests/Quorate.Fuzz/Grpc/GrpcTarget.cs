@@ -8,7 +8,8 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 namespace Quorate.Fuzz.Grpc;
 
 /// <summary>
-/// The hand-written parts of the gRPC API. The first byte of each chunk selects a part, and the rest is its input.
+/// Fuzzes the components of the gRPC API that are not generated code. Each input is split into chunks. A chunk's first
+/// byte selects a component, and the remaining bytes are passed to that component.
 /// </summary>
 internal sealed class GrpcTarget : IFuzzTarget
 {
@@ -27,7 +28,8 @@ internal sealed class GrpcTarget : IFuzzTarget
         new(static input => GrpcTimeout.DeadlineOf(Encoding.Latin1.GetString(input)) is not null, [.. "500m"u8]),
     ];
 
-    // One seed covers all parts, because AFL++ spends thousands of runs on a seed before it picks the next.
+    // Combine the samples for all fuzzed components into one seed input. Separate seeds would delay the later
+    // components, because AFL++ spends thousands of runs on each seed before it picks the next.
     public IEnumerable<byte[]> Seeds() =>
         [Chunks.Join(Parts.Select(static (part, index) => (byte[])[(byte)index, .. part.Seed]))];
 

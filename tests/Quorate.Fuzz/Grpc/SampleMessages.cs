@@ -4,7 +4,7 @@ using V1 = Quorate.Protocol.V1;
 
 namespace Quorate.Fuzz.Grpc;
 
-/// <summary>The messages that the gRPC seeds are made of.</summary>
+/// <summary>Sample gRPC messages, used to build the fuzzer's initial inputs.</summary>
 internal static class SampleMessages
 {
     private static readonly ByteString A = ByteString.CopyFromUtf8("a"), B = ByteString.CopyFromUtf8("b"),

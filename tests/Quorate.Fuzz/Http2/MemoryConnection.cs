@@ -11,8 +11,8 @@ using Quorate.Server.Transport.Http2;
 namespace Quorate.Fuzz.Http2;
 
 /// <summary>
-/// Runs the server's HTTP/2 connection over an in-memory stream. The thread pool has one thread, and each read waits
-/// until the pool has no other work, so an input takes nearly the same path every time.
+/// Runs the server side of an HTTP/2 connection over an in-memory stream. To make fuzzing nearly deterministic, the
+/// thread pool has only one thread, and each read waits until the pool is idle.
 /// </summary>
 internal sealed class MemoryConnection
 {

@@ -2,14 +2,15 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>A password changes between the authentication of a write and its apply.</summary>
+/// <summary>Tests a password change that happens after a write is authenticated but before it is applied.</summary>
 public sealed class ChangedPasswordTests
 {
     [Theory]
     [InlineData(5, "root", ApplyError.None)]
     [InlineData(6, "root", ApplyError.CredentialsRevoked)]
     [InlineData(6, "alice", ApplyError.None)]
-    public void Write_with_an_outdated_password_fails_at_feature_level_6(uint level, string changed, ApplyError error)
+    public void From_feature_level_6_a_write_fails_if_its_user_changed_password_after_authenticating(
+        uint level, string changed, ApplyError error)
     {
         using var store = new StoreDriver();
         store.Apply(new FeatureLevelCommand(level));

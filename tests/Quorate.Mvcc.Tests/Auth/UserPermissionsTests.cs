@@ -3,7 +3,9 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>Range containment, compared with a model that tests every key.</summary>
+/// <summary>
+/// Tests whether a user's permissions cover a key range, against a model that checks each key separately.
+/// </summary>
 public sealed class UserPermissionsTests
 {
     // Ranges start and end at these bounds. The model checks each bound and the key right after it, so any gap between
@@ -45,7 +47,7 @@ public sealed class UserPermissionsTests
     }
 
     [Fact]
-    public void Only_the_permission_for_all_keys_covers_a_range_from_the_empty_key()
+    public void Reading_a_range_that_starts_at_the_empty_key_requires_permission_for_all_keys()
     {
         Assert.True(With(Allow(KeyAccess.Read, "\0", "\0")).CanRead([], [0]));
         Assert.False(With(Allow(KeyAccess.Read, "a", "\0")).CanRead([], [0]));

@@ -2,7 +2,9 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node.Tests.Leases;
 
-/// <summary>A lease never expires while its holder renews it, and expires within half a second otherwise.</summary>
+/// <summary>
+/// A lease never expires while it is being renewed. Otherwise it expires at most half a second after its TTL ends.
+/// </summary>
 public sealed class LeaseExpiryTests
 {
     [Theory]
@@ -92,7 +94,7 @@ public sealed class LeaseExpiryTests
     }
 
     [Fact]
-    public void Timer_ticks_queued_during_a_process_pause_do_not_shorten_a_lease_renewed_after_the_pause()
+    public void Backlog_of_timer_ticks_does_not_shorten_a_freshly_renewed_lease()
     {
         using var cluster = new LeaseCluster(count: 1, electionSeconds: 10);
         cluster.Grant(1, seconds: 15);

@@ -79,7 +79,7 @@ public sealed class AllMovedTests
     }
 
     [Fact]
-    public void A_member_without_a_leader_dials_the_address_from_a_member_update()
+    public void Updating_member_addresses_reconnects_a_cluster_that_has_no_leader()
     {
         using var cluster = WithData();
         var ids = cluster.Running.Select(node => node.Member.Self).ToArray();
@@ -95,7 +95,7 @@ public sealed class AllMovedTests
     }
 
     [Fact]
-    public void Different_node_at_a_listed_address_is_not_mistaken_for_the_member()
+    public void Unrelated_node_at_the_configured_address_of_a_member_is_not_mistaken_for_that_member()
     {
         using var cluster = WithData();
         var leader = cluster.Leader;
@@ -107,8 +107,8 @@ public sealed class AllMovedTests
         var listed = OldUrls.ToArray();
         listed[gone.Number - 1] = stranger.Url;
 
-        // Restart the leader with an initial cluster list that wrongly gives the stranger's address for the stopped
-        // member.
+        // Restart the leader with a wrong initial cluster list, in which the stopped member has the address of the
+        // unrelated node.
         leader.Stop();
         leader.Options = OptionsOf(leader, leader.Url, listed);
         leader.Start();

@@ -3,7 +3,10 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A member loses no data to damaged files if it is still running or its peers can restore it.</summary>
+/// <summary>
+/// Damage to a member's files must cause no data loss, as long as the member is still running or can be restored from
+/// its peers.
+/// </summary>
 public sealed class DamageTests
 {
     [Fact]
@@ -191,7 +194,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void Entry_held_only_by_the_damaged_member_and_an_offline_one_is_not_lost()
+    public void Committed_entry_survives_if_one_of_its_two_replicas_is_damaged_while_the_other_is_offline()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

@@ -22,10 +22,10 @@ internal sealed class FullDisk
     /// </summary>
     public long? BadBlock { get; set; }
 
-    /// <summary>Part of the name of a file whose next write is silently lost, or null.</summary>
+    /// <summary>If set, the next write to a file whose name contains this text is silently lost.</summary>
     public string? Forgets { get; set; }
 
-    /// <summary>The disk as a process sees it.</summary>
+    /// <summary>Wraps a file system so that its operations are subject to this disk's faults.</summary>
     public IFileSystem Over(IFileSystem files) => new View(this, files);
 
     private void Take(string path)

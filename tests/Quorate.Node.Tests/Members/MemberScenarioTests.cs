@@ -387,7 +387,7 @@ public sealed class MemberScenarioTests
     }
 
     [Fact]
-    public void Adding_back_a_member_that_was_removed_before_it_got_entries_fails_and_suggests_a_reset()
+    public void Removed_member_needs_a_reset_to_rejoin_even_if_it_never_received_entries()
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();

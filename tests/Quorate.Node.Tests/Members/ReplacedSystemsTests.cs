@@ -1,7 +1,8 @@
 namespace Quorate.Node.Tests.Members;
 
 /// <summary>
-/// Checks that Quorate avoids membership bugs of the systems that it replaces, where no other test does.
+/// Checks that Quorate avoids membership bugs of the stores that it replaces, such as hraftd and raftdb. Bugs that
+/// other tests already cover are left out.
 /// </summary>
 public sealed class ReplacedSystemsTests
 {

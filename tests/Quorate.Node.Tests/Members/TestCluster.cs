@@ -20,7 +20,7 @@ internal sealed class TestCluster : IDisposable
     public int SnapshotCount { get; init; } = 100_000;
 
     /// <summary>
-    /// Whether each tick carries out any pending <c>IdentityStep</c>, which restarts an empty node with a new identity.
+    /// Whether each tick restarts the empty nodes that are waiting to change identity, for example to join a cluster.
     /// </summary>
     public bool TakesSteps { get; init; } = true;
 
@@ -29,7 +29,7 @@ internal sealed class TestCluster : IDisposable
     /// </summary>
     public TestClock? Clock { get; init; }
 
-    /// <summary>The units of work that a node performs before the next node runs.</summary>
+    /// <summary>Nodes take turns on one thread. This is the most work items that a node processes per turn.</summary>
     public int PumpUnits { get; set; } = PumpMax;
 
     /// <summary>A callback that is invoked each time a node has run. It may stop nodes.</summary>

@@ -64,8 +64,8 @@ public sealed class PeerCodecChangesTests
         Assert.InRange(Encoding.UTF8.GetByteCount(read.Words), 1000, ChangeAnswer.WordsBytesMax);
     }
 
-    // Truncation must be cheap, because it runs on the leader's node loop and a rejection message can be long: it may
-    // list 31 members with 8 URLs each.
+    // The message that rejects a membership change may list 31 members with 8 URLs each. The encoder truncates such a
+    // message on the leader's node loop, so truncating must be cheap.
     [Fact]
     public void Truncating_a_long_response_text_allocates_little_memory()
     {
@@ -93,7 +93,7 @@ public sealed class PeerCodecChangesTests
     }
 
     [Fact]
-    public void Optional_directory_id_of_an_add_request_round_trips_and_is_rejected_if_truncated()
+    public void Add_member_request_with_a_directory_id_decodes_only_if_the_id_is_complete()
     {
         var any = new MemberChange.Add("n5", ["http://n5:2380"], StaysLearner: false);
         var one = any with { Directory = (UInt128.One << 77) + 5 };

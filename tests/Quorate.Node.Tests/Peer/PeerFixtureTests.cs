@@ -101,7 +101,7 @@ public sealed class PeerFixtureTests
     private static string NameOf(object record) => string.Concat(record.GetType().Name.Select(
         (letter, at) => at > 0 && char.IsUpper(letter) ? $"-{letter}" : $"{letter}")).ToLowerInvariant();
 
-    // Reads a frame, and writes what was read.
+    // Decodes a frame and encodes it again.
     private static byte[] Again(byte[] body) => PeerFrame.KindOf(body) switch
     {
         PeerFrameKind.Hello => PeerHello.TryRead(body, out var hello) ? Samples.Written(hello.Write) : [],

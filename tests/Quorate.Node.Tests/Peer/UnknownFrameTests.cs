@@ -33,7 +33,7 @@ public sealed class UnknownFrameTests
     }
 
     [Fact]
-    public void Frame_for_an_unknown_group_is_rejected_and_the_link_stays_open()
+    public void Frame_for_an_unknown_raft_group_is_rejected_and_the_connection_stays_open()
     {
         var (one, two) = Linked();
         var connection = _network.Connections.Single(pair => pair.Dialer.Remote == two.Url);
@@ -74,7 +74,7 @@ public sealed class UnknownFrameTests
     }
 
     [Fact]
-    public void Two_groups_share_one_link_and_each_receives_only_its_own_frames()
+    public void Raft_groups_that_share_a_connection_receive_only_their_own_frames()
     {
         var (one, two) = Linked();
         var (first, second) = (new HubMember(_network, 8), new HubMember(_network, 9));

@@ -34,7 +34,7 @@ public sealed class RecoveryPlanTests
     // As in figure 3.7 of the Raft thesis: the leader of term 3 appended an entry at index 2 but never replicated it.
     // In term 4, the other members committed an older entry, from term 2, at that index.
     [Fact]
-    public void Newer_log_that_lacks_a_committed_entry_is_rejected()
+    public void Recovery_rejects_a_log_that_lacks_a_committed_entry_even_if_it_ends_in_a_later_term()
     {
         var newer = new LeftDirectory(1).Puts(3);
         var committed = new LeftDirectory(2) { Commit = 2, Term = 4 }.Puts(2);
@@ -100,7 +100,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Plan_lists_possible_losses_and_uncertainties()
+    public void Plan_warns_about_missing_voters_and_about_writes_that_may_be_lost_or_uncommitted()
     {
         var own = new LeftDirectory(1) { Commit = 2 }.Puts(2).Config(2, LeftDirectory.Voters(1, 2, 3, 4)).Puts(2, 2);
 
@@ -130,7 +130,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Plan_for_a_joint_configuration_has_a_majority_only_with_most_old_and_most_new_voters()
+    public void Plan_for_a_joint_configuration_needs_a_majority_of_both_the_old_and_the_new_voters()
     {
         var roster = Roster.Of(LeftDirectory.Voters(1, 2, 3, 4, 5));
         var joint = new ClusterConfig(
@@ -164,7 +164,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Plan_detects_a_wiped_local_directory_from_the_directory_id_that_a_peer_recorded()
+    public void Plan_detects_a_wiped_directory_because_a_peer_recorded_a_different_directory_id()
     {
         var emptied = new LeftDirectory(1)
         {
@@ -187,7 +187,7 @@ public sealed class RecoveryPlanTests
     [InlineData(2, 3, false)]
     [InlineData(3, 0, false)]
     [InlineData(2, 2, true)]
-    public void Member_that_lost_its_log_counts_toward_a_majority_only_if_the_chosen_log_reaches_its_last_entry(
+    public void Member_that_lost_its_log_counts_toward_a_majority_only_if_the_chosen_log_covers_the_lost_entries(
         ulong term, ulong index, bool counts)
     {
         var damaged = new LeftDirectory(2) { LastHeld = new EntryId(new Term(term), new LogIndex(index)) };
@@ -288,7 +288,7 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
-    public void Directories_that_cannot_be_compared_are_rejected()
+    public void Recovery_rejects_a_directory_from_another_cluster_or_from_no_cluster()
     {
         var own = new LeftDirectory(1).Puts(2);
         var foreign = new LeftDirectory(2) { Identity = new DirectoryIdentity(7, new NodeId(2), 2, "n2") };

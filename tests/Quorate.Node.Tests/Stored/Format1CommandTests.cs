@@ -23,7 +23,7 @@ public sealed class Format1CommandTests
     }
 
     [Fact]
-    public void Read_at_a_negative_revision_does_not_fail_its_transaction()
+    public void Conversion_replaces_a_negative_read_revision_with_zero()
     {
         Assert.Equal(CommandCodec.ToBytes(Txn(0)), Format1Command.Convert(AsFormat1(Txn(-5))));
         Assert.Equal(CommandCodec.ToBytes(Txn(3)), Format1Command.Convert(AsFormat1(Txn(3))));

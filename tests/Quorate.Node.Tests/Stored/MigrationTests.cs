@@ -84,7 +84,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Retry_keeps_the_migrated_files_if_updating_the_identity_file_failed()
+    public void Migration_loses_no_data_if_retried_after_failing_to_update_the_identity_file()
     {
         var old = Load(Lone, "n1");
         for (var calls = 1; ; calls++)
@@ -142,7 +142,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Damaged_frame_stops_the_migration_unless_its_other_copy_is_intact()
+    public void Damaged_wal_frame_fails_the_migration_unless_the_wal_has_an_intact_copy()
     {
         var old = Load(Lone, "n1");
         var (stopped, survived) = (0, 0);
@@ -171,7 +171,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Migration_reports_damage_if_the_log_ends_before_its_recorded_end()
+    public void Migration_reports_damage_if_the_last_wal_frame_was_erased()
     {
         var disk = Load(Faults, "trimmed");
         var (segment, offset) = Frames(disk)[^1];
@@ -197,7 +197,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Snapshot_that_was_received_just_before_the_crash_replaces_the_log()
+    public void Migration_keeps_a_received_snapshot_whose_installation_was_interrupted_by_a_crash()
     {
         // Simulate a crash after a received snapshot was saved, but before the WAL recorded its installation. To do so,
         // erase the WAL frame that records the installation, and all later frames.
@@ -290,7 +290,7 @@ public sealed class MigrationTests
     ];
 
     /// <summary>
-    /// Builds a format 1 <c>slots</c> file, which records where the log ends. This one refers to no WAL frame.
+    /// Builds the <c>slots</c> file for an empty WAL. In directory format 1, that file records where the WAL ends.
     /// </summary>
     private static byte[] EmptySlots(DirectoryIdentity identity)
     {

@@ -7,7 +7,7 @@ namespace Quorate.Server.Tests.ColdReads;
 public sealed class ScrubberTests(ColdCluster.Scrubbing cluster) : IClassFixture<ColdCluster.Scrubbing>
 {
     [Fact]
-    public async Task Disk_error_in_a_segment_is_logged()
+    public async Task Scrubber_logs_a_read_error_in_a_value_file()
     {
         cluster.Disk.FailsInBackground = true;
 

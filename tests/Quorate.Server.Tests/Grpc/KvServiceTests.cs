@@ -222,7 +222,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Unknown_methods_are_unimplemented_and_the_node_is_healthy()
+    public async Task Unknown_method_returns_Unimplemented_and_leaves_the_node_healthy()
     {
         var method = new Method<PutRequest, PutResponse>(
             MethodType.Unary, "etcdserverpb.Nothing", "Nothing",

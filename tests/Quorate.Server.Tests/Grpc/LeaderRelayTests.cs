@@ -88,7 +88,7 @@ public sealed class LeaderRelayTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Follower_with_a_full_disk_returns_ResourceExhausted_if_the_leader_url_is_invalid()
+    public async Task Follower_returns_its_own_disk_full_error_if_an_invalid_leader_url_prevents_relaying()
     {
         _full.Member.Status = _full.Member.Status with
         {

@@ -65,7 +65,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Invalid_watch_request_gets_a_response_marked_created_and_cancelled_with_a_reason()
+    public async Task Invalid_watch_is_cancelled_with_a_reason_in_its_create_response()
     {
         using var stream = new Stream(node);
         await stream.CreateAsync(new WatchCreateRequest { Key = Bytes("a"), WatchId = 3 });
@@ -217,7 +217,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Shutdown_ends_waiting_calls()
+    public async Task Shutdown_ends_open_streams_and_pending_lock_calls()
     {
         var own = new GrpcNode();
         await own.InitializeAsync();

@@ -90,7 +90,7 @@ public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<Secure
     }
 
     [Fact]
-    public async Task Moving_a_prefix_is_limited_to_ten_thousand_keys_and_not_by_the_request_size()
+    public async Task Prefix_move_accepts_up_to_ten_thousand_keys_even_if_they_exceed_the_request_size_limit()
     {
         var embedded = new History.HistoryClient(node.Node.Server.CallInvoker);
         foreach (var keys in Enumerable.Range(0, 10_000).Select(static i => $"from/{i}").Chunk(5000))

@@ -111,7 +111,7 @@ public sealed class JoinAskerTests : IDisposable
     }
 
     [Fact]
-    public async Task Member_logs_only_once_that_the_join_target_keeps_rejecting_its_address()
+    public async Task Repeated_rejections_of_a_member_address_are_logged_only_once()
     {
         _member.Status = FakeMember.StatusOf(leader: 0) with { Name = "n1" };
         using var target = new JoinTarget(3, 403, "{\"message\":\"only members\"}", () => Become(NodeState.Member));

@@ -84,7 +84,7 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Watchers_of_all_apis_share_a_limit_and_are_released_however_they_end()
+    public async Task Watcher_limit_of_a_user_counts_open_watchers_across_all_apis()
     {
         var user = await LimitAsync(new() { User = "eyes", MaxWatchers = 3 });
         using var stream = new Watch.WatchClient(node.Channel).Watch(user);
@@ -120,7 +120,7 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Lease_limit_counts_existing_leases_and_pending_grants_but_not_failed_grants_or_expired_leases()
+    public async Task Only_live_leases_and_pending_grants_count_toward_the_lease_limit()
     {
         var user = await node.AddUserAsync("tenant");
         await node.Leases.LeaseGrantAsync(new() { ID = 500, TTL = 600 }, user);
@@ -140,7 +140,7 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Top_route_reports_request_and_response_bytes_by_user_and_prefix()
+    public async Task GET_top_reports_the_bytes_transferred_per_user_and_per_prefix()
     {
         var (user, value) = (await node.AddUserAsync("big"), new string('v', 100_000));
 

@@ -11,7 +11,7 @@ namespace Quorate.Server.Tests.Nodes;
 public sealed class AvailabilityTests
 {
     [Fact]
-    public async Task Member_is_unavailable_if_it_is_removed_or_has_lost_its_data_and_is_not_yet_replaced()
+    public async Task Removed_or_wiped_member_appears_unavailable_to_load_balancers()
     {
         using var directory = new TempDirectory();
         var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");

@@ -109,7 +109,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Raftdb_setup_request_is_idempotent_and_its_cluster_survives_the_loss_of_the_first_leader()
+    public async Task Sending_a_raftdb_setup_request_twice_forms_one_fault_tolerant_cluster()
     {
         var nodes = await StartLoneAsync(Compat.Raftdb, "node1", "node2", "node3");
 
@@ -164,7 +164,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Shutdown_with_a_node_down_stops_the_others_gracefully()
+    public async Task Cluster_shutdown_stops_the_running_nodes_even_if_one_node_is_already_down()
     {
         // The leader may spend one election timeout trying to transfer leadership to a member that is also stopping.
         _electionTimeout = TimeSpan.FromSeconds(1);
@@ -223,7 +223,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
             """;
     }
 
-    // Writes to the first node, or to the other if the first redirects.
+    // Sends a write to `one`. If the response is a redirect, sends the write to `other`.
     private static async Task<Answer> FollowAsync(RunningNode one, RunningNode other)
     {
         var answer = await one.PostAsync("/key?wait=1m", """{"after":"1"}""");

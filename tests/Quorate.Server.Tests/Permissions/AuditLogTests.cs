@@ -15,13 +15,13 @@ public sealed class AuditLogTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Admin_call_is_logged_even_when_denials_exceed_the_rate_limit()
+    public async Task Admin_call_is_logged_even_while_the_logging_of_denied_requests_is_rate_limited()
     {
         await using (var log = new AuditLog(LogFile, new ManualClock(), NullLogger.Instance))
         {
             Enumerable.Repeat(Denial, AuditLog.DenialsPerSecond + 50).ToList().ForEach(log.Record);
 
-            // Shortening this text splits a surrogate pair.
+            // The audit log truncates long targets. The leading "a" makes the cut fall inside a surrogate pair.
             var target = $"a{string.Concat(Enumerable.Repeat("\U0001F600", 600))}";
             log.Record(Denial with { Action = "admin", IsDenied = false, Target = target });
         }

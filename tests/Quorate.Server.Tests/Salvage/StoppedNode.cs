@@ -35,7 +35,7 @@ internal sealed class StoppedNode : IApplySink
         Write(new FeatureLevelCommand(FeatureLevels.Latest));
     }
 
-    /// <summary>The term of the next entries.</summary>
+    /// <summary>The Raft term given to entries that are written from now on.</summary>
     public ulong Term { get; set; } = 2;
 
     public static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
@@ -49,7 +49,10 @@ internal sealed class StoppedNode : IApplySink
     /// <summary>Commits commands in one WAL frame.</summary>
     public StoppedNode Write(params Command[] commands) => Append(commands, isCommitted: true);
 
-    /// <summary>Logs commands that the next write replaces, as a new leader would.</summary>
+    /// <summary>
+    /// Appends commands to the WAL without committing them, then increments the term. The next write reuses their log
+    /// indexes, which simulates a new leader overwriting uncommitted entries.
+    /// </summary>
     public StoppedNode WriteUncommitted(params Command[] commands)
     {
         var committed = _last;
@@ -85,7 +88,7 @@ internal sealed class StoppedNode : IApplySink
         return this;
     }
 
-    /// <summary>Closes the files, and returns the history that they hold.</summary>
+    /// <summary>Closes the data directory and returns every key version in the store.</summary>
     public List<KeyVersion> Stop(bool seals = true)
     {
         Pump();

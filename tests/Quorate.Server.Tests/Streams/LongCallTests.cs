@@ -68,14 +68,15 @@ public sealed class LongCallTests
             failing.Select(name => $"{name}: {expected[name]}"),
             await Task.WhenAll(failing.Select(async name => $"{name}: {await calls[name].Ended}")));
 
-        // New calls are rejected with the same error. Skip Lock and Campaign if the member only lacks a leader, because
-        // they would first wait for one, like any write.
+        // Repeating a failed call must give the same error. If the member's only problem is that it has no leader, skip
+        // Lock and Campaign: like any write, they would first wait for a leader.
         var again = failing.Where(name => watch != Open || !LongCallClient.IsWait(name)).ToArray();
         Assert.Equal(
             again.Select(name => $"{name}: {expected[name]}"),
             await Task.WhenAll(again.Select(async name => $"{name}: {await client.Begin(name, Grant(api)).Ended}")));
 
-        // Calls that stay open are still served: streams get a response, and waiters get the lock one by one.
+        // The calls that stayed open must still work. Each stream gets a response, and the waiting Lock and Campaign
+        // calls succeed one after another.
         var open = expected.Keys.Except(failing).ToLookup(LongCallClient.IsWait);
         api.Member.Store("chair/0"u8.ToArray(), []);
         foreach (var name in open[false])
@@ -155,7 +156,8 @@ public sealed class LongCallTests
         return view.Range(new RangeQuery(key, KeyRange.PrefixEnd(key)) { CountOnly = true }).Count;
     }
 
-    // Simulates a long wait by running the monitor's periodic check often enough to exceed all its timeouts.
+    // Simulates a long wait. The monitor of long-lived calls measures time by counting its periodic checks, so run
+    // enough checks to exceed all its timeouts.
     private static void Elapse(ApiUnderTest api)
     {
         for (var i = 0; i < 1000; i++)

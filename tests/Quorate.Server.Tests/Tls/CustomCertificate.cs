@@ -33,7 +33,7 @@ internal sealed record CustomCertificate(X509Certificate2 Certificate, ECDsa Key
             key);
     }
 
-    // .NET's own generator rejects SHA-1.
+    // Signs certificates with SHA-1, which .NET's built-in signature generator does not allow.
     private sealed class Sha1Signer(ECDsa key) : X509SignatureGenerator
     {
         public override byte[] GetSignatureAlgorithmIdentifier(HashAlgorithmName hashAlgorithm) =>

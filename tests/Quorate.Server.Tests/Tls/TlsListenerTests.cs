@@ -88,7 +88,7 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
     }
 
     [Fact]
-    public async Task Metrics_listener_applies_the_CRL_and_reports_expiry_and_failures()
+    public async Task Metrics_listener_rejects_a_revoked_certificate_and_serves_TLS_metrics()
     {
         var url = $"{node.Server.MetricsUrls.Single()}/metrics";
         using var revoked = new HttpClient(node.Ca.Handler(node.Revoked));
@@ -123,7 +123,7 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
     [InlineData("unix", "1.1", "http  127.0.0.1")]
     [InlineData("unix", "2.0", "http  127.0.0.1")]
     [InlineData("unixs", "1.1", "https alice 127.0.0.1")]
-    public async Task Request_handler_gets_the_URL_scheme_and_client_certificate_and_is_notified_of_a_disconnect(
+    public async Task Request_handler_sees_the_connection_details_and_a_client_disconnect(
         string scheme, string version, string expected)
     {
         var left = new TaskCompletionSource();
@@ -216,7 +216,8 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
                 AdvertiseClientUrls = [_urls["https"]],
             };
 
-            // AutoTls also tests that startup accepts a new data directory that already holds generated certificates.
+            // AutoTls writes certificates to the data directory before it is initialized. Enabling it here checks that
+            // startup still accepts the directory as new.
             var options = new ServerOptions
             {
                 ListenClientUrls = [.. _urls.Values],

@@ -5,8 +5,9 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Applies the committed commands of <see cref="AuthClients"/> to a simple model. At each log index, every member must
-/// have the model's users, roles, tokens and store revision. In the model, only permitted puts advance that revision.
+/// Applies the committed commands of <see cref="AuthClients"/> to a model. At each log index, every member must match
+/// the model's users, roles, tokens and store revision. Comparing revisions detects a put that was wrongly allowed or
+/// denied, because only permitted puts advance the model's revision.
 /// </summary>
 internal sealed class AuthChecker(FaultTable table)
 {

@@ -69,8 +69,8 @@ internal sealed partial class ClusterChecker
         _ => throw new SimulatorException($"nobody says what {message} claims"),
     };
 
-    // Whether the node is the leader of this term. Only that leader treats a response in the term as an
-    // acknowledgement. Any other recipient learns just the term from the response.
+    // Whether the node is the leader of this term. A response acknowledges entries only if it is sent to the leader of
+    // the response's term. Any other recipient reads only the term.
     private bool Leads(NodeId id, Term term) =>
         _leaders.TryGetValue(term.Value, out var leader) && _idOf[leader.Node] == id;
 

@@ -59,8 +59,8 @@ internal sealed class ConfigBook
     }
 
     /// <summary>
-    /// The latest configuration in a node's log, up to an index. For indexes that have been trimmed from the log, only
-    /// committed entries are considered, since an uncommitted entry there must have been overwritten.
+    /// The latest cluster configuration in a node's log, at or before <c>upTo</c>. The trimmed start of the log held
+    /// only committed entries, so <c>committed</c> is searched in place of that part.
     /// </summary>
     public (LogIndex Index, ClusterConfig Config) At(RaftLog log, TermList committed, LogIndex upTo)
     {

@@ -89,7 +89,8 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
     }
 
     /// <summary>
-    /// Checks that a node's <c>NextLevelTable</c> has the same count and sum of <c>Add</c> operations as the model.
+    /// Checks the replicated counter that the test-only <c>Add</c> command updates. The node and the model must agree
+    /// on how many numbers were added, and on their sum.
     /// </summary>
     public void DemandTally(int node, ReadView view, ModelStore model)
     {

@@ -22,14 +22,14 @@ internal sealed class AbandonedLeases(SimCluster cluster, SimRandom random) : IP
     private const long TransferCostUs = 100_000;
     private const long RestartCostUs = 1_500_000;
 
-    // The wait for all leases to expire allows this much time beyond the longest TTL. Only a cluster without a leader
-    // reaches that timeout. With a leader, Checker.LeaseTimes detects a late expiry first.
+    // Added to the longest TTL to get the timeout for all leases to expire. This timeout matters only if there is no
+    // leader. With a leader, Checker.LeaseTimes reports an overdue lease sooner.
     private const long LateSeconds = 4;
     private const double SlowestClock = 0.95;
     private bool _movesLeaders;
     private long _disturbedUs;
 
-    /// <summary>Checks that a healed cluster expires all leases that are not renewed.</summary>
+    /// <summary>Checks that, once the faults have ended, every lease that is not renewed expires.</summary>
     public void RequireEnd(IReadOnlyList<SimNode> core)
     {
         var model = cluster.History.Model;

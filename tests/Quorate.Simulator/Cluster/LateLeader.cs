@@ -4,9 +4,9 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Sends a membership change to a deposed leader. The leader is partitioned and paused. Meanwhile the others elect a
-/// new leader, and change the address of a member that was added but never started. The old leader then resumes,
-/// unaware of either change, and is asked to set that member's address to the original one.
+/// Sends a membership change to a leader that does not know it was deposed. First the leader is partitioned and paused.
+/// The other nodes elect a new leader, which changes the address of an offline member. Then the old leader resumes and
+/// is asked to change that address back.
 /// </summary>
 internal sealed class LateLeader(SimCluster cluster, SimRandom random)
 {

@@ -141,7 +141,7 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         }
     }
 
-    /// <summary>Converts a stored version to the model's type.</summary>
+    /// <summary>Converts a key-value pair from the real store to the reference model's <c>Pair</c>.</summary>
     public static Pair PairOf(KeyValue kv) => new(
         Text(kv.Key), Text(kv.Value), kv.CreateRevision.Value, kv.ModRevision.Value, kv.Version) { Lease = kv.Lease };
 

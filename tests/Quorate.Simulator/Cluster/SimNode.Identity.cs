@@ -5,7 +5,7 @@ using Quorate.Storage;
 
 namespace Quorate.Simulator;
 
-/// <content>Which cluster a machine belongs to, and what becomes of its directory and its address.</content>
+/// <content>Tracks which cluster a machine belongs to, and simulates resets, disk loss and address changes.</content>
 internal sealed partial class SimNode
 {
     /// <summary>How a process bootstraps if it has no data directory.</summary>
@@ -36,12 +36,12 @@ internal sealed partial class SimNode
     // The machine's original disk, kept while it runs on an older copy.
     private SimDisk? _ownDisk;
 
-    // Its member ID before the disk was lost.
+    // The member ID that this machine had before its disk was wiped.
     private NodeId _lostSelf;
 
     private bool _hasBegunRepair;
 
-    // The number of WriteOwn writes acknowledged by the single-node cluster that this machine formed.
+    // The number of writes that this machine acknowledged while it ran as its own single-node cluster.
     private int _ownWrites;
 
     /// <summary>Stops the process and resets its data directory, like <c>quorate reset</c>.</summary>
@@ -98,7 +98,9 @@ internal sealed partial class SimNode
         }
     });
 
-    /// <summary>Proposes a test write in the separate cluster that this node has formed.</summary>
+    /// <summary>
+    /// Proposes a put on a node that has formed its own single-node cluster, outside the cluster under test.
+    /// </summary>
     public void WriteOwn()
     {
         var command = CommandCodec.ToBytes(new PutCommand("own"u8.ToArray(), "data"u8.ToArray()));
@@ -129,7 +131,8 @@ internal sealed partial class SimNode
         }
     }
 
-    // Performs a pending identity change. A crash during it leaves the directory with the old or the new identity.
+    // Performs a pending change of the node's identity (its cluster and member IDs). The change is atomic: after a
+    // crash, the data directory has either the old identity or the new one.
     private void TakeStep(NodeHost host)
     {
         if (!host.HostHasWork)

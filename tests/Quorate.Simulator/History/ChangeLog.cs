@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.Simulator;
 
-/// <summary>One change of one key, as the committed log made it.</summary>
+/// <summary>A put or delete of one key, made by a committed log entry.</summary>
 /// <param name="IsDelete">Whether the key was deleted.</param>
 /// <param name="Kv">The new version. A delete has only the key and revision.</param>
 /// <param name="Before">The version before; null where there was none.</param>

@@ -4,8 +4,8 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One end of a connection. It sends to <see cref="Other"/>, and queues incoming data until that is due and the link is
-/// open.
+/// One end of a simulated connection. It sends to <see cref="Other"/>. Incoming data is queued until its delivery time,
+/// or for longer if the network between the two ends is blocked.
 /// </summary>
 internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connection, SimTransport transport)
     : IPeerConnection
@@ -256,6 +256,6 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
         _receivedCount += bytes.Length;
     }
 
-    // A non-null End closes the connection.
+    // Data in flight. If End is not null, delivery closes the connection, with End as the reason.
     private readonly record struct Parcel(byte[] Bytes, string? End);
 }

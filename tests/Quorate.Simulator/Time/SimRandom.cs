@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// The seeded generator of a run: xoshiro256**. <see cref="Fork"/> makes an independent one by name, so that one
-/// more draw in one place does not shift what any other place draws.
+/// The seeded random number generator (xoshiro256**) of a simulation. <see cref="Fork"/> gives a component its own
+/// generator, so that drawing an extra number in one component does not change the numbers in another.
 /// </summary>
 internal sealed class SimRandom : IRandomSource
 {
@@ -26,7 +26,8 @@ internal sealed class SimRandom : IRandomSource
     }
 
     /// <summary>
-    /// An independent generator; depends on this one's seed and the name alone, not on what was drawn.
+    /// Creates an independent generator from this generator's seed and the given name. The numbers drawn so far do not
+    /// affect the result.
     /// </summary>
     public SimRandom Fork(string name)
     {

@@ -3,7 +3,9 @@ namespace Quorate.Simulator;
 /// <summary>A transaction that reads some spans and computes its writes from the results.</summary>
 public sealed record TxnProgram(string Name, TxnSpan[] Reads, Action<TxnRecord> Decide)
 {
-    /// <summary>The accounts. Each begins at 0, so their total is 0 for ever.</summary>
+    /// <summary>
+    /// The keys of the bank accounts. Balances start at 0 and change only by transfers, so they always sum to 0.
+    /// </summary>
     public static TxnSpan Bank { get; } = TxnSpan.Prefix("t/bank/");
 
     /// <summary>Reads everything, and writes nothing.</summary>
@@ -33,7 +35,8 @@ public sealed record TxnProgram(string Name, TxnSpan[] Reads, Action<TxnRecord> 
     private static TxnProgram Leave(int who) => new("leave", [TxnSpan.Key($"t/away/{1 - who}")], txn =>
         txn.Puts.Add(($"t/away/{who}", txn.Seen.Any(static row => row.Value == 1) ? 0 : txn.Base % 2)));
 
-    // Detects phantoms: a room holds at most two guests, and is cleared when it is full.
+    // Detects phantom reads. A room is a key prefix with one key per guest, and must never have more than two guests.
+    // The transaction adds a guest if there is space, and otherwise empties the room.
     private static TxnProgram Book(string room, int guest) => new("book", [TxnSpan.Prefix(room)], txn =>
     {
         if (txn.Seen.Count() < 2)

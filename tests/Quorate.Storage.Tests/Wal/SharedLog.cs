@@ -38,7 +38,7 @@ internal sealed class SharedLog
 
     public int Segments => Disk.Paths.Count(path => path.EndsWith(".wal", StringComparison.Ordinal));
 
-    /// <summary>The state of each group once all submitted writes are durable.</summary>
+    /// <summary>The state that each Raft group should have once all writes submitted so far are durable.</summary>
     public IReadOnlyDictionary<GroupId, LogModel> HandedOver => _handedOver;
 
     /// <summary>Starts a group's next write.</summary>
@@ -147,7 +147,9 @@ internal sealed class SharedLog
         }
     }
 
-    /// <summary>A group's recovered state, with its records read from the segments.</summary>
+    /// <summary>
+    /// Builds a model of what the WAL recovered for a Raft group, reading the records from the WAL segments.
+    /// </summary>
     public LogModel ModelOf(GroupId group)
     {
         var log = Wal.OpenGroup(group);

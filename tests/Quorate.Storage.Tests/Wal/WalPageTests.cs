@@ -60,7 +60,7 @@ public sealed class WalPageTests
     }
 
     [Fact]
-    public void Recovery_writes_a_second_copy_of_the_last_frame_and_the_log_survives_damage_to_either()
+    public void Recovery_duplicates_the_last_frame_so_that_damage_to_one_copy_loses_nothing()
     {
         foreach (var copy in new[] { 12_288, 16_384 })
         {
@@ -99,7 +99,8 @@ public sealed class WalPageTests
         Assert.Equal((2, 3), (log.Disk.Content(First)[8], log.Disk.Content(log.Segments[^1])[8]));
     }
 
-    // Exercises a new term, small and large frames, several segments, a trim, an empty frame and a restart.
+    // Runs a varied WAL workload. It writes empty, small and large frames across several segments. It also reopens the
+    // log, changes the term and trims old entries.
     private static void Live(WalHarness log)
     {
         log.WriteOne(1, 1);
