@@ -16,7 +16,7 @@ public sealed class ProgressTests
     [InlineData(80, "loading: [#######------------] 40 % of 100 MiB, 10 MiB/s, 6s left\n")]
     [InlineData(50, "loading: 40 % of 100 MiB, 10 MiB/s, 6s left\n")]
     [InlineData(14, "loading: 40 %\n")]
-    public void Terminal_gets_one_line_that_fits_and_is_erased_at_the_end(int columns, string expected)
+    public void Progress_on_a_terminal_fits_on_one_line_and_is_erased_when_done(int columns, string expected)
     {
         using (var progress = new ProgressDisplay(Around(columns)))
         {

@@ -16,7 +16,7 @@ public sealed partial class JsonTests
     ];
 
     [Fact]
-    public void Text_is_a_string_and_other_bytes_are_base64()
+    public void Text_is_serialized_as_a_json_string_and_binary_data_as_base64()
     {
         Assert.Equal(
             """{"key":"k","value":{"base64":"/wAB"},"createRevision":1,"modRevision":2,"version":3,"lease":"""

@@ -33,8 +33,9 @@ public sealed class TxnInPlaceTests
         }
     }
 
-    // The expected checksum comes from a build that fully decodes every transaction. Update it if the test's command
-    // generator, CommandMaker, changes. Never update it because the state machine changed.
+    // The expected checksum was recorded with a build that fully decoded each transaction before applying it. Update
+    // the checksum only when CommandMaker, which generates this test's commands, changes. If a change to the state
+    // machine makes this test fail, fix the state machine.
     [Fact]
     public void Transaction_results_and_state_hashes_match_a_golden_checksum()
     {

@@ -164,7 +164,7 @@ public class CoreTests
     }
 
     [Fact]
-    public void Deduplication_of_forwarded_proposals_evicts_the_least_recently_seen_sender_process()
+    public void Full_proposal_deduplication_table_forgets_the_least_recently_seen_sender()
     {
         var memory = new ForwardMemory();
         Assert.Equal(0, memory.CountJudgedAndNote([Proposal(boot: 1, sequence: 5)]));

@@ -164,7 +164,8 @@ public sealed class RaftCommandTests
     [InlineData("candidate", "null", "Current Role            : CANDIDATE", "Votes Required          : 2")]
     [InlineData("candidate", "null", "Candidate Info", "Votes Received          : 1")]
     [InlineData("follower", "null", "Follower Info", "Election timer running  : Yes; expires in 812ms")]
-    public async Task Status_shows_the_sections_for_the_role(string role, string vote, params string[] lines)
+    public async Task Status_shows_the_sections_for_the_Raft_role_of_the_node(
+        string role, string vote, params string[] lines)
     {
         var status = FakeCluster.Status
             .Replace("\"role\":\"leader\"", $"\"role\":\"{role}\"", StringComparison.Ordinal)

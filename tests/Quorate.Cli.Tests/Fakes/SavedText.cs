@@ -5,7 +5,10 @@ namespace Quorate.Cli.Tests.Fakes;
 /// <summary>The bytes of a text as editors, shells and spreadsheets save it.</summary>
 internal static class SavedText
 {
-    /// <summary>Forms that must all be read as the same text.</summary>
+    /// <summary>
+    /// Returns the text in several encodings and with different line endings. Every variant must be read as the same
+    /// text.
+    /// </summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Variants(string text)
     {
         var windows = text.ReplaceLineEndings("\r\n");

@@ -185,7 +185,7 @@ public sealed class AlertProcessTests : IDisposable
 
         Assert.True(puts > 50 && await TryPutAsync(), $"{limit}: the alert fired after {puts} puts");
 
-        // Keep writing while waiting for the alarm, because a checkpoint may free enough space to clear it.
+        // Keep writing until the alarm is observed. Otherwise a checkpoint could free space and clear the alarm first.
         await Eng.Cluster.WaitAsync($"{limit} alarm", Patience, async () => !await TryPutAsync()
             && await CheckAsync(node) is { ExitCode: 6 } run && run.Out.Contains(limit.ToLowerInvariant())
             && await prometheus.QueryAsync(

@@ -17,7 +17,7 @@ public sealed partial class DevProcessTests : IDisposable
     private readonly int _base = FreePorts.TakeRow(30);
 
     [FactNeeding(Needs.Unix)]
-    public async Task Three_nodes_run_survive_one_failure_and_stop_together()
+    public async Task Dev_cluster_survives_a_leader_kill_and_stops_all_nodes_on_sigterm()
     {
         using var dev = StartDev();
         var nodes = ReadPids(dev);
@@ -77,7 +77,7 @@ public sealed partial class DevProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task The_pause_guard_resumes_a_paused_process_when_it_is_disposed()
+    public async Task Disposing_a_PauseGuard_resumes_the_paused_process()
     {
         using var paused = QuorateProcess.StartScript(
             "-c", [], "trap 'exit 7' CONT; echo waiting; while :; do sleep 0.05; done");
@@ -110,7 +110,7 @@ public sealed partial class DevProcessTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Invalid_variable_is_named_before_any_node_starts()
+    public async Task Invalid_environment_variable_is_reported_by_name_before_any_node_starts()
     {
         using var dev = QuorateProcess.StartWith(
             [("ETCD_ELECTION_TIMEOUT", "soon")], "dev", "--data-dir", _directory, "--port-base", $"{_base}");
@@ -184,7 +184,8 @@ public sealed partial class DevProcessTests : IDisposable
         [("QUORATE_CALLED_AS", "./quorate"), ("QUORATE_ELECTION_TIMEOUT", "3000")],
         ["dev", "--data-dir", _directory, "--port-base", $"{_base}", .. flags]);
 
-    // The "ready" line means that a leader exists. This node may not have heard from it yet.
+    // Runs a CLI command against one node and checks the output. Passes --wait, because the node may not know the
+    // leader yet even after "quorate dev" has printed "ready".
     private async Task Say(string expected, int node, params string[] args) => Assert.Equal(
         new TestRun(0, expected, ""),
         await TestRun.OfAsync([.. args, "--wait", "30s", "--endpoints", $"127.0.0.1:{_base + (10 * node)}"]));

@@ -76,7 +76,7 @@ public sealed class RecoverProcessTests : IAsyncLifetime
     }
 
     [FactNeeding(Needs.Unix)]
-    public async Task Node_belongs_to_no_cluster_after_a_reset_even_if_restarted_with_the_same_flags()
+    public async Task Reset_node_belongs_to_no_cluster_even_if_restarted_with_its_old_flags()
     {
         await RunAndKillAllAsync();
         Assert.Equal(0, (await TestRun.OfAsync(["reset", "--data-dir", PathOf(0), "--yes"])).ExitCode);

@@ -37,7 +37,7 @@ public sealed class ConfigValueTests : IDisposable
     }
 
     [Fact]
-    public void Duration_without_a_unit_is_read_as_nanoseconds_and_a_tiny_one_is_rounded_up_with_a_note()
+    public void Tiny_duration_without_a_unit_produces_a_note_that_it_was_read_as_nanoseconds()
     {
         var (settings, faults) = Read("warning-apply-duration: 50");
 
@@ -82,7 +82,7 @@ public sealed class ConfigValueTests : IDisposable
         });
 
     [Fact]
-    public void Boolean_flag_takes_a_following_word_like_no_as_its_value_but_not_a_following_digit()
+    public void Boolean_flag_consumes_the_next_argument_if_it_is_a_boolean_word_but_not_if_it_is_a_digit()
     {
         var (settings, faults) = StartLineRun.Of("-id a --insecure-admin no -inmem 0");
 

@@ -110,7 +110,7 @@ public sealed class RegistrationTests(SecureNode node) : IClassFixture<SecureNod
     }
 
     [Fact]
-    public async Task Health_check_reports_each_client_and_retries_are_logged()
+    public async Task Each_client_has_its_own_health_check_and_logs_its_retries()
     {
         var (log, closed) = (new RecordedLog(), FreePorts.TakeAddress());
         _services.AddSingleton<ILoggerFactory>(log).AddLogging()

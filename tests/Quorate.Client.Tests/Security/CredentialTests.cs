@@ -121,7 +121,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task Admin_calls_scans_transactions_and_locks_log_in_again_when_their_token_is_invalidated()
+    public async Task Each_kind_of_call_logs_in_again_after_its_token_is_invalidated()
     {
         await using var client = new QuorateClient(SecureNode.Patient(node.Plain) with { Credentials = Credentials });
         Func<Task>[] calls =
@@ -150,7 +150,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task A_wrong_password_is_tried_once_for_each_call_and_never_shown()
+    public async Task Login_with_a_wrong_password_is_not_retried_and_errors_omit_the_password()
     {
         await _root.Auth.ChangePasswordAsync(_user, "other");
 
@@ -195,7 +195,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task Token_refresh_for_a_new_watch_does_not_break_an_idle_watch_after_a_compaction()
+    public async Task Idle_watch_survives_a_new_login_even_if_its_start_revision_was_compacted()
     {
         await using var idle = await WatchAsync(_client, _user);
         await _root.Kv.PutAsync("elsewhere", "1");
@@ -238,7 +238,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
-    public async Task Credentials_work_before_and_after_auth_is_enabled_and_without_a_leader()
+    public async Task Client_with_a_password_works_with_auth_off_or_on_and_needs_no_leader_for_stale_reads()
     {
         await using var cluster = await TestCluster.StartAsync(2);
         var options = SecureNode.Patient(cluster.Endpoints[0]) with
@@ -357,7 +357,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
             var hasNext = await inner.MoveNext(cancellationToken);
             if (hasNext && recorder.RejectsNextWatch && Current is Protocol.WatchResponse { Created: true } response)
             {
-                // This is etcd's exact error text.
+                // Reject the watch with the exact error text that etcd uses for an invalid token.
                 (recorder.RejectsNextWatch, response.Canceled) = (false, true);
                 response.CancelReason = "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token";
             }

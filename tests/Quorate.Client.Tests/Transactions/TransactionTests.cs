@@ -148,7 +148,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Transaction_snapshot_is_unaffected_by_a_rollback_or_by_reuse_of_a_put_buffer()
+    public async Task Transaction_snapshot_keeps_its_data_after_a_rollback_or_a_change_to_an_array_passed_to_Put()
     {
         var (tx, buffer) = (_client.BeginTransaction(Options), "a"u8.ToArray());
         tx.Put(buffer, buffer);
@@ -187,7 +187,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task CheckAsync_on_a_detached_transaction_reports_only_changes_to_keys_that_it_read()
+    public async Task CheckAsync_reports_a_conflict_only_if_a_key_read_by_the_detached_transaction_changed()
     {
         await using (var tx = _client.BeginTransaction(TransactionOptions.Detached))
         {
@@ -240,7 +240,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Counter_adjustment_fails_to_commit_until_the_non_counter_value_is_overwritten()
+    public async Task Adjusting_a_key_fails_at_commit_unless_its_value_is_a_counter()
     {
         await using var tx = _client.BeginTransaction(Options);
         tx.Adjust("b", 1);
@@ -253,7 +253,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
     }
 
     [Fact]
-    public async Task Key_watch_fires_when_its_own_transaction_changes_the_key_or_its_revision_is_compacted()
+    public async Task WatchKeyAsync_reports_a_write_by_its_own_transaction_and_history_lost_to_compaction()
     {
         await using var old = _client.BeginTransaction(Options);
         await old.OpenAsync();

@@ -55,8 +55,8 @@ internal sealed class Operators(Side etcd, Side quorate, Findings findings, int 
                 0 => new MemberAddRequest { PeerURLs = { wrong } },
                 1 or 2 => new MemberAddRequest { PeerURLs = { url }, IsLearner = true },
 
-                // Updating the learner must fail, so use the peer URL of the voter. In etcd 3.4, a successful
-                // update of a learner would clear its learner flag.
+                // Request the peer URL that the voter already uses, so that an update of a learner is rejected. If the
+                // update succeeded, etcd 3.4 would clear the member's learner flag.
                 3 => new MemberUpdateRequest { ID = id, PeerURLs = { self.PeerURLs } },
                 4 => new MemberPromoteRequest { ID = id },
                 5 or 6 => new MemberRemoveRequest { ID = id },

@@ -9,7 +9,10 @@ namespace Quorate.EndToEnd.Tests.Tours;
 /// </summary>
 internal static class TourWindows
 {
-    /// <summary>The variable that says whether windows are terminals: <c>yes</c> or <c>no</c>.</summary>
+    /// <summary>
+    /// The environment variable that selects whether interactive programs run in pseudo-terminals: <c>yes</c> or
+    /// <c>no</c>.
+    /// </summary>
     public const string AreTerminals = "TOUR_TERMINALS";
 
     /// <summary>
@@ -17,7 +20,10 @@ internal static class TourWindows
     /// </summary>
     public const string Room = "TOUR_WINDOWS";
 
-    /// <summary>Functions: <c>open_window NAME PROGRAM</c>, <c>type_at NAME LINE</c>, <c>end_windows</c>.</summary>
+    /// <summary>
+    /// Shell functions that start an interactive program (<c>open_window NAME PROGRAM</c>), send it a line (<c>type_at
+    /// NAME LINE</c>) and stop all such programs (<c>end_windows</c>).
+    /// </summary>
     public const string Functions = """
         nl=$'\n'
         declare -A keys shown pids

@@ -8,7 +8,7 @@ namespace Quorate.Extensions.Tests.Integrations;
 public sealed class LeaderKillTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
 {
     [Fact]
-    public async Task Sessions_keys_and_cached_values_survive_a_leader_kill()
+    public async Task Web_sessions_and_cached_values_survive_a_leader_kill()
     {
         await using var a = await SessionApp.StartAsync(nodes.Client);
         using var browser = SessionApp.NewBrowser();

@@ -41,7 +41,7 @@ public sealed class ReminderTableTests(ProviderFixture node) : IClassFixture<Pro
     }
 
     [Fact]
-    public async Task Reads_by_grain_hash_range_exclude_the_start_hash_and_can_wrap_around_and_span_pages()
+    public async Task Reading_a_hash_range_returns_exactly_its_reminders_even_if_the_range_wraps_around()
     {
         var table = Table();
         var grains = Enumerable.Range(0, 1010).Select(i => GrainId.Create("cart", $"{i}")).ToArray();
@@ -75,7 +75,7 @@ public sealed class ReminderTableTests(ProviderFixture node) : IClassFixture<Pro
     }
 
     [Fact]
-    public async Task Stored_JSON_format_stays_readable_and_the_error_for_an_invalid_value_names_its_key()
+    public async Task Valid_reminder_JSON_is_read_and_invalid_JSON_gives_an_error_that_names_the_key()
     {
         var (table, expected) = (Table("format"), Entry(Grain));
         var prefix = $"orleans/format/reminders/{Grain.GetUniformHashCode():x8}/cart/ada/";

@@ -93,7 +93,7 @@ public sealed class AuthTableTests : IDisposable
     }
 
     [Fact]
-    public void Grant_can_duplicate_a_permission_range_and_revoke_removes_all_duplicates()
+    public void Revoking_a_key_range_that_was_granted_twice_removes_both_permissions()
     {
         _store.Administer(
             new GrantPermission("app", Allow(KeyAccess.Write, "b")),

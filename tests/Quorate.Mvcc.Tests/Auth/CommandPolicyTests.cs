@@ -172,7 +172,7 @@ public sealed class CommandPolicyTests : IDisposable
     }
 
     [Fact]
-    public void Request_deduplication_neither_caches_a_denial_nor_returns_a_cached_result_to_a_denied_user()
+    public void Request_deduplication_is_skipped_for_requests_that_fail_the_permission_check()
     {
         var alice = new CommandHead("alice", _store.Auth().Revision, Session: 1, Request: 1);
         var root = alice with { Principal = "root" };
@@ -200,7 +200,7 @@ public sealed class CommandPolicyTests : IDisposable
     }
 
     [Fact]
-    public void View_of_uncommitted_entries_omits_a_put_that_is_denied_access_to_its_lease()
+    public void View_of_uncommitted_entries_omits_a_put_whose_user_may_not_use_its_lease()
     {
         using var before = _store.State.OpenView();
         var head = new CommandHead("alice", before.Auth.Revision);
@@ -217,7 +217,7 @@ public sealed class CommandPolicyTests : IDisposable
     }
 
     [Fact]
-    public void Authorized_put_can_be_applied_inline_and_allocates_no_more_than_a_plain_one()
+    public void Put_with_auth_enabled_can_be_applied_inline_and_allocates_no_more_than_without_auth()
     {
         var put = CommandCodec.ToBytes(Put("w"), new CommandHead("alice", _store.Auth().Revision));
         using var open = NewStore();

@@ -184,8 +184,8 @@ public sealed class LimitModelTests
             _store = new StoreDriver(Checkpoints.Load(root, _options));
         }
 
-        // Applies a command, and checks that a TailView (a preview of uncommitted entries) predicts the resulting
-        // revision, even though that view copies only some of the keys.
+        // Applies a command to the store. Also previews the command in a TailView, which copies only some of the
+        // store's keys, and checks that the preview reaches the same revision as the store.
         private ApplyResult Apply(CommandHead head, Command command)
         {
             var payload = CommandCodec.ToBytes(command, head);

@@ -4,9 +4,9 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 namespace Quorate.Mvcc.Tests;
 
 /// <summary>
-/// Compares three stores with a model. The first reclaims compacted history, checkpoints and reloads at random. The
-/// second never reclaims, and the third has no retention policies. Freed memory is overwritten to detect use after
-/// free.
+/// Compares three stores with a model of history retention. At random times, the first store frees compacted history,
+/// takes a checkpoint or reloads. The second never frees compacted history. The third has no retention policies. Freed
+/// memory is overwritten to detect use after free.
 /// </summary>
 public sealed class RetentionModelTests : IDisposable
 {

@@ -31,7 +31,7 @@ public sealed class RetentionTests : IDisposable
     private long RetainedBytes => _store.State.Stats.RetainedBytes;
 
     [Fact]
-    public void After_a_clock_jump_each_expiry_command_removes_only_one_hour_of_history()
+    public void After_the_clock_jumps_forward_each_ExpireHistoryCommand_advances_expiry_by_only_one_hour()
     {
         var entries = 0;
         for (; RetainedBytes > 0 && entries < 1000; entries++)
@@ -58,7 +58,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void Time_at_the_start_of_the_retention_window_still_maps_to_a_revision_after_compaction()
+    public void Compaction_keeps_the_revision_for_the_oldest_time_that_a_retention_policy_covers()
     {
         Run(PolicyCommand.ForPrefix(Bytes("a"), 10), afterMs: 15_000);
         Run(new PutCommand(Bytes("b"), default), afterMs: 15_000);
@@ -84,7 +84,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void Number_of_purged_ranges_is_limited_and_a_wider_purge_merges_them()
+    public void Purging_a_range_that_covers_earlier_purges_frees_space_under_the_purge_limit()
     {
         string[] keys = [.. "0123".Select(static digit => "a" + new string(digit, 1 << 20))];
         Array.ForEach([.. keys, .. keys], key => _store.Put(key, ""));
@@ -118,7 +118,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    public void Corruption_in_retained_history_is_detected_and_a_view_can_skip_that_history()
+    public void Corrupt_old_version_of_a_key_is_detected_and_newer_versions_stay_readable()
     {
         Checkpoints.Take(_store.State);
         var bytes = _files.Files.Single().Bytes;

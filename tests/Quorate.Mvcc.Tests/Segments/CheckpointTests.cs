@@ -215,7 +215,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void IsCold_detects_queries_that_need_the_disk_and_loads_values_only_from_the_OS_page_cache()
+    public void IsCold_reports_whether_a_query_needs_the_disk_without_reading_from_the_disk()
     {
         using var store = Filled(keys: 4);
         using var view = store.State.OpenView();
@@ -263,7 +263,7 @@ public sealed class CheckpointTests
     }
 
     [Fact]
-    public void Value_cache_shrinks_as_keys_are_added_and_an_open_view_keeps_the_old_cache()
+    public void Adding_keys_shrinks_the_value_cache_without_affecting_open_views()
     {
         using var store = new StoreDriver(StoreDriver.Tiny.WithStore(_files, 4096, sharedCacheBytes: 1 << 15));
         store.Put("first", Value);

@@ -36,7 +36,7 @@ public sealed class CommitTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(5000)]
-    public void Commit_conflicts_only_with_changes_inside_its_read_range_for_small_and_large_ranges(int keys)
+    public void Commit_conflicts_only_with_changes_inside_the_range_that_it_read(int keys)
     {
         var read = _store.Apply(
             new CommitCommand { Puts = [.. Enumerable.Range(0, keys).Select(key => Put($"k{key}"))] }).Revision;
@@ -53,7 +53,7 @@ public sealed class CommitTests : IDisposable
     }
 
     [Fact]
-    public void Commit_can_be_checked_for_conflicts_only_if_it_read_at_or_after_the_compact_revision()
+    public void Commit_is_rejected_if_it_read_keys_at_a_compacted_or_future_revision()
     {
         var older = _store.Put("a", "1").Revision;
         var oldest = _store.Put("a", "2").Revision;

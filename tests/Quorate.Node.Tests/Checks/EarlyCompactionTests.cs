@@ -8,7 +8,7 @@ namespace Quorate.Node.Tests.Checks;
 public sealed class EarlyCompactionTests
 {
     [Fact]
-    public void If_history_kept_by_a_policy_fills_memory_the_node_rejects_puts_and_does_not_keep_compacting()
+    public void Node_rejects_puts_instead_of_compacting_repeatedly_if_a_retention_policy_fills_its_memory()
     {
         using var cluster = new TestCluster();
         StartMember[] list = [new("n1", [TestCluster.UrlOf(1)])];

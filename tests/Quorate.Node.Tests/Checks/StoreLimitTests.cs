@@ -45,7 +45,7 @@ public sealed class StoreLimitTests
     }
 
     [Fact]
-    public void Each_memory_warning_is_logged_once_and_clears_ten_percent_below_its_threshold()
+    public void Memory_warning_is_not_repeated_until_usage_has_fallen_ten_percent_below_its_threshold()
     {
         var log = new LineLogger();
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
@@ -94,7 +94,7 @@ public sealed class StoreLimitTests
     }
 
     [Fact]
-    public void Memory_alarm_allows_ten_percent_growth_while_tombstones_cannot_be_compacted()
+    public void Memory_alarm_tolerates_ten_percent_more_usage_if_compaction_left_deleted_keys_in_memory()
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
         var monitor = new MemoryMonitor(options, GiB, new LineLogger());
@@ -133,7 +133,7 @@ public sealed class StoreLimitTests
     [InlineData(64, 6000, false)]
     [InlineData(128, 6000, true)]
     [InlineData(64, 450, true)]
-    public void Unflushed_values_count_toward_the_memory_limit_only_if_checkpoints_are_far_behind(
+    public void Values_awaiting_a_checkpoint_count_toward_the_memory_limit_only_if_the_backlog_is_large(
         long unflushedMiB, long keptMiB, bool isShort)
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };

@@ -27,7 +27,7 @@ public sealed class RenewalBatchTests
     }
 
     [Fact]
-    public void Stuck_renewal_does_not_hold_up_later_ones_and_all_complete_at_shutdown()
+    public void Uncommitted_renewal_blocks_neither_later_renewals_nor_their_completion_at_shutdown()
     {
         using var cluster = new LeaseCluster();
         cluster.Grant(1, seconds: 10);

@@ -22,7 +22,7 @@ public sealed class BootstrapTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
-    public void A_cluster_token_mismatch_is_logged_by_every_member_and_can_be_corrected()
+    public void Every_member_logs_a_cluster_token_mismatch_and_bootstrap_succeeds_once_it_is_fixed()
     {
         Start(1);
         Start(2);
@@ -79,7 +79,7 @@ public sealed class BootstrapTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_has_stored_writes_never_bootstraps_again_even_if_a_peer_never_connected()
+    public void A_member_with_data_does_not_bootstrap_again_even_if_an_initial_member_never_started()
     {
         Start(1, bootstrapQuorum: true);
         Start(2, bootstrapQuorum: true);

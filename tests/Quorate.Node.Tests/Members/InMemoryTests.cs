@@ -28,7 +28,8 @@ public sealed class InMemoryTests
         Assert.True(node.Member.Status().InMemory);
     }
 
-    // Writes a thousand frames of at least 512 bytes, which would fill many segments if none were freed.
+    // Runs 1,000 puts. Each writes at least 512 bytes to the WAL, so many WAL segments would pile up if none were
+    // freed.
     private (long Bytes, int Snapshots) Run(bool inMemory)
     {
         using var cluster = new TestCluster();

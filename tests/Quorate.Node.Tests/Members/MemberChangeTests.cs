@@ -87,8 +87,8 @@ public sealed class MemberChangeTests
         var asIs = new MemberChange.Update(self.Id, self.PeerUrls);
         Assert.Equal(self.Id, cluster.Change(leader, asIs).Member);
 
-        // Isolate the leader by pausing its followers. It can then no longer confirm that its configuration is current,
-        // so it cannot tell that the update would change nothing.
+        // Isolate the leader by pausing its followers. Without a quorum, the leader cannot confirm that its member list
+        // is current. It must therefore reject the update, even though the update matches that list.
         foreach (var other in cluster.Others(leader))
         {
             other.IsPaused = true;

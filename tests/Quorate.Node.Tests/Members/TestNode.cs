@@ -52,8 +52,8 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     public ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
 
     /// <summary>
-    /// The state machine options to use at the next startup, including the supported feature level. The default
-    /// supports only the first level.
+    /// The state machine options to use at the next startup. They simulate a build of Quorate by setting the feature
+    /// level that the node supports. The default supports only the first level.
     /// </summary>
     public StateMachineOptions Build { get; set; } = new();
 
@@ -75,10 +75,12 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// </summary>
     public int Steps { get; private set; }
 
-    /// <summary>The number of identity changes performed.</summary>
+    /// <summary>How many times <c>TakeStep</c> has changed the node's cluster and member IDs.</summary>
     public int StepsTaken { get; private set; }
 
-    /// <summary>Whether a change of the node's cluster and member IDs is waiting for <c>TakeStep</c>.</summary>
+    /// <summary>
+    /// Whether the node has a pending change of its cluster and member IDs. <c>TakeStep</c> performs that change.
+    /// </summary>
     public bool HasStep => IsRunning && Host.HostHasWork;
 
     /// <summary>Starts the node with the data on its disk.</summary>

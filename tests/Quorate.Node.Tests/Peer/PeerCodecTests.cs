@@ -20,7 +20,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Append_carries_headers_records_and_configurations()
+    public void Append_request_round_trips_with_its_entries_and_configurations()
     {
         var body = Samples.BodyOf(Samples.Written(
             buffer => PeerCodec.TryWriteAppend(buffer, Samples.Other, Samples.Append(), Samples.Records)));
@@ -172,7 +172,7 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
-    public void Reading_an_http_response_gives_an_error_that_suggests_the_peer_port()
+    public void Error_for_an_http_response_in_place_of_a_peer_frame_says_to_use_the_peer_port()
     {
         var fault = PeerFrame.Read("HTTP/1.1 400 Bad Request\r\n"u8, PeerFrame.BodyBytesMax, out _, out _);
 

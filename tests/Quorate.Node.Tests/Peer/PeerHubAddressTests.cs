@@ -36,7 +36,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Moved_peer_is_dialed_at_its_address_from_the_initial_cluster()
+    public void Peer_that_changed_its_address_is_reached_at_the_url_in_the_initial_cluster_setting()
     {
         var one = new HubMember(_network, 1, options => With(options, new StartMember("n2", [Elsewhere])));
         var two = new HubMember(_network, 2, url: Elsewhere);
@@ -48,7 +48,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Peer_is_also_dialed_at_a_fallback_address_given_to_Hint()
+    public void Peer_is_reached_at_a_hinted_address_if_its_configured_address_fails()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2, url: Elsewhere);
@@ -95,7 +95,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void New_member_connects_to_a_peer_whose_address_changed_before_that_peer_learns_of_the_new_member()
+    public void New_member_reaches_a_peer_at_a_changed_address_even_if_the_peer_does_not_know_the_member()
     {
         var moved = new HubMember(_network, 1);
         var (two, newcomer) = (new HubMember(_network, 2), new HubMember(_network, 3));
@@ -142,7 +142,7 @@ public sealed class PeerHubAddressTests
     }
 
     [Fact]
-    public void Refused_connection_at_a_fallback_address_is_not_reported_as_a_refusal_by_the_peer()
+    public void Refused_connection_is_not_reported_if_it_was_to_a_fallback_address()
     {
         var one = new HubMember(_network, 1, options => With(options, new StartMember("n2", [Elsewhere])));
         var two = new HubMember(_network, 2);

@@ -214,7 +214,7 @@ public sealed class PeerHubRejectionTests
     }
 
     [Fact]
-    public void Silent_connection_is_closed_and_pending_handshakes_are_limited()
+    public void Connections_that_send_no_handshake_are_limited_in_number_and_time_out()
     {
         var one = new HubMember(_network, 1);
         var strangers = Enumerable.Range(0, 100).Select(_ => Call(one)).ToList();

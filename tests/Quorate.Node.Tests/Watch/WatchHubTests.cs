@@ -167,7 +167,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void Stream_progress_notification_waits_for_a_lagging_watcher_added_after_the_progress_request()
+    public void Pending_progress_notification_waits_for_a_newly_added_watcher_to_catch_up()
     {
         Put("a", "1");
         _hub.Ask(_owner, [Watch("b")], about: null);

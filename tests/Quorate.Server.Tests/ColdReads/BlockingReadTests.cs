@@ -22,7 +22,7 @@ public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture
     }
 
     [Fact]
-    public async Task Read_that_unexpectedly_needs_the_disk_is_deferred_to_the_scheduler()
+    public async Task Read_that_unexpectedly_needs_the_disk_is_queued_instead_of_blocking_the_caller()
     {
         var scheduler = new ManualScheduler();
         var values = new ValueReads(scheduler, TimeProvider.System, NullLogger.Instance);
@@ -52,7 +52,7 @@ public sealed class BlockingReadTests(ColdCluster.OfOne cluster) : IClassFixture
     }
 
     [Fact]
-    public async Task Cold_read_counts_toward_the_send_backlog_while_it_waits_for_the_disk()
+    public async Task Memory_reserved_by_a_read_counts_as_unsent_bytes_while_the_read_waits_for_the_disk()
     {
         using var memory = new MemoryReservation(new MemoryAccount(new MemoryBudget(1 << 30)));
         var (scheduler, unsent) = (new ManualScheduler(), new SendBacklog(memory.Account));

@@ -18,7 +18,7 @@ public sealed class LifetimeTests
     private static readonly QuorateClientOptions Impatient = new() { LeaderTimeout = TimeSpan.Zero };
 
     [Fact]
-    public async Task The_node_serves_hosted_services_from_before_they_start_until_after_they_stop()
+    public async Task Hosted_services_can_use_the_node_during_their_startup_and_shutdown()
     {
         await using var host = await EmbeddedHost.StartAsync(add: static builder =>
             builder.Services.Insert(0, ServiceDescriptor.Singleton<IHostedService, Writer>()));

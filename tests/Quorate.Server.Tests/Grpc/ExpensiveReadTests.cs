@@ -6,7 +6,10 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>Occupies the read threads of the process, so no other test may run meanwhile.</summary>
+/// <summary>
+/// Tests that expensive reads do not delay other requests. No other test may run in parallel, because these tests
+/// occupy the read threads that the whole process shares.
+/// </summary>
 [CollectionDefinition(nameof(ExpensiveReadTests), DisableParallelization = true)]
 [Collection(nameof(ExpensiveReadTests))]
 public sealed class ExpensiveReadTests(GrpcNode node) : IClassFixture<GrpcNode>

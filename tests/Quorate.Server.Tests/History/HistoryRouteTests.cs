@@ -37,7 +37,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     [Theory]
     [InlineData(false, HttpStatusCode.OK, "b/1 b/2 b/3")]
     [InlineData(true, HttpStatusCode.Conflict, "a/1 a/2 a/3")]
-    public async Task Key_move_is_retried_after_a_conflicting_write_unless_the_client_previewed_the_move(
+    public async Task Server_retries_a_conflicting_key_move_only_if_the_client_did_not_preview_it(
         bool hasPreview, HttpStatusCode status, string keys)
     {
         var target = hasPreview ? await PreviewAsync(Move) : Move;
@@ -72,7 +72,7 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Retried_key_move_returns_the_result_of_a_first_attempt_that_was_applied_late()
+    public async Task If_a_delayed_key_move_is_applied_just_before_its_retry_the_retry_returns_its_result()
     {
         var apply = Member.Propose;
         Member.Propose = static () => ProposeOutcome.Unknown();

@@ -7,7 +7,7 @@ namespace Quorate.Server.Tests.Limits;
 public sealed class ClusterLoadTests
 {
     [Fact]
-    public async Task Lease_limit_applies_per_member_and_the_top_route_sums_requests_of_reachable_members()
+    public async Task Leases_are_limited_per_member_but_request_statistics_are_summed_over_reachable_members()
     {
         using var directory = new TempDirectory();
         var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");

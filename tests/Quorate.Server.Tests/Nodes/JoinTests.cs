@@ -21,7 +21,7 @@ public sealed class JoinTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_joins_through_the_first_reachable_target_and_needs_no_target_to_restart()
+    public async Task A_node_joins_through_the_first_reachable_join_address_and_needs_none_after_a_restart()
     {
         await StartAsync(_nodes[0], []);
         await StartAsync(_nodes[1], [Authority(_nodes[2]), Authority(_nodes[0])]);

@@ -74,7 +74,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Watch_cancelled_by_its_client_is_not_a_failure_and_leaks_nothing()
+    public async Task Watch_cancelled_by_its_client_is_counted_as_cancelled_and_the_watch_gauges_return_to_zero()
     {
         using (var call = node.Watch.Watch())
         {

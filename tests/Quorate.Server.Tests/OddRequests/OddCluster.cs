@@ -108,8 +108,9 @@ internal sealed class OddCluster : IAsyncDisposable
         _directory.Dispose();
     }
 
-    // Returns null if a log entry was pending or applied during the read, because the two images could then differ.
-    // That can happen without any request: leases, compaction pins and range reservations expire on their own.
+    // Captures the member's live state, and the state rebuilt from a snapshot of it. Returns null if a log entry was
+    // pending or applied meanwhile, because the two could then differ. Entries can appear without any client request,
+    // for example when a lease or a transaction's reservation expires.
     private static (StateImage Live, StateImage Rebuilt)? TryRead(Node.Member member)
     {
         var index = member.Machine.Applied.Index;

@@ -90,8 +90,8 @@ internal sealed class TenantRequests(Random random)
 
     private long Revision() => Pick(RevisionMax, 1 + random.NextInt64(RevisionMax));
 
-    // Sometimes picks another user's lease. As in etcd, lease ids are shared by all users, so that lease has to exist
-    // in both of the clusters whose responses the test compares.
+    // Picks a lease id, sometimes that of another user's lease. The test compares the responses of two clusters, so
+    // that lease must exist in both. As in etcd, all users share one set of lease ids.
     private long Lease() => Pick(1, 1, 2, SecuredNode.SecretLease);
 
     private ByteString LockName() => Bytes(Pick($"shop/lock{_locks++}", "them"));

@@ -82,8 +82,8 @@ public sealed class EveryBlockTests
             }
             else
             {
-                // Salvage could not name every lost key. That is acceptable only if the damage hit a segment file's
-                // index, a checkpoint's .snap file or WAL entries.
+                // The salvage report does not list every lost key. That is acceptable only if the damage is in one of
+                // these: the index of a .seg file, a checkpoint's .snap file, or WAL entries.
                 Assert.Contains(Path.GetExtension(one.block.Path), (string[])[".seg", ".snap", ".wal"]);
                 Assert.True(
                     one.fault is not ("zeros" or "noise")

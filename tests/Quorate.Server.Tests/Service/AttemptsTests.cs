@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests.Service;
 public sealed class AttemptsTests
 {
     [Fact]
-    public async Task Request_rejected_for_a_low_cluster_feature_level_is_retried_but_returns_before_its_deadline()
+    public async Task Retries_after_a_feature_level_rejection_stop_before_the_request_deadline()
     {
         using var member = new FakeMember();
         var (clock, limit) = (new Clock(), TimeSpan.FromSeconds(10));

@@ -30,7 +30,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public async Task One_response_may_use_three_quarters_of_the_budget_and_the_next_one_waits()
+    public async Task Response_waits_for_memory_while_another_holds_three_quarters_of_the_budget()
     {
         var first = new MemoryReservation(new MemoryAccount(_budget));
         var second = new MemoryReservation(new MemoryAccount(_budget));
@@ -46,7 +46,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void Closed_connection_uses_no_budget_even_if_its_reservation_grows_later()
+    public void Memory_reserved_after_a_connection_closes_does_not_count_toward_the_budget()
     {
         var account = new MemoryAccount(_budget);
         var response = new MemoryReservation(account);

@@ -5,7 +5,9 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Streams;
 
-/// <summary>Long-lived calls at real nodes that are removed or fail.</summary>
+/// <summary>
+/// Tests that long-lived calls, such as watches, end when their node fails or is removed from the cluster.
+/// </summary>
 [Collection("real nodes")]
 public sealed class RealNodeStreamTests
 {

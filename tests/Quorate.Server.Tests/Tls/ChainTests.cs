@@ -133,7 +133,7 @@ public sealed class ChainTests : IDisposable
     [Theory]
     [InlineData("CN=root", "revoked", 1)]
     [InlineData("CN=other", null, 0)]
-    public void Revocation_list_applies_to_a_certificate_unless_the_list_is_from_another_trusted_CA(
+    public void Revocation_list_of_one_trusted_CA_does_not_revoke_certificates_of_another(
         string issuer, string? reason, int warnings)
     {
         var list = new CertificateRevocationListBuilder();

@@ -126,7 +126,7 @@ public sealed class HandshakeLimitTests : IDisposable
     }
 
     [Fact]
-    public async Task Handshake_thread_check_throws_during_inline_request_handling_or_on_a_non_pool_thread()
+    public async Task Handshakes_are_forbidden_outside_the_thread_pool_and_during_inline_request_handling()
     {
         await Assert.ThrowsAsync<InvariantViolationException>(static () => Task.Run(static () =>
         {

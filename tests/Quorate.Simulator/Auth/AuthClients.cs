@@ -46,7 +46,7 @@ internal sealed class AuthClients(SimCluster cluster, int count, SimRandom rando
             var bytes = CommandCodec.ToBytes(command, auth.IsEnabled ? new CommandHead(user, auth.Revision) : default);
             var process = node.Process!;
 
-            // A delay lets other changes overtake the request.
+            // Delay the proposal, so that users and roles can change after its auth revision was read.
             cluster.Events.After(1 + random.Exponential(random.Chance(0.3) ? 500_000 : 1000), () =>
                 node.Enter(process, () => node.Member!.Propose(bytes, 2 * cluster.Plan.ElectionTicks, this)));
         }

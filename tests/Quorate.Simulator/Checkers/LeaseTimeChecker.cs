@@ -3,8 +3,8 @@ using Quorate.Mvcc;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Checks lease expiry against the time during which the cluster had a leader. An outage must not count toward a
-/// lease's TTL. Once the faults are over, a lease must expire within half a second of its TTL.
+/// Checks that leases expire on time. Only time during which the cluster has a leader counts toward a lease's TTL.
+/// After fault injection ends, a lease may expire at most half a second late.
 /// </summary>
 internal sealed class LeaseTimeChecker(EventQueue events, HistoryChecker history)
 {

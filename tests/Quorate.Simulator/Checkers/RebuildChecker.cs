@@ -13,7 +13,10 @@ internal sealed class RebuildChecker(SimCluster cluster, SimRandom random)
 {
     private const long MeanPauseUs = 10_000_000;
 
-    /// <summary>If the seed sends edge-case requests, starts checking random machines during the fault phase.</summary>
+    /// <summary>
+    /// Schedules checks of random machines until fault injection ends. Does nothing unless the seed enables edge-case
+    /// requests (<c>FaultKind.OddRequest</c>).
+    /// </summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.OddRequest))

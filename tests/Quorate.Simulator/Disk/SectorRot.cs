@@ -1,9 +1,9 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Corrupts synced sectors. It skips the WAL segment with the newest frame, and also the previous WAL segment while
-/// that frame is being written. Recovery would mistake damage in those files for an unacknowledged write
-/// (docs/format/wal.md, "Undetected damage").
+/// Corrupts disk sectors that were already synced. Recovery would mistake damage at the end of the WAL for an
+/// unacknowledged write (docs/format/wal.md, "Undetected damage"), so the WAL file with the newest frame is skipped.
+/// While that frame is being written, the previous WAL file is skipped too.
 /// </summary>
 internal static class SectorRot
 {

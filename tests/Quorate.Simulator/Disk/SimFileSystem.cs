@@ -17,7 +17,7 @@ internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults
         RefuseWhenFull(path);
         disk.CreateDirectory(Normal(path));
 
-        // The real file system also makes the new name durable at once.
+        // Sync the parent so that the new directory is durable, as the production implementation does.
         SyncDirectory(SimDisk.Parent(Normal(path)));
     }
 

@@ -11,8 +11,8 @@ internal sealed class FaultAtlas(SimCluster cluster)
     private int _livesThen;
 
     /// <summary>
-    /// Whether every machine is known to be intact. Always false in runs that use <see cref="SpreadDamage"/>, whose
-    /// damage is not tracked here.
+    /// Whether every machine's data is known to be intact. Always false if the run uses <see cref="SpreadDamage"/> to
+    /// damage several machines, because this class does not track that damage.
     /// </summary>
     public bool IsWhole => !cluster.Plan.Has(FaultKind.SeveralDamaged) && (_harmed is null || IsMended(_harmed));
 
@@ -29,9 +29,9 @@ internal sealed class FaultAtlas(SimCluster cluster)
         return true;
     }
 
-    // Whether the machine has recovered from its data loss, which includes being able to campaign. A member that does
-    // not know how long its lost log was cannot campaign until it has an entry of a later term. A second data loss
-    // before then may need manual recovery; see docs/raft/lost-log.md.
+    // Whether the machine has recovered its lost data and can stand for election again. If a member does not know how
+    // many log entries it lost, it must first receive an entry of a later term. Injecting a second data loss before
+    // then could force a manual recovery; see docs/raft/lost-log.md.
     private bool IsMended(SimNode node) =>
         node.IsUp && node.Lives > _livesThen && cluster.Checker.IsWhole(node.Number) && !node.HasRottedSegment
         && cluster.Checker.DiskOf(node.Number).Last >= node.Member!.Core.LastHeld;

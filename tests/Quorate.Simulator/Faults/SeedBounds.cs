@@ -17,8 +17,8 @@ internal sealed class SeedBounds(SimRandom random)
     public int PendingReads { get; } = Draw(random, Usual.PendingReadsMax, 1, 3);
 
     /// <summary>
-    /// The size of the queue for incoming messages from one peer. It must hold all that a leader sends in one
-    /// iteration; otherwise the last messages would always be dropped.
+    /// The size of the queue for incoming messages from one peer. The queue must hold everything that a leader sends in
+    /// one iteration of its node loop. Otherwise the last messages of an iteration would always be dropped.
     /// </summary>
     public long PeerBytes { get; } = Draw(random, Usual.PeerBytesMax, 4096, 65_536);
 

@@ -95,8 +95,8 @@ internal sealed class SeedPlan
     public int ValueCacheBytes { get; }
 
     /// <summary>
-    /// Whether checkpoints refer to all values in hard-linked WAL files instead of copying them. Normally they do so
-    /// only for large values.
+    /// Whether checkpoints leave values of every size in the WAL files, and hard-link those files instead of copying
+    /// the values. Normally only large values are handled this way.
     /// </summary>
     public bool LinksAllValues { get; }
 

@@ -14,8 +14,8 @@ internal sealed class RenewalBook
     public void Committed(ulong index, IEnumerable<long> leases) => _unnamed.Add(index, [.. leases]);
 
     /// <summary>
-    /// Matches a successful renewal to its log index. Returns false if that entry has no unmatched renewal of the
-    /// lease.
+    /// Matches a client's successful renewal request to the log entry that its response names. Returns false if that
+    /// entry does not renew the lease, or if other requests have already matched its renewals of the lease.
     /// </summary>
     public bool TryName(Operation renewal) =>
         _unnamed.TryGetValue(renewal.Index, out var leases) && leases.Remove(renewal.Lease);

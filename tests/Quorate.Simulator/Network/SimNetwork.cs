@@ -119,7 +119,7 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
     }
 
     /// <summary>
-    /// A machine has its power back: peers with a connection to its old process learn that it is gone.
+    /// Called when a machine regains power. Drops the half-open connections that peers still have to its old process.
     /// </summary>
     public void PowerIsBack()
     {

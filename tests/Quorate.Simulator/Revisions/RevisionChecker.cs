@@ -55,8 +55,9 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
 
         if (command is LeaseRevokeCommand expiry && (stamp.IsKnown || Model.State.Current.Stamp.IsKnown))
         {
-            // A lease expiry must name the lease as its author. It may lack an author and a timestamp only during the
-            // feature level upgrade that introduces them, because a new leader may not have applied that upgrade yet.
+            // The log entry for a lease expiry must record the lease as its author. One exception: while the cluster
+            // upgrades to the feature level that adds authors and timestamps, the entry may have neither. A new leader
+            // may not have applied that upgrade yet.
             Require(
                 (stamp.Kind, stamp.Author) == (AuthorKind.Lease, $"{expiry.Id:x16}")
                 || (!stamp.IsKnown && !cluster.Upgrader.IsInForce(cluster.Nodes)),
@@ -102,9 +103,9 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
         }
     }
 
-    // Compares a member's change history with the model. A key's floor is the revision that it is compacted to. All
-    // changes after the floor must be listed. Of the others, only the last remains: either the put that was current at
-    // the floor, or a delete at exactly that revision.
+    // Compares a member's change history with the model. For each key, the history must list every change after the
+    // revision that the key is compacted to. It must also list the put that was current at that revision, or a delete
+    // made at exactly that revision.
     private void CheckChanges(ReadView view, RevisionState state, string at)
     {
         var author = random.Chance(0.2) ? state[state.DrawRevision(random)].Stamp.Author ?? "" : "";
@@ -148,9 +149,9 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
         var isKept = from >= floor;
         if (state[from].Stamp is { IsKnown: true, UnixMs: var unixMs } && random.Chance(0.5))
         {
-            // Start the diff at a time instead of a revision. Finding the revision for that time needs a stored
-            // timestamp, and compaction can discard timestamps. So the diff must succeed only if the last change to
-            // these keys up to that time has a timestamp and has not been compacted.
+            // Start the diff at a time instead of a revision. The store maps the time to a revision by using
+            // timestamps, which compaction can discard. Take the last change to the queried keys up to that time: if it
+            // has no timestamp or was compacted, the diff is allowed to fail.
             unixMs += random.Below(20);
             (from, query) = (state.LastAt(unixMs), query with { From = StorePoint.AtTime(unixMs) });
             var last = keys.Max(key => state.LastChange(key, from));

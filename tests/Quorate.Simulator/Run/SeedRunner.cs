@@ -103,8 +103,8 @@ internal sealed class SeedRunner(RunOptions options, ulong from, int count)
             return null;
         }
 
-        // WatchFailed need not occur: it requires a watcher to read damaged data, and in this workload damage is rare
-        // and is repaired first. The damage workload covers that fault.
+        // Do not require the WatchFailed fault, which occurs when a watcher reads damaged data. Here damage is rare and
+        // is repaired before a watcher reads it. The separate "damage" workload covers WatchFailed.
         var missing = _faults.NeverFired.Where(kind => !FaultTable.IsAskedFor(kind) && kind != FaultKind.WatchFailed)
             .Select(FaultTable.NameOf).ToArray();
         if (missing.Length > 0)

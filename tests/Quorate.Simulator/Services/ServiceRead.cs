@@ -8,13 +8,13 @@ using static Quorate.Simulator.OperationBook;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One read request that has passed admission. Each method returns the error if the read fails, and otherwise passes
+/// One read request that the server has accepted. Each method returns the error if the read fails, and otherwise passes
 /// the response to the checker.
 /// </summary>
 /// <param name="checker">Checks the response.</param>
-/// <param name="server">Serves it.</param>
+/// <param name="server">The simulated server that handles the read.</param>
 /// <param name="login">The client's credentials.</param>
-/// <param name="options">The admitted caller and its options.</param>
+/// <param name="options">The caller's identity and the read's consistency level.</param>
 internal sealed class ServiceRead(AccessChecker checker, SimServer server, Login login, CallOptions options)
     : IRangeSink
 {

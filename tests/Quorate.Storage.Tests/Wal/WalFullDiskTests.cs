@@ -37,8 +37,9 @@ public sealed class WalFullDiskTests
         Assert.Equal(WalHarness.Id(2, 1), log.Reopen().Mark);
     }
 
-    // The failed hard state write may still have recorded the frame as durable. If the retry rewrote the frame and a
-    // crash tore that write, recovery would report the log as damaged.
+    // The WAL syncs a frame and then marks it as durable in the hard state. That second write can reach the disk even
+    // if it reports a failure. A retry must not rewrite the frame: a crash could tear the rewrite, and recovery would
+    // then report the log as damaged.
     [Fact]
     public void Retry_of_a_failed_hard_state_write_does_not_rewrite_the_synced_frame()
     {

@@ -16,7 +16,8 @@ public sealed class WalHarness
         int segmentBytes = 4096, int spares = 1, CrashingFileSystem? disk = null, int ahead = 1,
         bool wholePages = false)
     {
-        // Small blocks cover more cases in fewer bytes. Page-sized blocks have their own tests.
+        // By default, WAL writes are not padded to whole pages, so tests cover more cases in fewer bytes. Whole-page
+        // writes have their own tests.
         _options = new WalOptions
         {
             SegmentBytes = segmentBytes,
@@ -74,7 +75,7 @@ public sealed class WalHarness
     public static SnapshotMetadata Snapshot(ulong index, ulong term) =>
         new(Id(index, term), new LogIndex(1), new ClusterConfig([new NodeId(1), new NodeId(2)]));
 
-    /// <summary>Starts the next write in the batch.</summary>
+    /// <summary>Starts a new write in <c>Batch</c>. If a term is given, also updates the term and vote.</summary>
     public WalHarness Begin(ulong? term = null, ulong vote = 0)
     {
         HardState = term is null ? HardState : new HardState(new Term(term.Value), new NodeId(vote));
