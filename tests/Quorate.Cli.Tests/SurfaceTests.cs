@@ -69,7 +69,8 @@ public sealed partial class SurfaceTests
         _ = new ServeStart(context.Environment, () => null).Read(new GivenFlags(_ => null, null), out _);
         _ = (context with { OutputIsTerminal = true }).HasColor;
 
-        // Derive variable names from all config keys too, because some variables are read only if another is set.
+        // Recording the environment variables that were read misses those that are read only if another one is set. So
+        // also derive variable names from every config file key.
         var ofSettings = ServeStart.FileKeys.Select(key => key.ToUpperInvariant().Replace('-', '_'))
             .SelectMany(name => new[] { Variables.OwnPrefix + name, Variables.EtcdPrefix + name });
 

@@ -48,7 +48,7 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Increment_keeps_the_lease_and_rejects_overflow_or_a_value_that_is_not_decimal_text()
+    public async Task Increment_keeps_the_lease_of_the_key_and_throws_on_overflow_or_a_non_decimal_value()
     {
         await _kv.PutAsync(_key, "5", TimeSpan.FromHours(1));
 

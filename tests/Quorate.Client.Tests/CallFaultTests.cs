@@ -55,7 +55,7 @@ public sealed class CallFaultTests
     // When etcd returns "server stopped", it may already have proposed the write. Quorate returns that error only for
     // writes that it has not proposed. The client recognizes Quorate by the quorate-message-bin trailer.
     [Fact]
-    public void Shutdown_error_from_Quorate_means_not_applied()
+    public void Shutdown_error_from_Quorate_means_that_the_write_was_not_applied()
     {
         var trailers = new Metadata { { "quorate-message-bin", "this node is stopping"u8.ToArray() } };
 

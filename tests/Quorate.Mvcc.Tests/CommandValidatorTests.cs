@@ -22,7 +22,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void An_empty_key_is_rejected_in_every_position()
+    public void An_empty_key_is_rejected_in_a_single_write_and_anywhere_in_a_transaction()
     {
         Command[] commands =
         [
@@ -40,7 +40,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void A_put_that_ignores_the_value_or_lease_must_not_provide_one()
+    public void A_put_cannot_combine_IgnoreValue_with_a_value_or_IgnoreLease_with_a_lease()
     {
         Refuses(
             CommandFaultCode.ValueProvided,
@@ -148,7 +148,7 @@ public sealed class CommandValidatorTests
     }
 
     [Fact]
-    public void Invalid_member_attributes_compares_and_sort_options_are_rejected()
+    public void Invalid_member_attribute_or_txn_compare_or_sort_option_is_rejected()
     {
         Refuses(
             CommandFaultCode.InvalidMember,

@@ -8,7 +8,7 @@ public sealed class DowngradeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Latest_downgrade_command_wins_and_is_in_the_snapshot(bool isEnabled)
+    public void Snapshot_holds_the_downgrade_flag_as_set_by_the_latest_command(bool isEnabled)
     {
         using var store = new StoreDriver();
         store.Apply(new FeatureLevelCommand(3));

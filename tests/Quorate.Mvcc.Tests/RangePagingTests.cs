@@ -4,7 +4,8 @@ using FsCheck.Fluent;
 namespace Quorate.Mvcc.Tests;
 
 /// <summary>
-/// Reading page by page, with a new view for each, returns the range as of the first page's revision.
+/// Tests that all pages of a range read show the keys at the first page's revision, although each page is read from a
+/// newly opened view of the store.
 /// </summary>
 public sealed class RangePagingTests
 {
@@ -59,7 +60,7 @@ public sealed class RangePagingTests
     }
 
     [Fact]
-    public void Cursor_is_shortened_to_a_distinguishing_key_prefix()
+    public void Cursor_holds_only_as_much_of_a_key_as_is_needed_to_find_the_next_page()
     {
         using var store = new StoreDriver();
         store.Put("a", "1");

@@ -29,7 +29,7 @@ public class GoldenTests
     [Fact]
     public void Every_event_type_occurs_in_a_scenario()
     {
-        // These event types are exempt from this check. Unit tests cover MessageRejected and SnapshotIgnored.
+        // These event types need not occur in a scenario. Unit tests cover MessageRejected and SnapshotIgnored.
         SortedSet<string> told = new(StringComparer.Ordinal)
         {
             nameof(RaftFact.MessageRejected), nameof(RaftFact.ConfigInForce), nameof(RaftFact.SnapshotIgnored),

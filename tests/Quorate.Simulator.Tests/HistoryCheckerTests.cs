@@ -98,7 +98,7 @@ public sealed class HistoryCheckerTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Check_fails_if_a_write_starts_after_a_read_ends_but_commits_before_the_revision_read(bool isStale)
+    public void A_write_that_commits_at_a_revision_read_before_the_write_began_fails_the_check(bool isStale)
     {
         Commit(Put("a", "1"), index: 1, revision: 2);
         var read = Read("a", isStale ? OperationKind.StaleRead : OperationKind.Read);

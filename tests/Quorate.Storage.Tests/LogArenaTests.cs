@@ -36,7 +36,7 @@ public sealed class LogArenaTests
     }
 
     [Fact]
-    public void Chunk_is_freed_only_after_its_write_and_apply_are_acknowledged()
+    public void Memory_chunk_is_freed_only_after_the_log_writer_and_the_apply_loop_are_done_with_it()
     {
         Fill(1, 6, term: 1);
         Assert.Equal(3 * 256, _arena.Bytes);

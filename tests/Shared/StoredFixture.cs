@@ -74,7 +74,10 @@ internal sealed record StoredMember(string Name, string Id, string[] PeerUrls, s
 
 internal sealed record StoredLease(long Id, long Ttl);
 
-/// <summary>The auth revision, a line for each user and role, and the user of each simple token.</summary>
+/// <summary>
+/// The auth state that a fixture must contain: its revision, one line of text for each user and role, and the user of
+/// each simple (non-JWT) token.
+/// </summary>
 internal sealed record StoredAuth(ulong Revision, string[] Users, string[] Roles, string[] Tokens);
 
 /// <summary>One version of a key; a delete has no value.</summary>

@@ -53,7 +53,10 @@ internal sealed class TestCertificates : IDisposable
     /// <summary>A client certificate whose common name is the user.</summary>
     public TestCertificate Client(string user = "client") => Issue(user, [ClientAuth], []);
 
-    /// <summary>Any certificate. By default it has an EC key and is valid from yesterday for a year.</summary>
+    /// <summary>
+    /// Issues a certificate for the given usages and hosts. By default it has an EC key and is valid from yesterday for
+    /// a year.
+    /// </summary>
     public TestCertificate Issue(
         string name, string[] usages, string[] hosts, DateTimeOffset? from = null, DateTimeOffset? until = null,
         bool rsa = false)

@@ -25,7 +25,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Interrupted_waiter_exits_with_an_error()
+    public async Task Lock_command_exits_with_an_error_if_interrupted_while_waiting()
     {
         using var first = LongRun.Start(node, "lock", "gate");
         await first.AwaitAsync("gate/");

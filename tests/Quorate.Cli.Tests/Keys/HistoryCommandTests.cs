@@ -41,7 +41,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Fact]
-    public async Task Truncated_revert_preview_on_a_terminal_still_shows_the_key_to_be_deleted()
+    public async Task Revert_shows_the_key_that_it_will_delete_even_if_it_cannot_list_all_changes()
     {
         await PutManyAsync();
         var deleted = await WriteAsync("del many/ --prefix");
@@ -213,7 +213,8 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("begin; mv k j", "cannot run in a transaction")]
     [InlineData("mv k j", "--read-only", "--read-only")]
     [InlineData("revert --revision N\ny", "add --yes")]
-    public async Task Rejected_shell_edit_changes_nothing(string script, string expected, params string[] options)
+    public async Task History_command_that_fails_in_the_shell_leaves_the_key_unchanged(
+        string script, string expected, params string[] options)
     {
         var run = await node.RunScriptAsync(script.Replace("N", $"{await WriteAsync("put k 1")}"), options);
 

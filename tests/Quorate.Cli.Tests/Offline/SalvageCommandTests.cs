@@ -60,7 +60,8 @@ public sealed class SalvageCommandTests : IDisposable
     [Theory]
     [InlineData("outdated", 3)]
     [InlineData("other", -1)]
-    public async Task Recover_continues_past_damage_in_an_old_value_or_an_index(string damaged, long compactRevision)
+    public async Task Recover_keeps_the_current_values_if_an_old_value_or_a_segment_index_is_damaged(
+        string damaged, long compactRevision)
     {
         var segment = Flip(damaged);
 
@@ -72,7 +73,7 @@ public sealed class SalvageCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Salvage_overwrites_nothing_and_rejects_a_running_node()
+    public async Task Salvage_rejects_an_existing_output_file_or_a_data_directory_that_is_in_use()
     {
         File.WriteAllText(Backup, "an earlier backup");
         using var running = DataDirectory.Open(new RealFileSystem(), Data);

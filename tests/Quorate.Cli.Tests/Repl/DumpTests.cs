@@ -65,7 +65,7 @@ public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
     [InlineData("<!DOCTYPE e [<!ENTITY a \"61\">]><entries/>", "DTD")]
     [InlineData(Json + "{\"key\":\"Y", "line 3 is not")]
     [InlineData("{\"key\":1}", "line 1: \"key\" is not base64")]
-    public async Task Broken_file_changes_nothing(string given, string fault)
+    public async Task Kvload_of_a_malformed_file_changes_no_keys(string given, string fault)
     {
         await File.WriteAllTextAsync(FilePath, given);
 
@@ -102,7 +102,7 @@ public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
     }
 
     [Fact]
-    public async Task Save_and_load_join_an_open_transaction()
+    public async Task Kvsave_and_kvload_run_inside_the_open_transaction()
     {
         await File.WriteAllTextAsync(FilePath, Xml);
 

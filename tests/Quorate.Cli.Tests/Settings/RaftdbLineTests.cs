@@ -80,7 +80,7 @@ public sealed class RaftdbLineTests
     }
 
     [Fact]
-    public void Joining_node_offers_a_port_only_raft_address_both_with_and_without_its_host_name()
+    public void Raft_address_without_a_host_is_offered_for_joining_with_and_without_the_local_host_name()
     {
         var (settings, _) = StartLineRun.Of("-raddr :7151 -join h:1,:2 d");
 

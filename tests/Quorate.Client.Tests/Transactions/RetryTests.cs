@@ -6,7 +6,10 @@ using static Quorate.Client.Tests.Transactions.Patient;
 
 namespace Quorate.Client.Tests.Transactions;
 
-/// <summary>When a transaction is rerun, when only its commit is resent, and when it is never sent.</summary>
+/// <summary>
+/// Tests how the client handles a failed transaction: it reruns the transaction, resends only the commit request, or
+/// reports the error without retrying.
+/// </summary>
 [Collection("real nodes")]
 public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
 {

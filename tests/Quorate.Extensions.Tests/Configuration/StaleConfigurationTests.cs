@@ -53,7 +53,7 @@ public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNod
     }
 
     [Fact]
-    public async Task A_disposed_client_is_reported_as_degraded()
+    public async Task Configuration_health_is_degraded_once_its_client_is_disposed()
     {
         var client = node.Cluster.CreateClient();
         using var host = Build(source => source.Client = client, node.Client);

@@ -6,12 +6,14 @@ using Quorate.DistributedLock;
 namespace Quorate.Extensions.Tests.Integrations;
 
 /// <summary>
-/// The entry point of this assembly, which <see cref="StarvedPoolTests"/> runs. It acquires one of each kind of lock,
-/// blocks its whole thread pool, and then reports the state of each token that is named on standard input.
+/// The child process that <see cref="StarvedPoolTests"/> runs. It acquires one lock of each kind, and then blocks its
+/// whole thread pool. Each line of standard input names a cancellation token that signals the loss of a lock or lease.
+/// The process prints whether that token is cancelled.
 /// </summary>
 internal static class StarvedProcess
 {
-    // A lock holder must treat its lock as lost a tenth of this TTL before another client can acquire it.
+    // The holder must consider its lock lost before another client can acquire it. The safety margin between those two
+    // moments is a tenth of this TTL.
     private const int LeaseSeconds = 25;
 
     public static void Main(string[] args)

@@ -6,7 +6,7 @@ namespace Quorate.Mvcc.Tests;
 public sealed class TokenRenewalTests
 {
     [Fact]
-    public void Renewal_never_moves_an_issue_time_back_or_creates_a_token()
+    public void Token_renewal_ignores_unknown_tokens_and_times_before_the_token_was_issued()
     {
         using var store = NewSecuredStore();
         store.Apply(new FeatureLevelCommand(AuthTable.RenewalLevel));
@@ -22,7 +22,7 @@ public sealed class TokenRenewalTests
     [Theory]
     [InlineData(5, false)]
     [InlineData(6, true)]
-    public void Renewal_is_not_proposed_until_every_member_supports_it(uint level, bool isAllowed)
+    public void Token_renewal_is_not_proposed_until_every_member_supports_it(uint level, bool isAllowed)
     {
         using var store = new StoreDriver();
 

@@ -24,7 +24,8 @@ public sealed class HistoryTests : IDisposable
     [InlineData("a/new", "v", true)]
     [InlineData("b/1", "v", true)]
     [InlineData("b/unrelated", "v", false)]
-    public void Key_move_preview_is_invalidated_by_key_changes_but_not_compaction(string key, string? value, bool fails)
+    public void Move_fails_if_its_keys_changed_since_the_preview_but_tolerates_compaction(
+        string key, string? value, bool fails)
     {
         var preview = Plan(Move).Preview;
 
@@ -76,7 +77,7 @@ public sealed class HistoryTests : IDisposable
     }
 
     [Fact]
-    public void Size_limits_apply_to_history_pages_and_to_moving_keys_with_large_values()
+    public void Large_values_shorten_a_history_page_and_make_a_move_fail_as_too_large()
     {
         var value = new byte[1 << 20];
         for (var i = 0; i < 32; i++)

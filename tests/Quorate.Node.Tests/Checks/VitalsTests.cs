@@ -54,7 +54,8 @@ public sealed class VitalsTests
     [InlineData("a--", false, false)]
     [InlineData("abb--", false, true)]
     [InlineData("abbbc", true, false)]
-    public void Declaring_a_state_hash_wrong_needs_a_voter_majority(string hashes, bool isOutvoted, bool isDeadlock)
+    public void State_hash_of_a_member_is_declared_wrong_only_if_a_majority_agrees_on_another(
+        string hashes, bool isOutvoted, bool isDeadlock)
     {
         var all = hashes.Select(static (hash, at) => Of(at + 1, hash)).ToArray();
 

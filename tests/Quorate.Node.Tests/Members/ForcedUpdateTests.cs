@@ -1,6 +1,9 @@
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>Moving a member as in etcd: the new address is recorded before the member listens there.</summary>
+/// <summary>
+/// Tests changing a member's peer URL in the order that etcd uses: update the membership first, and then restart the
+/// member at the new URL.
+/// </summary>
 public sealed class ForcedUpdateTests
 {
     [Theory]

@@ -121,7 +121,8 @@ public sealed class JoiningTests
         var (ours, lone) = (Lone(cluster, 1), Lone(cluster, 2));
         cluster.Write(ours, "ours");
 
-        // The entry that adds the lone node commits, but that node accepts a write before it is invited to join.
+        // Add a node that runs as its own single-node cluster. The membership change commits, but the node accepts a
+        // write of its own before it receives the invitation to join.
         var told = ours.Change(new MemberChange.Add("n2", [lone.Url], StaysLearner: true));
         var put = default(ToldPut);
         cluster.Pumped = () => put = put is null && ours.Member.Core.IsChanging ? lone.Put("theirs") : put;
@@ -194,7 +195,7 @@ public sealed class JoiningTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Address_change_takes_one_entry_and_does_not_shrink_the_quorum(bool isAsked)
+    public void Changing_a_member_address_takes_one_log_entry_and_no_joint_configuration(bool isAsked)
     {
         using var cluster = TestCluster.OfList(3);
         cluster.UntilLed();
@@ -278,7 +279,7 @@ public sealed class JoiningTests
         cluster.Until(() => told.IsTold);
         if (told.Outcome.Refused == ChangeRefusal.Unreachable)
         {
-            // The new node stopped before it could respond, so nothing changed.
+            // The new node stopped before it could respond to the leader, so it was not added. Retry the request.
             Assert.Equal(3, cluster.Leader.Member.Status().Members.Count);
             told = cluster.Leader.Change(add);
         }

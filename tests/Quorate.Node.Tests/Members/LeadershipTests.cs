@@ -152,7 +152,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void Forced_election_on_a_voter_makes_the_leader_transfer_to_it()
+    public void Forcing_a_follower_to_start_an_election_transfers_leadership_to_that_follower()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

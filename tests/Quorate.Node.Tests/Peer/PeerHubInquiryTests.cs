@@ -183,7 +183,7 @@ public sealed class PeerHubInquiryTests
     }
 
     [Fact]
-    public void Removed_member_is_notified_and_rejected()
+    public void Removed_member_that_tries_to_connect_is_rejected_with_a_removal_notice()
     {
         var one = new HubMember(_network, 1);
         var two = new HubMember(_network, 2);

@@ -8,7 +8,7 @@ public sealed class PeerHubSuccessionTests
     private readonly MemoryNetwork _network = new();
 
     [Fact]
-    public void Restarted_process_replaces_one_that_exited_silently()
+    public void Restarted_peer_is_accepted_even_if_its_old_process_never_closed_its_connections()
     {
         var one = new HubMember(_network, 1);
         var before = Process(boot: 10, one);

@@ -46,7 +46,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Append_forward_and_snapshot_frames_arrive()
+    public void Log_entries_and_forwarded_proposals_and_snapshot_chunks_reach_the_peer()
     {
         var (one, two) = Pair();
         _network.Tick(3, one, two);
@@ -171,7 +171,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Broken_link_times_out_and_reconnects()
+    public void Peer_is_reported_as_down_during_a_partition_and_reconnects_afterwards()
     {
         var (one, two) = Pair();
         _network.Tick(1000, one, two);
@@ -257,7 +257,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Frame_with_the_wrong_sender_closes_the_link()
+    public void Frame_with_the_wrong_sender_id_closes_the_connection()
     {
         var (one, two) = Pair();
         _network.Tick(3, one, two);
@@ -271,7 +271,7 @@ public sealed class PeerHubTests
     }
 
     [Fact]
-    public void Members_that_are_no_longer_listed_are_not_dialed()
+    public void Member_removed_from_the_peer_list_is_no_longer_dialed()
     {
         var one = new HubMember(_network, 1);
         one.Link.SetPeers([one.Info, new MemberInfo(new NodeId(2), "n2", [HubMember.UrlOf(2)])]);

@@ -125,7 +125,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void Removed_waiter_is_not_completed_and_cannot_be_removed_again()
+    public void Proposal_removed_from_the_table_gets_no_result_and_cannot_be_removed_again()
     {
         var waiter = new Waiter();
         var id = _table.Add(waiter, deadlineTick: 1);
@@ -140,7 +140,7 @@ public sealed class ProposalTableTests
     }
 
     [Fact]
-    public void Completed_waiter_cannot_be_removed()
+    public void Removing_a_proposal_that_has_already_timed_out_returns_false()
     {
         var waiter = new Waiter();
         var id = _table.Add(waiter, deadlineTick: 1);

@@ -13,7 +13,7 @@ public sealed class PurgeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void All_members_erase_a_purged_value_including_one_that_was_stopped(bool isBusy)
+    public void Every_member_erases_a_purged_value_even_if_the_member_was_down_during_the_purge(bool isBusy)
     {
         using var cluster = StartWithSecret(members: 3);
         var stopped = cluster.Follower;
@@ -29,7 +29,7 @@ public sealed class PurgeTests
     }
 
     [Fact]
-    public void Purging_a_compacted_value_erases_it_and_a_restart_does_not_repeat_the_work()
+    public void Purge_erases_an_already_compacted_value_and_does_not_run_again_after_a_restart()
     {
         using var cluster = StartWithSecret(members: 1);
         using var log = new LineLogger();

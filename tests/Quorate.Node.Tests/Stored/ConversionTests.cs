@@ -7,7 +7,7 @@ using Shared;
 
 namespace Quorate.Node.Tests.Stored;
 
-/// <summary>The conversion of the snapshots of directory formats 1 to 3 to segment files.</summary>
+/// <summary>Tests converting old snapshots, from data directory formats 1 to 3, into segment files.</summary>
 public sealed class ConversionTests
 {
     private const string Folder = "/snapshots";
@@ -19,7 +19,7 @@ public sealed class ConversionTests
     [InlineData("4a9c240-faults", "trimmed")]
     [InlineData("e9e18f4-cluster", "n1")]
     [InlineData("2aa57f0-auth", "n1")]
-    public void Crash_or_full_disk_at_any_file_operation_loses_nothing(string fixture, string name)
+    public void Snapshot_conversion_loses_no_data_on_a_crash_or_full_disk_at_any_step(string fixture, string name)
     {
         var (old, identity) = LoadSnapshots(fixture, name);
         var state = ReadState(old.Copy(), identity, out _);

@@ -123,7 +123,7 @@ public sealed class BackupRetentionTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Backups_on_another_disk_are_not_deleted_early()
+    public void Full_data_disk_does_not_cause_backups_on_another_disk_to_be_deleted()
     {
         var catalog = NewCatalog(keep: 24, path => new DiskRoom(path == "data" ? 0 : FreeBytes, 100 * MiB));
         Save(catalog, 1, 45 * MiB);
@@ -177,8 +177,8 @@ public sealed class BackupRetentionTests : IAsyncLifetime
             return [.. Files.Select(static file => new StoredFile(file.Key, file.Value, default))];
         }
 
-        // The backup file is created even if this call then fails. The test does not count such a file as a valid
-        // backup of any write.
+        // An injected failure happens after the file is created, so a failed save leaves a file behind. The test
+        // ignores such files when it checks which writes are backed up.
         public long Save(string name, Action<Stream> write, CancellationToken cancellationToken)
         {
             write(Stream.Null);

@@ -4,7 +4,10 @@ using Quorate.Storage;
 
 namespace Quorate.Server.Tests.ColdReads;
 
-/// <summary>A real disk without a page cache for segment files. Their reads can be blocked, or made to fail.</summary>
+/// <summary>
+/// Wraps the real file system, and treats segment files as if they were never in the page cache. A test can make reads
+/// of those files block or fail.
+/// </summary>
 internal sealed class SlowDisk : IFileSystem
 {
     private static readonly string[] MayBlock =
@@ -57,8 +60,8 @@ internal sealed class SlowDisk : IFileSystem
     {
         var thread = Thread.CurrentThread.Name ?? "unnamed";
 
-        // Even a thread in MayBlock must not wait for the disk while it runs other work inline, such as the node loop.
-        // Burst.IsOpen is true during such work.
+        // The threads listed in MayBlock may normally wait for the disk. The exception is while one of them runs other
+        // work inline, such as the node loop, which Burst.IsOpen indicates.
         if (Burst.IsOpen || !MayBlock.Contains(thread))
         {
             Violations.Enqueue(Burst.IsOpen ? $"{thread}, inline" : thread);

@@ -9,7 +9,10 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.Grpc;
 
-/// <summary>A transaction that would make apply read many stored values is rejected before it is proposed.</summary>
+/// <summary>
+/// A transaction is rejected before it is proposed if its compares would make the apply loop read too many stored
+/// values.
+/// </summary>
 public sealed class CompareLimitTests
 {
     [Theory]
@@ -21,7 +24,7 @@ public sealed class CompareLimitTests
     [InlineData(CompareResult.Less, "large", "", 32, true, false)]
     [InlineData(CompareResult.Less, "large", "", 33, true, true)]
     [InlineData(CompareResult.Equal, "large", "", 33, true, false)]
-    public async Task Limit_on_txn_compares_counts_only_stored_values_that_applying_the_txn_must_read(
+    public async Task Txn_is_rejected_only_if_applying_its_compares_would_read_too_much_stored_data(
         CompareResult relation, string key, string end, int compares, bool writes, bool isRejected)
     {
         await using var api = await ApiUnderTest.StartAsync();

@@ -11,7 +11,7 @@ public sealed class MaintenanceServiceTests(GrpcNode node) : IClassFixture<GrpcN
     private readonly Maintenance.MaintenanceClient _maintenance = new(node.Channel);
 
     [Fact]
-    public async Task Snapshot_reports_remaining_bytes_and_ends_with_its_digest_despite_concurrent_writes()
+    public async Task Snapshot_stream_has_the_correct_size_and_digest_despite_concurrent_writes()
     {
         for (var i = 0; i < 4; i++)
         {

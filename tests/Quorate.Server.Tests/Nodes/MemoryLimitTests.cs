@@ -173,7 +173,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     [Fact]
-    public async Task Error_for_a_write_response_over_the_memory_budget_says_that_the_write_was_applied()
+    public async Task If_only_the_response_exceeds_the_memory_budget_the_error_says_that_the_put_was_applied()
     {
         var key = Bytes("replaced");
         await node.Kv.PutAsync(new PutRequest { Key = key, Value = Bytes(new string('x', 1 << 20)) });
@@ -228,7 +228,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     [Fact]
-    public async Task Connections_beyond_the_limit_get_an_error_and_probes_still_work()
+    public async Task Connections_beyond_the_limit_get_an_error_but_can_still_read_metrics()
     {
         using var directory = new TempDirectory();
         await using var full = RunningNode.Cluster(directory.Path, "n1")[0];

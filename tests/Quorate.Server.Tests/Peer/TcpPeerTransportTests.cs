@@ -54,7 +54,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Unconsumed_input_is_offered_again_with_later_bytes()
+    public async Task Bytes_that_the_handler_did_not_consume_are_passed_to_it_again_when_more_arrive()
     {
         await using var transport = TcpParts.Bind();
         var far = new Recorder { Uses = static count => count < 1_000_000 ? 0 : 1_000_000 };
@@ -68,7 +68,7 @@ public sealed class TcpPeerTransportTests
     }
 
     [Fact]
-    public async Task Unconsumed_input_closes_the_connection_at_the_buffer_limit()
+    public async Task Connection_closes_when_unconsumed_input_fills_the_receive_buffer()
     {
         await using var transport = TcpParts.Bind(inputBytesMax: 128 * 1024);
         var far = new Recorder { Uses = static _ => 0 };

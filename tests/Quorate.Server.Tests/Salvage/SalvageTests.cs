@@ -17,7 +17,7 @@ public sealed class SalvageTests
     public SalvageTests() => (_node, _disk) = (new StoppedNode(_files, Root), new DamagedDisk(_files));
 
     [Fact]
-    public void Damaged_value_is_taken_from_the_log_if_that_still_has_it()
+    public void Value_that_is_damaged_in_a_segment_file_is_salvaged_from_the_wal()
     {
         _node.Write(Put("a", "precious")).Checkpoint(isOnlyCopy: false).Stop();
 
@@ -31,7 +31,7 @@ public sealed class SalvageTests
     [InlineData(CompareRelation.Equal, "precious", "b=2 c=1", "")]
     [InlineData(CompareRelation.Equal, "other", "b=1 c=1", "")]
     [InlineData(CompareRelation.Greater, "other", "c=1", "b")]
-    public void Replayed_compare_on_a_damaged_value_uses_its_checksum_or_marks_the_write_uncertain(
+    public void Salvage_marks_a_txn_write_uncertain_if_its_compare_needs_the_bytes_of_a_damaged_value(
         CompareRelation relation, string operand, string kept, string uncertain)
     {
         _node.Write(Put("a", "old"), Put("a", "precious"), Put("b", "1"), Put("c", "1")).Checkpoint();
@@ -43,7 +43,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void Keys_are_uncertain_if_last_written_before_a_lost_log_entry_or_by_a_conditional_txn_after_it()
+    public void Salvage_marks_keys_as_uncertain_if_a_lost_log_entry_could_have_affected_them()
     {
         _node.Write(
             Put("a", "old"), Put("a", "precious"), Put("b", "1"), Put("c", "1"),
@@ -91,7 +91,7 @@ public sealed class SalvageTests
     [Theory]
     [InlineData(false, "d=1", "a b c")]
     [InlineData(true, "a=1 d=1", "b c")]
-    public void Damaged_segment_index_marks_keys_of_older_segments_as_uncertain_unless_a_compaction_ran_later(
+    public void Salvage_marks_keys_older_than_a_damaged_segment_as_uncertain_unless_a_compaction_followed(
         bool compacts, string kept, string uncertain)
     {
         _node.Write(Put("a", "1")).Checkpoint();
@@ -118,7 +118,7 @@ public sealed class SalvageTests
     }
 
     [Fact]
-    public void Old_files_that_a_member_kept_after_detecting_damage_can_be_salvaged()
+    public void Salvage_can_read_the_files_that_a_member_set_aside_when_it_found_damage()
     {
         _node.Write(Put("a", "1")).Checkpoint().Stop();
         using (var directory = DataDirectory.Open(_files, Root))

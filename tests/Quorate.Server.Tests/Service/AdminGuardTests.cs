@@ -28,7 +28,7 @@ public sealed class AdminGuardTests
     }
 
     [Fact]
-    public async Task Lagging_follower_catches_up_and_enforces_auth_before_removing_a_member()
+    public async Task Lagging_follower_rejects_an_anonymous_member_removal_if_auth_was_just_enabled()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = FakeMember.StatusOf(leader: FakeMember.Other);

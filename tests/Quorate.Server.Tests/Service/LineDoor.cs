@@ -5,8 +5,8 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Tests.Service;
 
 /// <summary>
-/// A line-based frontend that shows that the service layer is independent of HTTP. It has no logic for limits, leaders,
-/// retries or rejections.
+/// A test frontend with a one-line text protocol, to show that the service layer does not depend on HTTP. It leaves
+/// limits, leader handling, retries and rejections to the service layer.
 /// </summary>
 internal sealed class LineDoor(KvCalls kv, ClusterCalls cluster, TimeProvider time)
 {

@@ -59,7 +59,7 @@ internal struct AbstractNode
         DurableTerm = DurableTerm, DurableVote = DurableVote, DurableLog = DurableLog,
     };
 
-    /// <summary>Adds the node's state to the hash, as two words.</summary>
+    /// <summary>Packs the node's state into 64-bit words, and adds them to the hash.</summary>
     public readonly void Pack(ref AbstractHash hash)
     {
         hash.Add(Term | ((ulong)Vote << 2) | ((ulong)Role << 4) | ((ulong)Commit << 6) | ((ulong)Log.Bits << 8)

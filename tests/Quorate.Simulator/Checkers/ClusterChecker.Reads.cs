@@ -3,7 +3,8 @@ using Quorate.Raft;
 namespace Quorate.Simulator;
 
 /// <content>
-/// Checks the quorum of each read round directly, because a wrong quorum only rarely causes a stale or stalled read.
+/// Checks that a quorum acknowledges each round of heartbeats that confirms linearizable reads. Checking only the
+/// results of reads is not enough, because a miscounted quorum rarely causes a stale or stalled read.
 /// </content>
 internal sealed partial class ClusterChecker
 {

@@ -68,7 +68,7 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
     /// <summary>Whether the node was a member, but is not in the latest committed configuration.</summary>
     public bool IsRemoved(NodeId id) => WasMember(id) && Roster.Of(CommittedConfig).Find(id) is null;
 
-    /// <summary>Whether a node's log has a configuration at or after an index.</summary>
+    /// <summary>Whether a node's log has a configuration entry at or after the given index.</summary>
     public bool HasConfigFrom(int node, LogIndex from) =>
         _configs.At(_shadows[node].Log, _shadows[node].Log.Last).Index >= from;
 
@@ -267,8 +267,9 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
             $"node {node} votes for {after.Vote}, which does not ask for term {after.Term}");
         var last = campaign.Last;
 
-        // The candidate's log must be at least as up to date as the voter's was when it voted. Use the voter's log from
-        // the previous check as a lower bound. That bound is invalid if the log was truncated since.
+        // The candidate's log must be at least as up to date as the voter's log at the time of the vote. Compare it
+        // with the voter's log from the previous check, which can only have grown unless it was truncated. If it was
+        // truncated, skip the comparison.
         var ours = shadow.Log.LastId;
         Demand(
             shadow.IsTruncated || AbstractRules.IsUpToDate(
@@ -434,9 +435,9 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
-    // Whether a quorum has the entry on disk. A leader commits with the latest configuration in its log (thesis 4.1),
-    // but it may have appended a newer configuration since the commit. So accept a quorum of any configuration from the
-    // newest back to the one in effect at the entry.
+    // Whether a quorum has the entry on disk. A leader counts the quorum with the latest configuration in its log (Raft
+    // thesis 4.1), but it may have appended another one between the commit and this check. So try the configuration
+    // that was in effect at the entry, and every later one.
     private bool IsHeldByQuorum(TermList log, EntryId last)
     {
         for (var upTo = log.Last; ;)
@@ -475,8 +476,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         }
     }
 
-    // Thesis 4.1, with the fix for single-server changes: a leader appends a configuration only after the previous one
-    // and an entry of its own term are committed.
+    // A leader may append a configuration entry only after the previous configuration is committed (Raft thesis 4.1). A
+    // later correction to the thesis adds that the leader must also have committed an entry of its own term.
     private void CheckConfigAppended(TermList log, int index, LogIndex noop, RaftCore core)
     {
         log.Add(core.HardState.Term.Value);
@@ -530,7 +531,8 @@ internal sealed partial class ClusterChecker(int machines, int electionTicks, Hi
         ? core.HardState.Term.Value
         : shadow.Role == RaftRole.Leader ? shadow.HardState.Term.Value : 0;
 
-    // Copies the changed tail of a log, and checks log matching: an entry has the same predecessor on every node.
+    // Updates the checker's copy of a node's log. Also checks Raft's Log Matching property: an entry has the same
+    // predecessor on every node.
     private void TakeLog(NodeShadow shadow, RaftLog log)
     {
         var kept = Math.Min(shadow.Log.Last, (int)log.LastIndex.Value);

@@ -33,7 +33,9 @@ internal sealed class WatchChecker(ModelStore model, string low, string high)
     /// <summary>Whether the watcher has reached the model's revision.</summary>
     public bool HasHeardAll => Next > model.Revision;
 
-    /// <summary>Checks a batch of events, which must be complete up to a revision.</summary>
+    /// <summary>
+    /// Checks that a batch holds exactly the events that the watcher has yet to receive, up to revision <c>upTo</c>.
+    /// </summary>
     public void Changed(IReadOnlyList<WatchEvent> changes, long upTo)
     {
         Demand(upTo <= model.Revision, $"hears of revision {upTo}; {model.Revision} is the newest that is committed");

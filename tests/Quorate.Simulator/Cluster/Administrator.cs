@@ -219,8 +219,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
         }
     }
 
-    // Makes membership changes overlap. First adds a free machine. While the leader probes that machine's identity,
-    // repeatedly changes the address of another member, one that was added but has no running node.
+    // Makes membership changes overlap. It asks the leader to add an unused machine, and the leader first queries that
+    // machine's identity. During the query, it repeatedly changes the address of a member that has no running node.
     private void BeginFlurry(SimNode leader)
     {
         var roster = Roster.Of(cluster.Checker.CommittedConfig);
@@ -249,7 +249,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
 
     private bool IsNobodys(MemberInfo member) => cluster.Nodes.TrueForAll(node => node.Url != member.PeerUrls[0]);
 
-    // Makes a machine that has formed its own cluster, separate from the one under test, write or add a member.
+    // Sends a write or an add-member request to a foreign machine: one that has formed its own cluster, separate from
+    // the cluster under test.
     private void AskForeign(FaultKind deed, SimNode machine)
     {
         if (machine is not { IsForeign: true, IsUp: true, IsPaused: false })
@@ -263,8 +264,8 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
             return;
         }
 
-        // Pick a machine to add to the separate cluster. Skip machine 0 if it is the only member of the cluster under
-        // test, because a single member without data would agree to join.
+        // Pick a machine for the foreign cluster to add. Skip machine 0 if it is the only member of the cluster under
+        // test: while it has no data, it would agree to leave that cluster and join the foreign one.
         var other = cluster.Nodes[random.Between(Math.Min(1, cluster.Plan.Voters - 1), cluster.Nodes.Count - 1)];
         if (other != machine && (cluster.Plan.Voters > 1 || other.Number > 0))
         {

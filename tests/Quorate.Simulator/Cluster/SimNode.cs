@@ -8,8 +8,8 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One machine. Its disk and clock outlive its processes. Each process runs the real host and member, whose threads are
-/// simulated as events in an order that the seed determines.
+/// A simulated machine, whose disk and clock survive process restarts. Each process runs the production <c>NodeHost</c>
+/// and <c>Member</c>. Their threads are simulated as events, in an order that the seed determines.
 /// </summary>
 internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
 {
@@ -112,8 +112,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         IsDark = false;
         if (IsReplaced)
         {
-            // After a restart with another build, reset the old process's connections only after a random delay. This
-            // simulates an idle peer that is slow to notice a dead connection.
+            // The machine restarts with a different Quorate build. Keep the old process's connections open for a random
+            // time, to simulate an idle peer that is slow to notice a dead connection.
             _cluster.Events.After(_random.Below(3_000_000), _cluster.Network.PowerIsBack);
         }
         else
@@ -146,7 +146,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         _cluster.RunsOrNot();
     }
 
-    /// <summary>Kills the process between two steps, or during a log write.</summary>
+    /// <summary>Kills the process, possibly in the middle of a pending log write.</summary>
     public void Kill(bool withPower)
     {
         if (Process is not { IsAlive: true } life)
@@ -553,7 +553,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     }
 }
 
-/// <summary>The loops of a host. Each has its own thread in production.</summary>
+/// <summary>The work loops of a <c>NodeHost</c>. Each has its own thread in production.</summary>
 internal enum Pump
 {
     Node,

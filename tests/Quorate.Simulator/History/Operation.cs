@@ -56,7 +56,10 @@ internal sealed record Operation
 
     public required long InvokedUs { get; init; }
 
-    /// <summary>Put and MultiPut: what is written. Txn: what is written if all guards hold.</summary>
+    /// <summary>
+    /// The pairs that a <c>Put</c> or <c>MultiPut</c> writes. For a transaction, the pairs to write if all comparisons
+    /// are true.
+    /// </summary>
     public IReadOnlyList<Pair> Writes { get; init; } = [];
 
     /// <summary>For a transaction, the comparisons that must all be true for it to succeed.</summary>
@@ -127,8 +130,8 @@ internal sealed record Operation
     public ulong IndexFloor { get; set; }
 
     /// <summary>
-    /// The highest revision returned to any client before this operation began. For a read, responses that may be stale
-    /// are excluded.
+    /// The highest revision returned to any client before this operation began. If this operation is a read, earlier
+    /// responses that were allowed to be stale do not count toward this maximum.
     /// </summary>
     public long RevisionFloor { get; set; }
 

@@ -100,8 +100,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     private static SimSegment FilesOf(SimNode node, Segment segment) =>
         new(node.Disk, new StoreProbe(node.Member!), segment);
 
-    // Files that are also in the WAL, through a hard link, must not be damaged. Damaging one would make the member lose
-    // its log, which other workloads test.
+    // A value file can be a hard link to a WAL file. Do not damage such a file, because the member would also lose its
+    // log. Other workloads test that case.
     private static bool MayDamage(SimNode node, SimInode file) => !node.Disk.IsInWal(file);
 
     private static string? FindViolation(SimNode node, HashSet<ValueId> lost)
@@ -180,8 +180,8 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
             Strike(random.Pick(cluster.Nodes), mayLoseIndex, static _ => true);
         }
 
-        // Random damage rarely hits the same version on several members, so target all copies of a version, or all but
-        // one.
+        // Random damage rarely hits the same value on several members. So also pick a few values, and damage each of
+        // them on every member, or on all but one.
         var copies = cluster.Nodes.ConvertAll(ListValues);
         for (var left = copies[0].Count == 0 ? 0 : random.Below(5); left > 0; left--)
         {

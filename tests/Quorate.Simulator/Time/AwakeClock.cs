@@ -1,9 +1,9 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A virtual clock that stops while no machine is running. When a machine runs again, the clock advances by the length
-/// of the pause, but by at most <c>toldAfterSuspendUs</c>. That limit is the elapsed time that a node's timer reports
-/// after a suspension.
+/// A virtual clock that stops while no machine is running. After a suspension, a node's timer reports at most
+/// <c>toldAfterSuspendUs</c> of elapsed time. To match that, this clock advances by the length of the pause, up to the
+/// same limit, when it resumes.
 /// </summary>
 internal sealed class AwakeClock(EventQueue events, long toldAfterSuspendUs)
 {

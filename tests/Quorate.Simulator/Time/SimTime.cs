@@ -1,8 +1,9 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// One node's clock: virtual time at a rate of its own, and a wall clock that may jump. Monotonic time never goes back.
-/// Nodes are ticked by the simulator, so creating a timer on this clock is a bug in the node.
+/// One node's simulated clock, which may run faster or slower than virtual time. Its wall-clock time may jump, but its
+/// monotonic time never goes back. A node must not create timers on this clock, because the simulator delivers all
+/// ticks.
 /// </summary>
 internal sealed class SimTime(EventQueue events, double rate) : TimeProvider
 {

@@ -1,6 +1,9 @@
 namespace Quorate.Storage.Tests.Platform;
 
-/// <summary>What the node does to files that a reader still has open. Windows needs special calls for this.</summary>
+/// <summary>
+/// Tests replacing, renaming and deleting a file that a reader still has open. On Windows, these operations need
+/// special system calls.
+/// </summary>
 public sealed class OpenFileTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("quorate-open-").FullName;
