@@ -12,9 +12,9 @@ internal sealed partial class WalkPage
     private readonly string[] _lines;
     private readonly Func<string, string> _sourceOf;
 
-    /// <param name="file">Where the page is, for findings.</param>
-    /// <param name="lines">Its lines.</param>
-    /// <param name="sourceOf">The text of a source file; empty for one that does not exist.</param>
+    /// <param name="file">The page's path, which is shown with each problem found.</param>
+    /// <param name="lines">The page's Markdown text.</param>
+    /// <param name="sourceOf">Returns a source file's text, or an empty string if the file does not exist.</param>
     public WalkPage(string file, string[] lines, Func<string, string> sourceOf)
     {
         (_file, _lines, _sourceOf) = (file, lines, sourceOf);

@@ -104,7 +104,7 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Write_after_an_unknown_outcome_goes_to_another_endpoint()
+    public async Task Client_switches_endpoints_for_the_next_write_after_a_connection_breaks()
     {
         await using var breaking = new BreakingListener();
         await using var client = new QuorateClient(breaking.Endpoint, _good);

@@ -18,12 +18,13 @@ public sealed class CompactionTests
             most = Math.Max(most, store.State.Stats.NativeBytes);
         }
 
-        // 4 MiB is enough for 2,000 live keys of about 350 bytes, even if old versions fill half of each memory chunk.
+        // The live data is about 700 KB: 2,000 keys of about 350 bytes. That fits in 4 MiB even if half of each memory
+        // chunk is wasted on old versions.
         Assert.InRange(most, 0, 4 << 20);
         Assert.Equal(2_000, store.State.Stats.Keys);
 
-        // One memory chunk may still show as waiting to be freed. The statistics date from when the state was last
-        // published, and the chunk may have been freed since.
+        // RetiredChunks counts the memory chunks that are waiting to be freed. Allow one, because it may have been
+        // freed after the statistics were last updated.
         Assert.InRange(store.State.Stats.RetiredChunks, 0, 1);
     }
 
@@ -83,7 +84,8 @@ public sealed class CompactionTests
             Overwrite(store, keys, 50_000, seed: round, valueBytes: 8);
         }
 
-        // Allow for the snapshot's tree, the newest tree and nodes not yet freed, but not a tree per write batch.
+        // The key index is a copy-on-write tree. The limit allows for the snapshot's copy, the current copy and tree
+        // nodes not yet freed. Keeping a copy for every write batch would exceed it.
         var after = store.State.Stats;
         Assert.InRange(after.IndexBytes, before.IndexBytes, (before.IndexBytes * 4) + (2 << 20));
         Assert.Equal(new Revision(keys * 2 + 1), snapshot.Revision);
@@ -106,7 +108,7 @@ public sealed class CompactionTests
             store.CompactFully();
         }
 
-        // Ten times as much data was written after the view was opened, yet memory use has barely grown.
+        // Despite ten more rounds of overwrites, memory use has barely grown since the view was opened.
         Assert.InRange(store.State.Stats.RecordBytesAllocated, seen, seen + (16 * Small.ChunkBytes));
         Assert.Equal(before, Texts(view.Range(history)));
         view.Dispose();
@@ -221,7 +223,8 @@ public sealed class CompactionTests
         store.Apply(new CompactCommand());
         store.CompactFully();
 
-        // 200 chunks were written, but few remain, because each compaction merges the small chunks left by the last.
+        // The test filled 200 memory chunks. Few remain, because each compaction merges the small chunks that the
+        // previous compaction left.
         Assert.InRange(store.State.Table.Log.Count, 1, 40);
     }
 

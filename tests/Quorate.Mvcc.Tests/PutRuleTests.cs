@@ -21,7 +21,7 @@ public sealed class PutRuleTests
 
     [Theory]
     [MemberData(nameof(Puts))]
-    public void Plain_put_matches_a_put_in_a_transaction_and_a_put_with_a_command_header(
+    public void Put_has_the_same_effect_with_or_without_a_transaction_or_a_command_header(
         bool exists, long lease, bool ignoreValue, bool ignoreLease, bool prevKv)
     {
         var put = new PutCommand(Bytes("k"), Bytes("new"), lease, ignoreValue, ignoreLease, prevKv);
@@ -45,7 +45,8 @@ public sealed class PutRuleTests
         Assert.Equal(first.Error, withHead.Results[^1].Error);
 
         // If both the key and the lease are missing, etcd returns LeaseNotFound for a plain put but KeyNotFound in a
-        // transaction. The error is part of the state hash, so the two snapshots differ in that case.
+        // transaction. Errors go into the state hash, which a snapshot includes. So in that case, the snapshots of
+        // "alone" and "inTxn" differ.
         var hasBoth = lease != 0 && !exists && (ignoreValue || ignoreLease);
         Assert.Equal(hasBoth ? ApplyError.KeyNotFound : first.Error, second.Error);
         Assert.Equal(!hasBoth, SnapshotOf(alone.State).SequenceEqual(SnapshotOf(inTxn.State)));

@@ -47,8 +47,8 @@ public sealed class ReadViewTests
         Assert.Equal("fourth", At(younger, 5));
     }
 
-    // As in etcd, without a sort order only the first limit + 1 keys (a, b, c) are sorted. So d is left out, although
-    // it has the lowest value.
+    // With SortOrder.None, a range reads only (limit + 1) keys and then sorts those, as etcd does. So the first case
+    // reads a, b and c, and misses d, which has the lowest value.
     [Theory]
     [InlineData(SortOrder.None, 2, "cb")]
     [InlineData(SortOrder.Ascend, 2, "dc")]
@@ -106,7 +106,7 @@ public sealed class ReadViewTests
     // A reader loads the current state (the root) and then pins it to keep its memory alive. Between those steps, the
     // writer may publish a newer state, see no pin and free the old blocks. The reader must not use the old state.
     [Fact]
-    public void Reader_switches_to_the_newest_state_if_a_write_races_with_opening_its_view()
+    public void View_uses_the_newer_state_if_a_write_happens_while_it_is_being_opened()
     {
         using var store = new StoreDriver();
         store.Put("k", "old");
@@ -144,8 +144,9 @@ public sealed class ReadViewTests
         }
     }
 
-    // Freed memory is poisoned and never reused, so a use after free shows as an invalid node or a wrong sum. Each
-    // transaction moves one unit between accounts: every view must see the same total.
+    // Each transaction moves one unit between two accounts, so every view must see the same total. The test also
+    // detects a use after free: freed memory is overwritten and never reused, so reading it gives an invalid tree node
+    // or a wrong total.
     [Fact]
     public async Task Concurrent_readers_never_see_a_partly_applied_transaction()
     {

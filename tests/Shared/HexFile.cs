@@ -19,10 +19,10 @@ internal static class HexFile
     }
 
     /// <summary>Asserts that the bytes match the fixture.</summary>
-    /// <param name="name">The fixture.</param>
-    /// <param name="about">A one-line description.</param>
-    /// <param name="bytes">What the code writes now.</param>
-    /// <param name="sources">The folder of the test project, where fixtures are kept.</param>
+    /// <param name="name">The name of the fixture file.</param>
+    /// <param name="about">A one-line description, written into the fixture when it is regenerated.</param>
+    /// <param name="bytes">The actual output of the code under test.</param>
+    /// <param name="sources">The test project's source folder, under which a regenerated fixture is saved.</param>
     public static void Demand(string name, string about, ReadOnlySpan<byte> bytes, string sources)
     {
         if (Environment.GetEnvironmentVariable("QUORATE_REWRITE") == "1")

@@ -14,9 +14,11 @@ internal sealed class MemoryRot(string key, bool inHeader) : IChangeSink
     private bool _hasStruck;
 
     /// <summary>Corrupts the oldest version of a key, and closes the view.</summary>
-    /// <param name="view">The state.</param>
-    /// <param name="key">The key.</param>
-    /// <param name="inHeader">Whether to corrupt the header even if the value is still in memory.</param>
+    /// <param name="view">A read view of the store to corrupt.</param>
+    /// <param name="key">The key to corrupt, which must exist.</param>
+    /// <param name="inHeader">
+    /// True to corrupt the record's header. If false, the value is corrupted instead, provided that it is in memory.
+    /// </param>
     public static void Strike(ReadView view, string key, bool inHeader = false)
     {
         using (view)

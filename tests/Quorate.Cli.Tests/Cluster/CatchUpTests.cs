@@ -69,7 +69,7 @@ public sealed class CatchUpTests
     }
 
     [Fact]
-    public async Task Progress_is_fetched_from_the_leader_if_the_node_lacks_it()
+    public async Task Member_add_asks_the_leader_for_catch_up_progress_if_its_endpoint_reports_none()
     {
         await using var leader = await FakeCluster.StartAsync(
             ("GET /members", 200, FakeCluster.List(FakeCluster.N1, FakeCluster.Learner)));

@@ -12,7 +12,7 @@ public sealed class TopCommandTests(RealNode node) : IClassFixture<RealNode>
         """;
 
     [Fact]
-    public async Task Piped_output_is_a_single_report_that_warns_about_members_that_timed_out()
+    public async Task Piped_top_command_prints_one_report_and_warns_about_members_that_timed_out()
     {
         await using var fake = await FakeCluster.StartAsync(("GET /top", 200, Report));
 

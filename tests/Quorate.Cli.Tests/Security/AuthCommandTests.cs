@@ -48,7 +48,7 @@ public sealed class AuthCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task Dev_command_gets_the_role_and_term_of_a_node_that_requires_authentication()
+    public async Task Dev_command_can_poll_the_Raft_status_of_a_node_with_auth_enabled()
     {
         var plan = new DevPlan("/unused", node.Port);
         var shown = new DevNode(plan.Nodes[0], [], environment: null!, events: null!, feed: null!);

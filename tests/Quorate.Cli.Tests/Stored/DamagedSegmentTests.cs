@@ -22,7 +22,7 @@ public sealed class DamagedSegmentTests
         var older = await TestRun.OfAsync(["db", "inspect", n4]);
         var reset = await TestRun.OfAsync(["reset", "--data-dir", n4, "--yes"]);
 
-        // The log still has the value, so a recovery loses nothing.
+        // "db inspect" fails on the damaged value. "recover" loses nothing, because the WAL has an intact copy.
         Assert.Equal((1, 0), (inspected.ExitCode, recovered.ExitCode));
         Assert.All(new[] { inspected.Error, recovered.Out }, text =>
         {

@@ -41,13 +41,13 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
     }
 
     [Fact]
-    public async Task Priority_transaction_commits_before_16_competing_writers_which_then_succeed()
+    public async Task Competing_writers_wait_until_a_priority_transaction_has_committed()
     {
         var writers = new List<Task>();
 
-        // A priority transaction reserves the keys that it reads. The writers of "hot/" must wait for it, but the write
-        // to "cold" must not. The transaction may retry, because an attempt fails if the leader changes or the
-        // reservation expires during a stall.
+        // A priority transaction reserves the keys that it reads. So the writes under "hot/" must wait for it, but the
+        // write to "cold" must not.
+        // Allow retries, because a leader change fails an attempt. So does a stall that outlasts the reservation.
         var commit = await nodes[0].Transactions.RunAsync(
             async tx =>
             {

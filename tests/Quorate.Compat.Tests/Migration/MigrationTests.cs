@@ -16,7 +16,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         """;
 
     [FactNeeding(Needs.Etcd)]
-    public async Task Guide_migrates_keys_history_and_leases_from_etcd_and_back()
+    public async Task Commands_in_the_migration_guide_move_data_from_etcd_to_Quorate_and_back()
     {
         await using var etcd = Script.ClientOf(pair.EtcdUrls[0]);
         var lease = await FillWithHistoryAsync(etcd);

@@ -1,9 +1,11 @@
 namespace Quorate.EndToEnd.Tests.Tours;
 
 /// <summary>
-/// A parsed page of docs/tours. An <c>sh</c> block lists commands, with expected output after two spaces and <c># </c>.
-/// A <c>hosts</c> block is the content of /etc/hosts. A <c>prompt A</c> block is the transcript of window A: the
-/// program after <c>$ </c>, input after its prompt, and the complete output below that.
+/// A parsed Markdown page of docs/tours. Three kinds of code block are used:
+/// An <c>sh</c> block lists commands. A command's expected output follows it, after two spaces and <c># </c>.
+/// A <c>hosts</c> block is the content of /etc/hosts.
+/// A <c>prompt A</c> block is an interactive session in a terminal named A. A <c>$ </c> line starts a program. Text
+/// after that program's prompt is input, and the lines below it are the complete expected output.
 /// </summary>
 internal sealed record TourPage(IReadOnlyList<TourCommand> Commands, IReadOnlyList<string> Hosts)
 {
@@ -15,7 +17,8 @@ internal sealed record TourPage(IReadOnlyList<TourCommand> Commands, IReadOnlyLi
     /// <summary>The shell's prompt.</summary>
     public const string Prompt = "KeyValue> ";
 
-    // Block types that are not run. Unknown types are rejected so that no command goes untested.
+    // The languages of Markdown code blocks that are not run. Parse rejects a language that it does not know, so that a
+    // mislabeled block of commands cannot go untested.
     private static readonly string[] OnlyShown = ["json", "text", "yaml"];
 
     /// <summary>Reads a page.</summary>

@@ -4,8 +4,8 @@ using System.Runtime.Versioning;
 namespace Quorate.EndToEnd.Tests.Tours;
 
 /// <summary>
-/// Runs a page in its own Linux namespaces, isolated from the host's network. All ports are free there, the page can
-/// add and remove addresses, and it supplies /etc/hosts.
+/// Runs the commands of a docs/tours page in their own Linux namespaces, isolated from the host's network. There, all
+/// ports are free and the commands can add and remove IP addresses. The content of /etc/hosts comes from the page.
 /// </summary>
 [SupportedOSPlatform("linux")]
 internal sealed class TourRun : IDisposable
@@ -20,9 +20,9 @@ internal sealed class TourRun : IDisposable
     /// <summary>Everything that was printed.</summary>
     public string Output { get; private set; } = "";
 
-    /// <summary>Runs the page to its end or to the first mismatch.</summary>
-    /// <param name="page">The page.</param>
-    /// <param name="hasTerminals">Whether interactive programs run in pseudo-terminals or read from pipes.</param>
+    /// <summary>Runs a page's commands, and stops at the first one whose result differs from the page.</summary>
+    /// <param name="page">The parsed page of docs/tours.</param>
+    /// <param name="hasTerminals">True to run interactive programs in pseudo-terminals; false to use pipes.</param>
     public async Task<int> RunAsync(TourPage page, bool hasTerminals = true)
     {
         var work = Directory.CreateDirectory(PathOf("work")).FullName;

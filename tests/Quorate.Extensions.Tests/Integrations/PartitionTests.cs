@@ -11,7 +11,7 @@ public sealed class PartitionTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
     // The lock holder is connected to a follower, and the test isolates that follower. Isolating the leader would be an
     // easier case: the election would delay the lease's expiry and give the holder more time to stop.
     [Fact]
-    public async Task A_partitioned_holder_is_canceled_before_another_instance_takes_over()
+    public async Task A_partitioned_lock_holder_is_told_to_stop_before_another_instance_gets_the_lock()
     {
         var leader = await nodes.Cluster.WaitForLeaderAsync();
         var follower = nodes.Cluster.Nodes.First(node => node != leader);
@@ -37,7 +37,7 @@ public sealed class PartitionTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
     }
 
     [Fact]
-    public async Task A_host_started_without_a_quorum_uses_the_existing_data_protection_keys_once_quorum_returns()
+    public async Task A_host_started_during_a_partition_loads_the_existing_data_protection_keys_afterwards()
     {
         await using var earlier = await App.StartAsync(nodes.Client, AddKeys);
         var payload = earlier.Host.Services.GetDataProtector("test").Protect("secret");

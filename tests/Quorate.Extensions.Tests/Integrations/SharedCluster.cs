@@ -44,7 +44,9 @@ internal static class Wait
     }
 }
 
-/// <summary>One instance of an application, in a generic host that validates its container.</summary>
+/// <summary>
+/// One instance of a test application, in a .NET generic host that validates its service registrations.
+/// </summary>
 internal sealed class App(IHost host) : IAsyncDisposable
 {
     public IHost Host => host;

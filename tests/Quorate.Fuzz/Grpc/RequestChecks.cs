@@ -44,9 +44,9 @@ internal static class RequestChecks
         }
     }
 
-    // The gateway's parser cannot be compared with protobuf's on arbitrary JSON: it accepts more and reads large
-    // numbers exactly. Instead, format the parsed request with protobuf, and check that the gateway reads it back
-    // unchanged.
+    // Checks that a request survives a round trip through protobuf's JSON formatter and the gateway's JSON parser.
+    // Comparing that parser with protobuf's own would not work: the gateway accepts more inputs, and does not round
+    // large numbers.
     private static void CheckJson(JsonElement json)
     {
         var request = (TxnRequest)JsonRequests.Fill(new TxnRequest(), json);

@@ -19,7 +19,7 @@ public sealed record Counter
     public int Ticks { get; set; }
 }
 
-/// <summary>Stores a text, and counts the ticks of its reminder.</summary>
+/// <summary>An Orleans grain that stores a string and counts how often its reminder fires.</summary>
 public sealed class CounterGrain([PersistentState("counter")] IPersistentState<Counter> counter, ILocalSiloDetails silo)
     : Grain, ICounterGrain, IRemindable
 {

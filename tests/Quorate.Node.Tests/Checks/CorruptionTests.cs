@@ -15,7 +15,7 @@ public sealed class CorruptionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Member_with_a_diverged_record_stops_serving_and_is_reported_and_repaired(bool leads)
+    public void Member_whose_data_differs_from_its_peers_stops_serving_until_it_is_repaired(bool leads)
     {
         using var cluster = WithKeys(3);
         var victim = leads ? cluster.Leader : cluster.Follower;
@@ -41,7 +41,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Corrupt_value_in_memory_is_detected_within_two_seconds_if_a_put_reuses_it()
+    public void Put_with_IgnoreValue_exposes_a_corrupt_value_in_memory_within_two_seconds()
     {
         using var cluster = WithKeys(3);
         var victim = cluster.Follower;
@@ -56,7 +56,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Corruption_in_a_snapshot_with_valid_checksums_is_repaired_after_a_restart()
+    public void Memory_corruption_that_was_saved_in_a_snapshot_is_repaired_after_a_restart()
     {
         using var cluster = WithKeys(3);
         var victim = cluster.Follower;
@@ -87,7 +87,7 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void Hash_mismatch_without_a_majority_blocks_writes_until_an_operator_disarms_the_alarm()
+    public void Writes_are_blocked_until_the_alarm_is_disarmed_if_no_majority_agrees_on_the_hash()
     {
         using var cluster = WithKeys(3);
         var away = cluster.Follower;

@@ -5,7 +5,7 @@ public sealed class EntryAgesTests
     private readonly EntryAges _ages = new();
 
     [Fact]
-    public void Entry_age_is_the_time_since_its_index_or_a_higher_one_was_first_recorded()
+    public void Entry_age_is_the_time_since_the_log_first_reached_its_index()
     {
         _ages.Record(10, 0);
         _ages.Record(10, 3000);
@@ -15,7 +15,7 @@ public sealed class EntryAgesTests
     }
 
     [Fact]
-    public void Dropping_old_samples_never_overstates_the_age_of_an_entry()
+    public void Age_of_an_old_entry_may_be_slightly_underestimated_but_is_never_overestimated()
     {
         const int Seconds = 100_000;
         for (var at = 0; at <= Seconds; at++)

@@ -8,7 +8,10 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Loop;
 
-/// <summary>Two single-voter Raft groups in one process share a directory, a log, a disk and a peer hub.</summary>
+/// <summary>
+/// Tests two single-voter Raft groups that run in one process. They share its data directory, WAL, disk and peer
+/// connections.
+/// </summary>
 public sealed class RaftGroupTests : IDisposable
 {
     private static readonly GroupId Second = new(1);
@@ -80,7 +83,7 @@ public sealed class RaftGroupTests : IDisposable
     }
 
     [Fact]
-    public void Shutdown_completes_the_waiters_of_every_group()
+    public void Shutdown_rejects_the_pending_puts_of_every_Raft_group()
     {
         var first = Put(_groups[0], "a");
         var second = Put(_groups[1], "b");

@@ -38,7 +38,7 @@ public sealed class FeatureUpgraderTests
     }
 
     [Fact]
-    public void Only_a_leader_proposes_and_only_a_level_above_the_current_one()
+    public void Upgrade_is_proposed_only_by_a_leader_and_only_to_a_higher_feature_level()
     {
         Assert.Null(Keeper(3).Next(Three, levelInForce: 1, leads: false, tick: 1));
         Assert.Null(Keeper(3).Next(Three, levelInForce: 3, leads: true, tick: 1));

@@ -3,7 +3,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class LostForwardTests
 {
     [Fact]
-    public void Put_forwarded_to_a_dead_leader_gets_an_unknown_outcome_one_heartbeat_after_a_new_leader_writes()
+    public void Put_forwarded_to_a_dead_leader_gets_an_unknown_outcome_soon_after_the_election()
     {
         using var cluster = TestCluster.OfList(3);
         var (leader, asked) = (cluster.UntilLed(), cluster.Follower);

@@ -77,7 +77,8 @@ public sealed class RemovalTests
         cluster.Until(() => told.IsTold && leaving.Member.Status().NodeState == NodeState.Removed);
         cluster.Tick(20);
 
-        // With frequent snapshots, the removed member's log no longer holds any configuration that lists that member.
+        // Check the setup: if snapshotCount is small, a snapshot has replaced every configuration entry that listed the
+        // removed member.
         Assert.Equal(snapshotCount > 100, IsNamedByItsLog(leaving.Member));
         AssertKnowsThatItIsRemoved(cluster, leaving);
         leaving.Stop();
@@ -86,7 +87,7 @@ public sealed class RemovalTests
         AssertKnowsThatItIsRemoved(cluster, leaving);
     }
 
-    // The removed member's log still lists it as a voter, and will never be updated.
+    // The offline member never receives the entry that removes it, so its own log still lists it as a voter.
     [Fact]
     public void Member_that_was_removed_while_offline_learns_of_it_and_does_not_campaign()
     {
@@ -112,7 +113,7 @@ public sealed class RemovalTests
 
     // A removed leader will never learn whether its last writes commit, so it reports their outcome as unknown.
     [Fact]
-    public void Removed_leader_immediately_completes_pending_writes_even_if_their_outcome_is_unknown()
+    public void Removed_leader_responds_to_all_pending_writes_without_waiting_for_a_timeout()
     {
         using var cluster = TestCluster.OfList(3);
         var leader = cluster.UntilLed();

@@ -1,7 +1,7 @@
 namespace Quorate.Node.Tests.Members;
 
 /// <summary>
-/// Configured names and URLs are validated, because peer handshakes and log entries limit what they may contain.
+/// Tests that a node rejects configured names and URLs that a peer handshake or a log entry cannot hold.
 /// </summary>
 public sealed class StartAddressTests
 {

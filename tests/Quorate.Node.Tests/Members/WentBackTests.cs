@@ -8,7 +8,7 @@ public sealed class WentBackTests
     private readonly LineLogger[] _logs = [new(), new(), new(), new()];
 
     [Fact]
-    public void Member_with_a_rolled_back_disk_is_excluded_from_Raft_and_each_member_logs_that_once()
+    public void Member_whose_disk_was_rolled_back_is_excluded_from_Raft()
     {
         using var cluster = ThreeWithLogs();
         var leader = cluster.UntilLed();
@@ -62,8 +62,8 @@ public sealed class WentBackTests
         back.Start();
         cluster.UntilSettled();
 
-        // Pause one follower, so that only the leader and the other follower store the next write. Then roll back the
-        // disk of that other follower.
+        // Pause "behind", so that only the leader and "back" store the next write. Then restore the old copy of the
+        // disk of "back", which loses that write.
         behind.IsPaused = true;
         cluster.Write(leader, "acknowledged");
         back.Stop();
@@ -121,8 +121,8 @@ public sealed class WentBackTests
         Array.ForEach(_logs, log => log.Usual.Clear());
         cluster.Tick(1000);
 
-        // Each process has logged only the message about the duplicate process. A lost peer connection would have added
-        // another message.
+        // Each log holds just one message, which reports that a member is running twice. This shows that no peer
+        // connection was lost, because that would have been logged too.
         Assert.All(_logs, log => Assert.Single(log.Usual));
         Assert.Contains("another process, at ", _logs[original.Number - 1].Usual[0]);
         Assert.Contains("two processes are running as", _logs[3].Usual[0]);

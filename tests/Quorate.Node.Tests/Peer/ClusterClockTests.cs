@@ -51,7 +51,7 @@ public sealed class ClusterClockTests
     [Theory]
     [InlineData(Day)]
     [InlineData(-Day)]
-    public void Two_members_whose_clocks_disagree_at_startup_use_the_clock_nearer_to_the_last_stored_time(long errorMs)
+    public void Two_members_with_different_clocks_start_from_the_one_nearer_the_last_revision_timestamp(long errorMs)
     {
         _lastStampMs = RealMs - 60_000;
 
@@ -87,7 +87,7 @@ public sealed class ClusterClockTests
     }
 
     [Fact]
-    public void Isolated_member_continues_from_the_agreed_cluster_time_although_its_own_clock_is_wrong()
+    public void Member_with_a_wrong_clock_keeps_the_correct_cluster_time_after_losing_its_peers()
     {
         Start(Day, 0, 0);
 
@@ -114,7 +114,7 @@ public sealed class ClusterClockTests
     }
 
     [Fact]
-    public void Clock_report_is_not_mistaken_for_a_round_trip_probe_and_is_ignored_if_truncated_or_out_of_range()
+    public void Clock_report_parses_only_as_its_own_message_type_and_only_if_it_is_valid()
     {
         static byte[] BodyOf(long wallMs) => new ClockReport(wallMs, 2).ToFrame()[8..].ToArray();
         var body = BodyOf(1);
@@ -132,8 +132,8 @@ public sealed class ClusterClockTests
     private static ClusterConfig Voters(int count) =>
         new(Enumerable.Range(1, count).Select(static id => new NodeId((ulong)id)));
 
-    // Starts one member for each clock error, then runs three ticks: enough for the handshakes, but too few for a
-    // periodic clock report.
+    // Starts one member per argument, with a clock that is wrong by that many milliseconds. Then runs three ticks, so
+    // that the members have connected but have not yet sent their periodic clock reports.
     private void Start(params long[] errorsMs)
     {
         _machines.AddRange(errorsMs.Select((errorMs, at) => new Machine(this, (ulong)at + 1, errorMs)));

@@ -182,10 +182,10 @@ public sealed class HandshakeTests
         Assert.Equal(because, refusal?.Because);
     }
 
-    // A node that lost its data directory bootstraps again with its old member id. Meanwhile, its cluster invites it to
-    // join with a new member id.
+    // The scenario: a node lost its data directory and is trying to bootstrap again under its old member id. Its
+    // cluster is still running, and invites the node to rejoin under a new id.
     [Fact]
-    public void Bootstrapping_node_acts_on_an_invitation_from_its_own_cluster_only_if_it_offers_a_new_member_id()
+    public void Bootstrapping_node_rejoins_its_own_cluster_only_if_invited_under_a_new_member_id()
     {
         var waiting = Own with { State = NodeState.FirstStart };
         var asAnother = Invitation() with { Expected = new NodeId(9) };
@@ -198,7 +198,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Rejection_of_a_wiped_member_shows_the_replace_command_early_in_its_message()
+    public void Rejection_of_a_wiped_member_suggests_the_replace_command_in_its_first_256_characters()
     {
         var wiped = Good with { DirectoryId = 0xBAD, PeerUrls = ["http://b:2380"] };
 
@@ -220,7 +220,8 @@ public sealed class HandshakeTests
 
     [Theory]
     [MemberData(nameof(InvitedElsewhere))]
-    public void Invitation_addressed_to_another_data_directory_id_is_rejected(NodeState state, RefusedBecause because)
+    public void Node_rejects_an_invitation_to_join_that_is_meant_for_another_data_directory(
+        NodeState state, RefusedBecause because)
     {
         var invitation = Invitation() with { ExpectedDirectory = 0xBAD };
 
@@ -243,7 +244,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Single_node_cluster_rejects_a_hello_from_another_cluster_that_is_not_an_invitation()
+    public void Single_node_cluster_rejects_a_peer_from_another_cluster_unless_invited_to_join()
     {
         var caller = Invitation() with { IsInvitation = false, ExpectedDirectory = UInt128.Zero };
 
@@ -272,7 +273,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Inviting_member_accepts_the_node_after_it_has_joined()
+    public void Handshake_succeeds_if_the_invited_node_has_already_joined()
     {
         var joined = Own with { Member = new NodeId(1), Name = "came" };
         var invitation = Invitation() with { ExpectedDirectory = joined.DirectoryId };
@@ -324,7 +325,7 @@ public sealed class HandshakeTests
     [Theory]
     [InlineData(30, "")]
     [InlineData(31, " ...")]
-    public void Long_rejection_is_never_cut_inside_an_id(int ids, string ending)
+    public void Truncating_a_long_rejection_message_never_splits_an_id(int ids, string ending)
     {
         var id = new string('a', 32);
         var body = Samples.BodyOf(Samples.Written(

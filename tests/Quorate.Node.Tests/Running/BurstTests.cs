@@ -48,7 +48,7 @@ public sealed class BurstTests
     }
 
     [Fact]
-    public void TakeTurn_returns_the_deferred_pump_without_running_it_and_the_other_deferred_work_still_runs()
+    public void TakeTurn_hands_the_deferred_SharedPump_to_the_caller_instead_of_running_it()
     {
         var done = new List<string>();
         var pump = new SharedPump("test", _ => throw new InvalidOperationException("It ran."), fault => throw fault);
@@ -69,7 +69,7 @@ public sealed class BurstTests
     [Theory]
     [InlineData(5)]
     [InlineData(1000)]
-    public async Task Continuation_of_a_request_runs_in_a_batching_scope_only_if_the_request_started_in_one(int count)
+    public async Task Caller_resumes_in_a_batching_scope_only_if_it_made_its_request_in_one(int count)
     {
         var pool = new WaiterPool<ReadOutcome>();
         var (completions, told) = (new List<ReadCompletion>(), new List<Task<bool>>());

@@ -90,7 +90,7 @@ public sealed class WatchCompactionTests : IDisposable
     }
 
     [Fact]
-    public void Watcher_created_after_the_compaction_cannot_start_before_it()
+    public void New_watcher_cannot_start_at_a_compacted_revision()
     {
         WriteAndCompactDuringPause();
         var late = new RecordingOwner();
@@ -123,8 +123,8 @@ public sealed class WatchCompactionTests : IDisposable
             Assert.Equal(change.Kv.ModRevision.Value - 1, change.Before?.ModRevision.Value));
     }
 
-    // Counts the follower's memory chunks that are waiting to be freed. Two writes are needed to get a current count:
-    // the first frees the chunks that no reader still uses, and the second updates the statistics.
+    // Counts the follower's memory chunks that are waiting to be freed. The count changes only on writes, so this
+    // method writes twice: once to free the unused chunks, and once to refresh the statistics.
     private long RetiredChunks()
     {
         for (var i = 0; i < 2; i++)

@@ -42,7 +42,8 @@ public sealed class WatchCrowdTests : IDisposable
 
         var owners = Enumerable.Range(0, 500).Select(at => Watch("wide/", from: 20_002 + (at * 100))).ToList();
 
-        // One scan of the history takes 4 steps, so a scan for each of the 500 watchers would exceed this limit.
+        // Pump returns how many steps of work it did. One history scan takes 4 steps, so 500 separate scans would take
+        // far more than 40.
         Assert.InRange(_hub.Pump(int.MaxValue), 1, 40);
         Assert.All(owners, static owner => Assert.Equal([History + 20_002], owner.Revisions));
     }
@@ -121,8 +122,8 @@ public sealed class WatchCrowdTests : IDisposable
         Assert.Equal([2, 1, 1, 2], owner.Batches.Select(static batch => batch.Count));
     }
 
-    // A small stepBytes makes watchers switch often between the three ways to find events: scanning the history alone,
-    // using the key index, and sharing a scan with other watchers.
+    // A watcher finds its events with its own history scan, with a shared scan, or with the key index. stepBytes limits
+    // the work done at a time, so a small value makes watchers switch often between these methods.
     [Theory]
     [InlineData(1, 1)]
     [InlineData(2, 2000)]

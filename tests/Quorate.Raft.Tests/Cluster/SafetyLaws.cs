@@ -16,7 +16,7 @@ internal sealed class SafetyLaws
 
     public void OnApply(TestMember member, EntryHeader header)
     {
-        // An applied entry must be durable on this member, in its log or in a snapshot received since.
+        // A member may apply only an entry that is on its own disk: in its log, or covered by a snapshot.
         Assert.True(
             header.Id.Index <= member.Disk.Before.Index || member.Disk.Entries.Contains(header),
             $"{member.Id} applies {header.Id}, which is not on its disk");

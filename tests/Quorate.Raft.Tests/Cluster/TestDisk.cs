@@ -29,7 +29,7 @@ internal sealed class TestDisk
         _configs.AddRange(configs);
     }
 
-    /// <summary>Messages that wait for a write.</summary>
+    /// <summary>Outgoing messages that are held back until a pending disk write is durable.</summary>
     public IEnumerable<Message> Held => _pending.SelectMany(write => write.Held);
 
     /// <summary>Appends entries with these terms to set up a scenario, and raises the current term to match.</summary>
@@ -71,7 +71,9 @@ internal sealed class TestDisk
 
     public void LosePending() => _pending.Clear();
 
-    /// <summary>Discards the log and snapshot. The member restarts in the next term.</summary>
+    /// <summary>
+    /// Simulates data loss: discards the log and snapshot, increments the stored term and clears the vote.
+    /// </summary>
     public void LoseLog()
     {
         LastHeld = Last;

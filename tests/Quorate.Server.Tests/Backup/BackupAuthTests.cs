@@ -51,7 +51,7 @@ public sealed class BackupAuthTests : IDisposable
     }
 
     [Fact]
-    public void Backup_without_users_restores_at_feature_level_2_with_the_same_hash()
+    public void Restoring_a_backup_without_users_keeps_its_hash_and_gives_feature_level_2()
     {
         using var empty = new StateMachine(new StateMachineOptions());
         using var view = empty.OpenView();

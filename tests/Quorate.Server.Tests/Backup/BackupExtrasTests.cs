@@ -18,7 +18,7 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Backup_and_salvage_preserve_change_metadata_policies_and_retained_history(bool salvages)
+    public void Policies_and_key_history_are_restored_from_a_normal_or_a_salvaged_backup(bool salvages)
     {
         using var run = Write("app/", compacts: true);
         using var saved = run.State.Machine.OpenView();
@@ -41,7 +41,7 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Restore_with_a_revision_bump_keeps_the_history_that_a_policy_retains(bool compacts)
+    public void Restore_that_bumps_the_revision_keeps_old_versions_covered_by_a_retention_policy(bool compacts)
     {
         using var run = Write("app/", compacts);
         using var saved = run.State.Machine.OpenView();
@@ -55,7 +55,7 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData("", 1, "2 app/a=1")]
     [InlineData("app/", 6, "7 tmp=3")]
-    public void Restore_can_roll_back_to_the_start_of_the_history_that_is_retained_for_all_keys(
+    public void Restore_can_go_back_as_far_as_the_backup_has_the_history_of_every_key(
         string prefix, long oldest, string next)
     {
         using var run = Write(prefix, compacts: true);
@@ -71,7 +71,7 @@ public sealed class BackupExtrasTests : IDisposable
     [Theory]
     [InlineData("key", "00000000000000085f000000000000000074", "0a03746d70")]
     [InlineData("meta", "7363686564756c6564436f6d70616374526576", "00000000000000075f0000000000000000")]
-    public void Restore_ignores_change_times_and_policies_if_etcd_modified_the_backup(
+    public void Restore_drops_policies_and_revision_timestamps_if_etcd_modified_the_backup(
         string bucket, string key, string value)
     {
         using var run = Write("app/", compacts: true);

@@ -6,7 +6,7 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 
 namespace Quorate.Server.Tests.ColdReads;
 
-/// <summary>Real nodes whose leader has a <see cref="SlowDisk"/>, with the test's values in segment files.</summary>
+/// <summary>A real cluster for testing reads of values from disk. Its leader has a <see cref="SlowDisk"/>.</summary>
 public abstract class ColdCluster : IAsyncLifetime
 {
     public const int PageKeys = 40;

@@ -49,7 +49,7 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task History_is_paged_and_its_values_are_the_stored_bytes()
+    public async Task History_of_a_key_is_returned_in_pages_and_old_values_are_returned_unchanged()
     {
         var key = ByteString.CopyFrom([0xff, 0, 0xfe]);
         byte[] large = [.. Enumerable.Range(0, 300_000).Select(static i => (byte)i)];
@@ -72,7 +72,7 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
-    public async Task Deleted_key_with_retained_history_is_still_searchable_after_a_compaction()
+    public async Task Search_finds_a_deleted_key_after_a_compaction_if_a_policy_keeps_its_history()
     {
         var user = await node.AddUserAsync("trash");
         await new Protocol.V1.Policies.PoliciesClient(node.Channel).SetAsync(

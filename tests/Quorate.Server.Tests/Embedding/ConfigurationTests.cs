@@ -32,11 +32,11 @@ public sealed class ConfigurationTests
     [Theory]
     [InlineData("{}", true)]
     [InlineData("""{ "History": { "Period": "1h" } }""", false)]
-    public void Member_options_record_whether_history_retention_is_the_default(string json, bool isDefault) =>
+    public void HasDefaultHistory_is_true_unless_history_retention_is_configured(string json, bool isDefault) =>
         Assert.Equal(isDefault, Bind(json).ToMemberOptions(Root).HasDefaultHistory);
 
     [Fact]
-    public void Settings_are_bound_and_the_callback_overrides_them()
+    public void Options_are_read_from_configuration_and_can_be_overridden_in_code()
     {
         var options = Bind(
             """

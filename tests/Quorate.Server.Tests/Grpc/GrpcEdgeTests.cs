@@ -73,15 +73,15 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Learner_serves_only_stale_reads_status_and_the_Transactions_service()
+    public async Task Learner_rejects_puts_and_linearizable_ranges_but_serves_stale_reads()
     {
         const string Words = "etcdserver: rpc not supported for learner";
         var status = FakeMember.StatusOf(FakeMember.Other);
         var config = new ClusterConfig([new NodeId(FakeMember.Other)], learners: [new NodeId(FakeMember.Self)]);
         _api.Member.Status = status with { Raft = status.Raft with { Config = config } };
 
-        // Without StaysLearner, the member is a Raft learner only until it catches up. etcd's restrictions on learners
-        // do not apply to it, so this read succeeds.
+        // etcd's restrictions on learners apply only to members marked StaysLearner. This member is not marked yet: it
+        // is just catching up to become a voter. So this read succeeds.
         await Kv.RangeAsync(new RangeRequest { Key = Bytes("a") });
         _api.Member.Status = _api.Member.Status with
         {
@@ -160,7 +160,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task No_wait_outlasts_the_deadline_of_its_caller()
+    public async Task Put_timeout_is_shortened_to_the_grpc_deadline_of_the_call()
     {
         var (limit, startedAt) = (TimeSpan.FromMilliseconds(5220), TimeProvider.System.GetTimestamp());
         await Kv.PutAsync(new PutRequest { Key = Bytes("a") });
@@ -205,7 +205,7 @@ public sealed class GrpcEdgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Apply_timeout_error_mentions_the_applied_index_for_lease_reads_but_not_for_ranges()
+    public async Task Timeout_error_of_a_lagging_member_mentions_the_applied_index_for_LeaseTimeToLive_but_not_Range()
     {
         _api.Member.ReadIndex = static () => new ReadOutcome(Confirmed: false, Refused: null, new LogIndex(50));
 

@@ -35,7 +35,7 @@ public sealed class WatchStreamTests
     }
 
     [Fact]
-    public async Task CancelAtSnapshotsAsync_cancels_the_watchers_each_time_a_snapshot_is_installed()
+    public async Task Stream_can_be_set_to_cancel_its_watchers_whenever_a_snapshot_is_installed()
     {
         await using var api = await ApiUnderTest.StartAsync();
         var (client, hub) = (new Client(), api.Member.Watches);

@@ -51,7 +51,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Stale_read_needs_no_quorum_and_reports_its_age()
+    public async Task Stale_read_needs_no_quorum_and_reports_the_time_since_the_last_leader_contact()
     {
         await using var api = await StartAsync("a", "1"u8.ToArray());
         api.Member.ReadIndex = static () => throw new InvalidOperationException("A stale read asks nobody.");
@@ -95,7 +95,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Binary_value_needs_a_non_text_format()
+    public async Task Binary_value_can_be_read_only_as_base64_or_raw_bytes()
     {
         await using var api = await StartAsync("a", Odd);
 
@@ -229,7 +229,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Status_lists_a_peer_under_followers_unless_it_is_the_leader()
+    public async Task Status_lists_every_peer_except_the_leader_as_a_follower()
     {
         await using var api = await ApiUnderTest.StartAsync();
 

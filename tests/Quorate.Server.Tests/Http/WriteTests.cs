@@ -208,7 +208,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Member_with_a_full_disk_returns_an_error_as_leader_and_redirects_as_follower()
+    public async Task Leader_with_a_full_disk_returns_an_error_but_a_follower_with_one_redirects()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Propose = static () => ProposeOutcome.NotDone(RefusalReason.NoSpace);
@@ -320,7 +320,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Post_with_more_keys_than_the_limit_is_rejected_as_too_large()
+    public async Task Post_with_too_many_keys_is_rejected_as_too_large()
     {
         await using var api = await ApiUnderTest.StartAsync(
             new ServerOptions { ListenClientUrls = ["http://127.0.0.1:0"], KeysMax = 2 });

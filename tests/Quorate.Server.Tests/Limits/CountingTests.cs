@@ -26,7 +26,7 @@ public sealed class CountingTests
     }
 
     [Fact]
-    public void Throttle_staggers_delays_and_caps_both_their_duration_and_the_number_of_delayed_calls()
+    public void Throttle_delays_a_limited_number_of_calls_by_varied_but_bounded_times()
     {
         var throttle = new Throttle(_clock);
 
@@ -63,8 +63,8 @@ public sealed class CountingTests
                 var (isApplied, isUnknown) = (random.Next(4) > 0, random.Next(4) == 0);
                 if (isUnknown)
                 {
-                    // Simulate a lease grant whose caller gets an unknown outcome. The lease may still be created
-                    // below, after SweepAll has looked for it in the lease table and not found it.
+                    // Simulate a lease grant with an unknown outcome. SweepAll does not find the lease yet. If the
+                    // grant is applied below, the lease must still count toward the user's limit.
                     counts.SweepAll();
                     counts.End(user, id, TimeSpan.FromMilliseconds(5));
                     _clock.Ms++;
@@ -78,7 +78,7 @@ public sealed class CountingTests
     }
 
     [Fact]
-    public void Lease_count_drops_ended_leases_even_for_a_user_without_a_lease_limit()
+    public void Ended_leases_do_not_accumulate_in_the_count_of_a_user_who_has_no_lease_limit()
     {
         var counts = new LeaseCounts(() => LeaseTable.Empty, _clock);
 
@@ -123,7 +123,7 @@ public sealed class CountingTests
     [InlineData("cache:user:7", "cache: cache:user:")]
     [InlineData("flat", "flat")]
     [InlineData("\0", "*")]
-    public void Load_on_a_key_is_attributed_to_its_first_two_prefix_levels(string key, string prefixes)
+    public void Request_counts_toward_the_load_of_the_top_two_path_prefixes_of_its_key(string key, string prefixes)
     {
         var tracker = new LoadTracker(_clock);
 
@@ -149,7 +149,7 @@ public sealed class CountingTests
     }
 
     [Fact]
-    public void Recording_load_allocates_nothing_after_initialization()
+    public void LoadTracker_Record_allocates_only_during_warm_up()
     {
         var tracker = new LoadTracker(_clock);
         var callers = Enumerable.Range(0, 2000).Select(at => CallerOf($"/a/{at}/{new string('k', 100)}")).ToList();
@@ -161,8 +161,8 @@ public sealed class CountingTests
             return GC.GetAllocatedBytesForCurrentThread() > before;
         });
 
-        // A few calls do allocate: the tracker creates a shard for each CPU on first use, and the runtime initializes
-        // comparers on first use.
+        // Allow for one-time allocations: the tracker's per-CPU shards and the runtime's comparers are created on first
+        // use.
         Assert.InRange(allocating, 1, 32);
     }
 

@@ -7,7 +7,7 @@ namespace Quorate.Server.Tests.Nodes;
 public sealed class MinorityTests
 {
     [Fact]
-    public async Task Lone_survivor_gives_clear_errors_serves_stale_reads_and_recovers()
+    public async Task Node_without_a_quorum_serves_only_stale_reads_until_a_peer_returns()
     {
         var cluster = new ThreeNodes { HasStableLeader = false };
         await cluster.InitializeAsync();

@@ -104,7 +104,7 @@ public sealed class UndialableAddressTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Undialable_stored_url_does_not_stop_the_leader_and_can_be_updated_or_removed(bool isAnnounced)
+    public async Task Leader_can_update_or_remove_a_member_whose_stored_url_cannot_be_dialed(bool isAnnounced)
     {
         await using var node = RunningNode.Cluster(_directory.Path, "n1")[0];
         var (moved, removed) = (new NodeId(2), new NodeId(3));
@@ -120,8 +120,8 @@ public sealed class UndialableAddressTests : IDisposable
         await node.StartAsync();
         var cluster = new Cluster.ClusterClient(node.Server.CallInvoker);
 
-        // The node dials all members in each round of connection attempts. A second connection to this listener shows
-        // that one round is complete, so the node has tried every bad URL.
+        // Wait until the node has tried every bad URL. It dials all members in rounds, so a second connection to the
+        // one valid URL shows that a whole round is complete.
         (await last.AcceptSocketAsync().WaitAsync(TcpParts.Patience)).Dispose();
         (await last.AcceptSocketAsync().WaitAsync(TcpParts.Patience)).Dispose();
         Assert.False(node.Server.Stopped.IsCompleted, $"{node.Server.Stopped.Exception}");
@@ -157,7 +157,7 @@ public sealed class UndialableAddressTests : IDisposable
     [InlineData("advertised client URL")]
     [InlineData("listen client URL")]
     [InlineData("join target")]
-    public async Task Startup_rejects_an_address_that_cannot_be_dialed_before_it_writes(string setting)
+    public async Task Startup_rejects_an_undialable_address_without_creating_the_data_directory(string setting)
     {
         var own = $"http://{FreePorts.TakeAddress()}";
         var options = new ServerOptions

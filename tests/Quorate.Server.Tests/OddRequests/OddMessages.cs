@@ -43,8 +43,8 @@ internal static class OddMessages
         return message;
     }
 
-    // The probability that a field is set. Keys are almost always set, because a single missing key in a list makes the
-    // node reject the whole request.
+    // The probability that the fuzzer sets a field. It almost always sets "key" fields, because a request may list many
+    // operations, and the node rejects them all if one has no key.
     private static double ChanceOf(FieldDescriptor field, double present, int depth) =>
         field.FieldType == FieldType.Message ? 0.8
         : field.Name == "key" && (depth != 1 || field.ContainingType.Name != "LeaderKey") ? 0.95

@@ -14,7 +14,7 @@ namespace Quorate.Server.Tests.OddRequests;
 public sealed class OddRequestRegressionTests
 {
     [Fact]
-    public async Task Client_that_leaves_a_gateway_call_with_unread_body_bytes_causes_no_exception()
+    public async Task Server_does_not_throw_if_a_gateway_client_disconnects_before_its_request_is_fully_read()
     {
         await using var cluster = new OddCluster(seed: 0, "n1");
         var node = cluster.Nodes[0];

@@ -4,11 +4,11 @@ using Quorate.Node;
 namespace Quorate.Server.Tests.OddRequests;
 
 /// <summary>
-/// Generates the field values of one fuzzed request. Many refer to things that exist in the cluster, because a request
-/// with only invalid fields would be rejected at its first field.
+/// Generates the field values of one fuzzed request. Many values refer to things that exist in the cluster. Otherwise,
+/// validation would always fail at the first field and never reach the rest.
 /// </summary>
 /// <param name="seed">The random seed.</param>
-/// <param name="status">The cluster at the start of the round.</param>
+/// <param name="status">A member's status at the start of this round of fuzzing.</param>
 /// <param name="addresses">The addresses to use in fields that a node may dial.</param>
 internal sealed class OddValues(int seed, MemberStatus status, OddAddresses addresses)
 {
@@ -34,8 +34,8 @@ internal sealed class OddValues(int seed, MemberStatus status, OddAddresses addr
     private readonly Random _random = new(seed);
 
     /// <summary>
-    /// Whether requests may refer to running members. Such a request could legitimately remove or stop a member, which
-    /// would end the test.
+    /// Whether fuzzed requests may name members that are running. Turn this off where a valid request could remove or
+    /// stop such a member, and so end the test early.
     /// </summary>
     public bool NamesRunningMembers { get; set; } = true;
 

@@ -40,7 +40,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Peer_can_connect_when_stalled_handshakes_have_reached_the_limit()
+    public async Task Peer_can_connect_even_if_stalled_connections_occupy_every_handshake_slot()
     {
         await using var server = Bind(AnyPort, _ca.Node(), limit: 4);
         await using var client = Bind(AnyPort, _ca.Node());
@@ -90,7 +90,8 @@ public sealed class PeerTlsTests : IDisposable
     [Theory]
     [InlineData(false, "example.test")]
     [InlineData(true, "localhost")]
-    public async Task TLS_server_name_is_the_DNS_discovery_domain_unless_a_CA_is_set(bool hasCa, string expected)
+    public async Task Dialer_sends_the_discovery_domain_as_the_TLS_server_name_unless_a_trusted_CA_is_set(
+        bool hasCa, string expected)
     {
         using var listener = UnixSocket.Bind(new UnixDomainSocketEndPoint($"{_ca.Directory}/s"));
         listener.Listen();

@@ -92,8 +92,8 @@ public sealed class VerificationTests : IDisposable
     [InlineData("leaf")]
     public async Task Certificate_not_signed_by_a_CA_is_rejected_whichever_issuer_it_names(string issuerKind)
     {
-        // The certificate is always signed with the key of a client (leaf) certificate. It names as its issuer either
-        // that leaf, which is not a CA, or a trusted CA, which did not sign it.
+        // Forge a certificate by signing it with a client's key. Its issuer field names either that client ("leaf"),
+        // which is not a CA, or a trusted CA, which did not sign it.
         var trusted = issuerKind == "intermediate" ? _ca.Intermediate() : _ca;
         var leaf = _ca.Client();
         using var signer = leaf.Certificate.GetECDsaPrivateKey()!;

@@ -41,7 +41,7 @@ public sealed class PasswordTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Hashing_runs_on_a_dedicated_thread_and_its_continuation_runs_elsewhere(bool isLowPriority)
+    public async Task Password_is_hashed_on_a_dedicated_thread_and_the_caller_resumes_on_another(bool isLowPriority)
     {
         var (name, isPool) = ("", true);
 

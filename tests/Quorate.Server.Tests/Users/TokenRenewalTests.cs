@@ -17,7 +17,7 @@ public sealed class TokenRenewalTests : IAsyncLifetime
     public Task DisposeAsync() => _node.DisposeAsync();
 
     [Fact]
-    public async Task Open_keep_alive_stream_renews_its_token_through_the_log()
+    public async Task Auth_token_is_renewed_while_a_keep_alive_stream_that_uses_it_is_open()
     {
         using var stream = _node.Leases.LeaseKeepAlive(_node.Root);
         await stream.RequestStream.WriteAsync(new() { ID = SecuredNode.SecretLease });

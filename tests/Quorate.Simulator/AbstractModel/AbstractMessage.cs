@@ -30,7 +30,9 @@ internal readonly record struct AbstractMessage(uint Bits)
     /// <summary>Append: the index of the previous entry. Acknowledgement: the match index.</summary>
     public int Index => (int)(Bits >> 8) & 3;
 
-    /// <summary>Append: the leader's log up to the last entry sent. VoteRequest: the candidate's log.</summary>
+    /// <summary>
+    /// In an append, the leader's log up to the last entry sent. In a vote request, the candidate's log.
+    /// </summary>
     public AbstractLog Log => new((byte)(Bits >> 10));
 
     public int Commit => (int)(Bits >> 18) & 3;

@@ -30,8 +30,8 @@ internal sealed class AbstractSteps(AbstractBounds bounds)
     private void Campaign(AbstractState state, int id)
     {
         ref var node = ref state.Nodes[id - 1];
-        // The nodes are interchangeable in the initial state. Explore only node 1's campaign there, because another
-        // node's campaign would lead to equivalent states.
+        // In the initial state the nodes are interchangeable, so let only node 1 start the first election. Any other
+        // choice would give the same states with the nodes renumbered.
         var isSymmetric = state.Leaders == 0 && id > 1 && !AbstractConfig.IsSpecial(bounds, id) && IsUntouched(state);
         if (node.Role == AbstractNode.Leader || node.Term == bounds.TermMax || isSymmetric
             || !node.HasRoom(bounds.WritesMax))

@@ -5,15 +5,17 @@ namespace Quorate.Simulator;
 /// <content>What a node recovers at startup, compared with what its disk held.</content>
 internal sealed partial class ClusterChecker
 {
-    // For each node, the log that it recovered at startup but could not sync because its disk was full. That log is
-    // durable once the node's next write begins.
+    // For each node that started with a full disk, the log that it recovered but could not sync. The checker treats
+    // that log as durable only once the node begins its next write.
     private readonly DurableLog?[] _unconfirmed = new DurableLog?[machines];
 
     /// <summary>Checks the state that a process has recovered from its disk at startup.</summary>
-    /// <param name="node">The machine.</param>
-    /// <param name="core">What it has recovered.</param>
-    /// <param name="isFirst">Whether its directory is new.</param>
-    /// <param name="mayLoseLog">Whether its disk was damaged, or it has been allowed to repair itself.</param>
+    /// <param name="node">The number of the machine that started.</param>
+    /// <param name="core">The Raft core, which holds the recovered state.</param>
+    /// <param name="isFirst">Whether the machine's data directory is new.</param>
+    /// <param name="mayLoseLog">
+    /// Whether log entries may be missing, because the disk was damaged or the node was allowed to repair itself.
+    /// </param>
     public void Started(int node, RaftCore core, bool isFirst, bool mayLoseLog)
     {
         if (isFirst || _idOf[node] != core.Self)

@@ -41,8 +41,8 @@ internal sealed class SimCluster : IDisposable
         Network = new SimNetwork(Events, _random.Fork("network"), Table);
         Operations = new OperationBook(Plan, Table);
 
-        // This clock measures the age of leases. When all machines are paused, it advances by at most three heartbeat
-        // intervals or 0.2 s, whichever is longer. That matches the nodes, whose timers count only part of a pause.
+        // The lease checker measures the age of leases with this clock. Like the nodes' own timers, it counts only the
+        // start of a pause of all machines: three heartbeat intervals or 0.2 s, whichever is longer.
         _awake = new AwakeClock(Events, Math.Max(30_000L * Plan.HeartbeatTicks, 200_000));
         Checker = new ClusterChecker(Plan.Machines, Plan.ElectionTicks, History)
         {
@@ -232,7 +232,9 @@ internal sealed class SimCluster : IDisposable
         }
     }
 
-    /// <summary>A node's options. Only the peer addresses can change between restarts.</summary>
+    /// <summary>
+    /// Builds the options that a node starts with. Only their peer addresses can change between restarts.
+    /// </summary>
     public MemberOptions OptionsOf(int number) => new()
     {
         Name = $"n{number + 1}",
@@ -271,8 +273,8 @@ internal sealed class SimCluster : IDisposable
             : new HistoryKept(TimeSpan.FromSeconds(Plan.HistorySeconds)),
     };
 
-    // Returns the InitialCluster option for a node. Once its data directory exists, a node needs that list only to find
-    // peers whose addresses have changed.
+    // Returns the InitialCluster option for a node. The list is needed to bootstrap. On a restart it is left empty,
+    // unless this run may move the cluster to new addresses.
     private StartMember[] StartListOf(SimNode started)
     {
         var isNew = !started.HasDirectory;
@@ -292,8 +294,8 @@ internal sealed class SimCluster : IDisposable
         && Checker.CommittedConfig.Contains(member.Self);
 
     /// <summary>
-    /// Whether a member knows that the cluster's latest committed configuration is committed, and has that
-    /// configuration's log entry on disk.
+    /// Whether a member is up to date on membership: it has the cluster's latest committed configuration on disk, and
+    /// its own commit index covers that entry.
     /// </summary>
     public bool KnowsMembers(Member member) =>
         member.Core.CommittedConfig.Index <= LogIndex.Min(member.Core.Commit, member.Core.Status().Persisted)
@@ -340,8 +342,8 @@ internal sealed class SimCluster : IDisposable
     {
         _options.Trace?.Invoke($"{Clock()} n{node.Number + 1} started: {node.Member?.Core.Status()}");
 
-        // If the disk was full at startup, recovery could not sync the WAL, so unsynced files are expected. Until the
-        // member completes that sync, the checker treats only previously synced data as durable.
+        // Skip a member that started with a full disk, because its recovery could not sync the WAL. The cluster checker
+        // does not count the unsynced data as durable until the member has synced it.
         if (node.Member?.Core.StartedWith is not null)
         {
             return;

@@ -10,7 +10,8 @@ internal sealed partial class SimNode
 
     private readonly HashSet<string> _rotted = [];
 
-    // The location and original bytes of the on-disk copy of the term and vote that TryLoseLog destroyed.
+    // The term and vote are stored twice on disk. If TryLoseLog destroys one copy, this field keeps its location and
+    // original bytes.
     private (SimInode File, int At, byte[] Content)? _lostSlot;
 
     // Whether a sector of this machine's disk was corrupted, or its log was lost.
@@ -28,7 +29,7 @@ internal sealed partial class SimNode
     public bool IsRottedSegmentIn(string finding) =>
         _rotted.Any(path => SimDisk.IsSegment(path) && finding.Contains(path, StringComparison.Ordinal));
 
-    /// <summary>Whether the node has yet to find or repair damage to its segments.</summary>
+    /// <summary>Whether the node may still have a corrupt value file (segment) that it has not repaired.</summary>
     public bool HasDamagedSegments() => _rotted.Any(SimDisk.IsSegment)
         && (!IsUp || Member!.Corruption is not null || (HasRottedSegment && StoreRot.MayBeDamaged(Disk, Member)));
 
@@ -108,8 +109,8 @@ internal sealed partial class SimNode
         _cluster.Table.Count(FaultKind.SlotLost);
     }
 
-    // Finds the oldest WAL segment, for the caller to destroy. Returns null if it is still being written, because a
-    // node can detect the loss of a segment only if a later one exists.
+    // Finds the oldest WAL segment, for the caller to destroy. Returns null if that is the only segment, because a node
+    // can detect the loss of a segment only if a later one exists.
     private SimInode? FindOldestSegment(string inUse)
     {
         var folder = SimDisk.Parent(inUse);

@@ -8,15 +8,15 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
 {
     private const long PollUs = 1000;
 
-    // The factor by which the upgrade is sped up. An upgrade to a real feature level, unlike one to the test-only
-    // level, happens early so that most of the run exercises the new features.
+    // The delays between upgrade steps are divided by this number. An upgrade to a real feature level is fast, so that
+    // most of the run exercises the new features. An upgrade to the test-only level is not sped up.
     private int Speed => cluster.Checker.Features.IsNextMadeUp ? 1 : 8;
 
     private bool IsAsked => cluster.Plan.Has(FaultKind.MachineUpgraded);
 
     /// <summary>
-    /// Whether the simulator may leave a machine partitioned. False until an upgrade, if the run has one, has raised
-    /// the cluster's feature level. The level cannot rise while a member is unreachable.
+    /// Whether the simulator may leave a machine partitioned. False while an upgrade has yet to raise the cluster's
+    /// feature level, because raising it requires every member to be reachable.
     /// </summary>
     public bool MayLeaveBehind => !IsAsked || cluster.Checker.Features.HasRisen;
 
@@ -52,8 +52,8 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
         || core.All(node => node.IsUp && node.Member!.Machine.FeatureLevel > cluster.Checker.Features.OldLevel);
 
     /// <summary>
-    /// Checks that each machine's <c>NextLevelTable</c> matches the committed log. Does nothing unless the run upgrades
-    /// to the test-only feature level that adds this table.
+    /// After an upgrade to the test-only feature level, checks the state that this level adds: each machine's
+    /// <c>NextLevelTable</c> must match the committed log. Does nothing in other runs.
     /// </summary>
     public void DemandTally(IReadOnlyList<SimNode> core)
     {
@@ -91,8 +91,8 @@ internal sealed class Upgrader(SimCluster cluster, SimRandom random)
         cluster.Events.After(random.Between(100_000L, 8_000_000L / Speed), Step);
     }
 
-    // Rolls a machine back to the old build as soon as the cluster's feature level rises, to test that its peers reject
-    // it. That case occurs only if the machine is rolled back before it learns of the new level.
+    // Tests that peers reject a machine whose build is too old for the cluster's feature level. The machine must be
+    // rolled back before it learns of the new level, so this method does that as soon as the level rises.
     private void RollBackWhenLevelRises()
     {
         if (cluster.IsFaulty && cluster.Checker.Features.HasRisen)

@@ -3,8 +3,8 @@ using Quorate.Node;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A client that watches a few ranges at one machine. When that machine stops, or at random, it resumes at another from
-/// the next unread revision.
+/// A client that watches a few key ranges on one machine. It reconnects when that machine stops, and also at random
+/// times. Each watch then resumes from its next unread revision.
 /// </summary>
 internal sealed class WatchClient(SimCluster cluster, SimRandom random)
 {
@@ -215,7 +215,8 @@ internal sealed class WatchClient(SimCluster cluster, SimRandom random)
         }
     }
 
-    // Keeps requesting progress after the client has caught up, because an expiring lease may add a revision.
+    // Requests a progress notification on every tick. This continues after the client has caught up, because a lease
+    // may still expire and create a new revision.
     private void AskAgain()
     {
         if (_core is not null)

@@ -25,7 +25,9 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
     /// <summary>The space that other programs take.</summary>
     public long ForeignBytes { get; set; }
 
-    /// <summary>How much files can still grow, unless <see cref="IsFull"/> is set.</summary>
+    /// <summary>
+    /// The free space on the disk. If <see cref="IsFull"/> is set, files cannot grow whatever this value is.
+    /// </summary>
     public long FreeBytes => UnusedBytes is null ? long.MaxValue : Math.Max(0, UnusedBytes() - ForeignBytes);
 
     /// <summary>Whether an overwrite needs free space too, as on btrfs or ZFS. True for half of all disks.</summary>
@@ -49,8 +51,8 @@ internal sealed class DiskFaults(SimRandom random, FaultTable table)
     public long HungUntilUs { get; set; }
 
     /// <summary>
-    /// Asked for permission before a read error is injected. Such an error can lose data permanently, which the
-    /// simulator allows on only one node at a time.
+    /// Returns whether this disk may lose data. It is called before injecting a read error, which can cause permanent
+    /// loss. The simulator allows such loss on only one node at a time.
     /// </summary>
     public Func<bool> MayLose { get; set; } = static () => true;
 

@@ -85,8 +85,8 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
             isBeside[machine] = random.Chance(0.3) || machine == leader.Number;
         }
 
-        // Partition the network right after the leader's current loop iteration, so that the messages it has just sent
-        // across the partition are held back.
+        // A zero delay starts the partition as soon as the leader's current loop iteration ends. The messages that it
+        // has just sent are still in flight then, so the partition holds them back.
         After(0, () => cluster.Network.SetCuts((from, to) => isBeside[from] != isBeside[to]));
         After((long)((1 + (random.Fraction() * 5)) * Plan.ElectionTimeoutUs), Mend);
     }

@@ -39,12 +39,14 @@ internal sealed class Workload
     /// <summary>How many clients call the service layer. If there are any, no other clients run.</summary>
     public int ServiceClients { get; init; }
 
-    /// <summary>How many clients use history and policies. If there are any, no other clients run.</summary>
+    /// <summary>
+    /// How many clients revert, copy, move and purge keys and set policies. If there are any, no other clients run.
+    /// </summary>
     public int HistoryClients { get; init; }
 
     /// <summary>
-    /// The feature level that machines start at in a simulated upgrade. If this is already the product's latest level,
-    /// they upgrade to a level that exists only in tests.
+    /// The feature level that a simulated upgrade starts from. An upgrade from the latest real level goes to an extra
+    /// level that exists only in tests.
     /// </summary>
     public uint UpgradesFrom { get; init; } = FeatureLevels.Latest;
 
@@ -60,19 +62,21 @@ internal sealed class Workload
     /// <summary>The size of the store's segment files.</summary>
     public int? StoreSegmentBytes { get; init; }
 
-    /// <summary>The size of each disk. If it is set, the seed runs <see cref="SpaceExhaustion"/>.</summary>
+    /// <summary>
+    /// The size of each disk. Setting it enables the full-disk scenario, <see cref="SpaceExhaustion"/>.
+    /// </summary>
     public long? DiskBytes { get; init; }
 
     /// <summary>
-    /// How many ticks a follower keeps waiting, after a leader change, for the old leader to reject a forwarded
-    /// proposal. After that, the proposal's outcome is unknown. The default is a whole election timeout, so that more
-    /// proposals get a definite outcome that can be checked.
+    /// How many ticks a follower waits after a leader change before it reports a forwarded proposal's outcome as
+    /// unknown. Until then, the old leader can still reject the proposal, which is an outcome that can be checked. To
+    /// get more such outcomes, the default is a whole election timeout.
     /// </summary>
     public int? ForwardGraceTicks { get; init; }
 
     /// <summary>
-    /// Whether each follower picks its election timeout from its own part of the range. If false, all pick from the
-    /// whole range, so their elections collide more often.
+    /// Whether the range of random election timeouts is split so that each follower gets its own part. If false,
+    /// followers more often campaign at the same time.
     /// </summary>
     public bool StaggersElections { get; init; }
 

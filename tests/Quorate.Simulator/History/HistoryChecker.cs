@@ -85,7 +85,7 @@ internal sealed class HistoryChecker
             $"is committed at {index}, before revision {operation.RevisionFloor}, which was seen before it was called");
     }
 
-    /// <summary>Checks the responses since the previous call.</summary>
+    /// <summary>Checks the client responses that have been recorded since this method last ran.</summary>
     public void Judge()
     {
         while (_unjudged.TryDequeue(out var operation))

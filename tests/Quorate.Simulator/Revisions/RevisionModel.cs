@@ -23,11 +23,13 @@ internal sealed class RevisionModel(FaultTable table)
 
     public RevisionState At(ulong index) => _states[(int)index];
 
-    /// <summary>Applies the next entry.</summary>
-    /// <param name="command">Its command, if any.</param>
+    /// <summary>Applies the next committed log entry to the model.</summary>
+    /// <param name="command">The entry's command, if any.</param>
     /// <param name="head">The command's header, which has the request id.</param>
     /// <param name="stamp">The time and author in that header.</param>
-    /// <param name="endedLease">The lease that it ends according to <see cref="ModelStore"/>, or 0.</param>
+    /// <param name="endedLease">
+    /// The ID of the lease that this entry revoked or expired in <see cref="ModelStore"/>, or 0 if none.
+    /// </param>
     public void Apply(Command? command, CommandHead head, RevisionStamp stamp, long endedLease)
     {
         _states.Add(State);
@@ -116,8 +118,8 @@ internal sealed class RevisionModel(FaultTable table)
         };
     }
 
-    // Updates the lowest and highest revision that each key's history may be compacted to. Compaction must not pass the
-    // start of the longest retention window that covers the key. After a clock jump, it may stop earlier.
+    // Updates, for each key, the range of compact revisions that the model accepts. The store must keep the history
+    // that the key's longest retention policy requires. After a clock jump, the store may keep more.
     private void Expire(long nowMs, bool isRequired)
     {
         _times = nowMs > 0 ? (Math.Min(_times.MinMs, nowMs), Math.Max(_times.MaxMs, nowMs)) : _times;
@@ -134,8 +136,8 @@ internal sealed class RevisionModel(FaultTable table)
         }
     }
 
-    // Raises the compact revision just enough to leave only the current versions of the keys. An old value is dropped
-    // by compacting at the revision that replaced it, and a tombstone by compacting one revision after it.
+    // Models a purge: compacts just far enough to drop the history of these keys. Dropping an old value requires
+    // compacting at the revision that replaced it. Dropping a tombstone requires the revision after the delete.
     private void Purge(KeySpan keys)
     {
         table.Count(FaultKind.HistoryPurged);

@@ -5,9 +5,11 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Checks that the service layer allows only the requests that the auth model allows. A write must be authorized at its
-/// own log index. A read must be both authorized and correct at some log index that the serving member has applied.
-/// That index must not precede the member's joining the cluster, or the latest change to users that the member has ever
-/// applied. For a linearizable read, it must also not precede any entry applied before the read began.
+/// own log index. A read must be authorized and correct in some state that the serving member has reached.
+/// That state must include:
+/// - every entry that the cluster applied before the member joined;
+/// - every change to users that the member has ever applied;
+/// - for a linearizable read, every entry applied anywhere before the read began.
 /// </summary>
 internal sealed class AccessChecker
 {
@@ -27,8 +29,8 @@ internal sealed class AccessChecker
     /// <summary>Called when a member starts or restarts.</summary>
     public void OnStarted(SimNode node, Member member)
     {
-        // A new member must catch up with what the cluster has applied before it serves reads, unless it is the only
-        // voter.
+        // Record the lowest log index at which a new member may serve reads: the highest index applied anywhere so far.
+        // A sole voter has no such minimum.
         var identity = _identities[node.Number] = (member.Self, member.Status().DirectoryId);
         _floors.TryAdd(identity, member.Raft.Config.Voters.Length == 1 ? 0 : Math.Max(1, _appliedAnywhere));
     }
@@ -50,8 +52,8 @@ internal sealed class AccessChecker
     }
 
     /// <summary>
-    /// The lowest log index whose state a read starting now may return. For a removed member, which must serve no
-    /// reads, it is the maximum value.
+    /// The log index that a read must reflect at least, if it starts now. Returns <c>ulong.MaxValue</c> for a removed
+    /// member, which must serve no reads.
     /// </summary>
     public ulong FloorOf(SimServer server, bool isLinearizable) => server.Host.Member.NodeState == NodeState.Removed
         ? ulong.MaxValue

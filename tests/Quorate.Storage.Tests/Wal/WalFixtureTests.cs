@@ -14,7 +14,7 @@ public sealed class WalFixtureTests
     private static readonly GroupId B = SharedLog.Other;
 
     [Fact]
-    public void Log_of_one_group_matches_the_fixture()
+    public void WAL_written_for_one_Raft_group_matches_the_recorded_bytes()
     {
         var log = new WalHarness();
         log.Begin(term: 1, vote: 2).Add(1, 1, payloadLength: 8).Write();
@@ -46,7 +46,7 @@ public sealed class WalFixtureTests
     }
 
     [Fact]
-    public void Log_of_two_groups_is_read_from_the_fixture()
+    public void Recorded_WAL_shared_by_two_Raft_groups_is_still_readable()
     {
         var log = new SharedLog();
         log.Disk.Damage(First, 0, HexFile.Read("wal-segment"));
@@ -79,7 +79,7 @@ public sealed class WalFixtureTests
             $"{First} has log format 1, but this version reads format 3: the file is older than", fault.Message);
     }
 
-    /// <summary>A directory written by the release that supported only one group.</summary>
+    /// <summary>Builds a data directory in format 1, which supported only one Raft group.</summary>
     private static CrashingFileSystem FormatOne()
     {
         var disk = new CrashingFileSystem();

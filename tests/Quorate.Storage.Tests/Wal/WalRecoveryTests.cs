@@ -4,17 +4,18 @@ using Quorate.Raft;
 namespace Quorate.Storage.Tests;
 
 /// <summary>
-/// A torn write is truncated, damage to acknowledged data stops the node, and nothing is dropped silently.
+/// Tests WAL recovery. It must truncate a torn write, fail if acknowledged data is damaged, and never drop data
+/// silently.
 /// </summary>
 public sealed class WalRecoveryTests
 {
     private const string First = "data/wal/0000000000000001.wal";
 
     [Fact]
-    public void Unsynced_frame_is_all_or_nothing_wherever_it_was_cut()
+    public void Unsynced_frame_truncated_at_any_byte_is_recovered_whole_or_not_at_all()
     {
-        // Truncate the write at every 31st byte, and at each byte near a block boundary. The cases cover frames of one
-        // block and of several, each stored as one copy and as two.
+        // Truncate the write at every 31st byte, and at each byte near a block boundary. The payload size decides
+        // whether the WAL frame spans several blocks. The term decides whether the WAL writes one copy of it or two.
         foreach (var (payload, term) in new[] { (40, 1ul), (40, 2ul), (1300, 1ul), (1300, 2ul) })
         {
             for (var cut = 0; cut <= 2 * 1536; cut += cut % 512 is < 8 or > 504 ? 1 : 31)
@@ -37,7 +38,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Frame_written_twice_is_recovered_if_either_copy_is_damaged()
+    public void Frame_stored_as_two_copies_survives_damage_to_either_copy()
     {
         foreach (var offset in new[] { 512, 600, 1024, 1100 })
         {
@@ -107,7 +108,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Corrupt_last_frame_is_reported_as_damage_once_it_is_recorded_as_durable()
+    public void Corrupt_last_frame_fails_recovery_if_it_is_known_to_have_been_synced()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -434,7 +435,7 @@ public sealed class WalRecoveryTests
     }
 
     [Fact]
-    public void Valid_record_at_the_wrong_position_is_reported_as_damage()
+    public void Read_reports_damage_if_an_entry_was_overwritten_with_another_valid_entry()
     {
         var log = new WalHarness();
         log.WriteOne(1, 1);
@@ -470,7 +471,7 @@ public sealed class WalRecoveryTests
         log.Reopen();
     }
 
-    // Sectors that are not kept hold what they held before: zeros.
+    // Simulates a torn write: returns a copy of the bytes with zeros in each sector that did not reach the disk.
     private static byte[] Merge(byte[] bytes, Func<int, bool> keepsSector)
     {
         var merged = bytes.ToArray();
