@@ -1,6 +1,9 @@
 namespace Quorate.Architecture.Tests;
 
-/// <summary>The analyzer compares each library with its API lists. These tests check the lists themselves.</summary>
+/// <summary>
+/// Checks the files that list each library's public API, such as PublicAPI.Shipped.txt. The public API analyzer
+/// separately checks that the code matches those files.
+/// </summary>
 public sealed class PublicApiTests
 {
     public static TheoryData<string> Libraries =>

@@ -57,8 +57,8 @@ public sealed class CommandsPageTests
             .Where(group => group.Options.All(shared => command.Options.Any(own => own.Name == shared.Name))).ToList();
         var links = accepted.Select(group => group.Name.ToLowerInvariant()).Select(name => $"[{name}](#{name}-flags)");
 
-        // Flags that several commands share are documented in their own sections. List one under this command too only
-        // if its default or description differs here.
+        // Flags that several commands share are documented in their own sections. This command's table repeats a shared
+        // flag only if the command gives it a different default or description.
         var sharedRows = accepted.SelectMany(group => group.Options).Select(Row).ToList();
         string[][] rows =
         [

@@ -10,7 +10,7 @@ public sealed class DurationTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("90", 90)]
     [InlineData("1m30s", 90)]
     [InlineData("7d", 604_800)]
-    public async Task Client_commands_and_the_shell_accept_units(string text, int seconds)
+    public async Task Client_commands_and_the_shell_accept_durations_with_units(string text, int seconds)
     {
         var grant = await node.RunAsync("lease", "grant", text, "--timeout", text, "--dial-timeout", text);
         var shell = await node.RunScriptAsync(

@@ -89,7 +89,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Copy_without_a_preview_uses_the_new_value_if_the_source_changes_concurrently()
+    public async Task Copy_uses_the_new_value_if_the_source_key_changes_during_the_call()
     {
         await using var client = Intercepted(call => call == 1 ? Kv.PutAsync(_key, "new") : Task.CompletedTask);
 
@@ -99,7 +99,7 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
-    public async Task Bad_revision_existing_target_and_missing_source_have_distinct_error_reasons()
+    public async Task Failed_history_calls_report_a_distinct_error_reason_for_each_cause()
     {
         await Kv.CompactAsync((await Kv.PutAsync($"{_key}/to", "v")).Header.Revision);
         var future = HistoryPoint.AtRevision(long.MaxValue);

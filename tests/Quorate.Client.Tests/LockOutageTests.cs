@@ -12,7 +12,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
     private readonly List<QuorateException> _failedReleases = [];
 
     [Fact]
-    public async Task Failed_release_completes_later_without_releasing_the_next_holder()
+    public async Task Background_retry_of_a_failed_release_does_not_release_the_lock_of_the_next_holder()
     {
         await using var client = NewClient();
         await using var lease = await client.Lease.KeepNewAsync(TimeSpan.FromHours(1));
@@ -34,7 +34,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task Revoke_that_fails_is_retried_after_the_lock_is_disposed()
+    public async Task Lease_revoke_that_fails_while_disposing_a_lock_is_retried_in_the_background()
     {
         await using var client = NewClient();
         var held = await client.Lock.AcquireAsync("retried", new HoldOptions { TimeToLive = TimeSpan.FromHours(1) });

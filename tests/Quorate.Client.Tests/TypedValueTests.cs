@@ -4,7 +4,7 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests;
 
-/// <summary>Strings, JSON and keys with a TTL.</summary>
+/// <summary>Tests the client's helpers for string values, JSON values, and puts with a TTL.</summary>
 [Collection("real nodes")]
 public sealed partial class TypedValueTests(OneNode node) : IClassFixture<OneNode>
 {

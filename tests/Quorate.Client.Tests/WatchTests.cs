@@ -29,7 +29,7 @@ public abstract class WatchTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Established_watch_misses_nothing_and_applies_its_filters()
+    public async Task Watch_that_ignores_deletes_receives_every_put_made_after_its_creation()
     {
         var options = new WatchOptions { TellCreated = true, IgnoreDeletes = true };
         await using var watch = client.Watch.WatchAsync("live", options).GetAsyncEnumerator();
@@ -49,7 +49,7 @@ public abstract class WatchTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Progress_is_reported_on_request()
+    public async Task Idle_watch_receives_a_progress_notification_on_request()
     {
         var options = new WatchOptions { TellCreated = true, TellProgress = true };
         await using var watch = client.Watch.WatchAsync("quiet", options).GetAsyncEnumerator();
@@ -70,7 +70,7 @@ public abstract class WatchTests(QuorateClient client)
     }
 
     [Fact]
-    public async Task Slow_reader_gets_every_event_and_blocks_no_other()
+    public async Task Slowly_read_watch_gets_every_event_and_does_not_block_other_watches()
     {
         const int count = 300;
         var options = new WatchOptions { TellCreated = true };

@@ -50,7 +50,8 @@ static void Instrument(string folder)
     }
 }
 
-// Every seed must be accepted. A rejected one means that fuzzing no longer gets past the parser's first checks.
+// Writes the fuzzer's initial inputs (seeds), and checks that the target accepts each one. If a seed is rejected,
+// fuzzing from it would not get past the parser's first checks.
 static void WriteSeeds(IFuzzTarget target, string folder)
 {
     Directory.CreateDirectory(folder);
@@ -61,7 +62,7 @@ static void WriteSeeds(IFuzzTarget target, string folder)
     }
 }
 
-// Out of process, so that fuzzing continues after a hang or a stack overflow.
+// Runs the target in a separate process, so that fuzzing continues after a hang or a stack overflow.
 static void Fuzz(Lazy<IFuzzTarget> target, string log) => Fuzzer.OutOfProcess.Run(stream =>
 {
     var input = new MemoryStream();

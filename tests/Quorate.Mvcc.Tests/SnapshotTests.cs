@@ -168,7 +168,7 @@ public sealed class SnapshotTests
     [InlineData("\u0002kv\u0001", "\u0002xy\u0003", "table 'xy' (version 3), which this version does not support")]
     [InlineData("\u0006\0\0\0\u0005\0", "\u0006\0\0\0\u0009\0", "field 9 of table 'meta'")]
     [InlineData("\u0002kv\u0001", "\u0004meta\u0001", "'meta' is out of order")]
-    public void Snapshot_load_error_names_the_unexpected_version_table_or_field(
+    public void Snapshot_load_error_names_the_part_that_it_does_not_recognize(
         string text, string other, string expected)
     {
         using var store = Filled(1);

@@ -77,7 +77,8 @@ public class ConfigChangerProperties
         return tally.Judge(config) == VoteResult.Won;
     }
 
-    // Pick the target from the current members and a few others, so that many transitions are valid.
+    // Builds two configurations from random bit masks. The target's voters come mostly from the current members, so
+    // that the change from one to the other is often valid.
     private static (ClusterConfig Current, ClusterConfig Target) Make(ushort now, ushort next)
     {
         var (voters, learners) = ((byte)now, (byte)(now >> 8));

@@ -19,7 +19,7 @@ public class RaftLogTests
     }
 
     [Fact]
-    public void Search_finds_the_last_entry_at_or_below_a_term_and_an_index()
+    public void Search_finds_the_last_entry_that_exceeds_neither_the_given_term_nor_the_given_index()
     {
         var log = new RaftLog(EntryId.Zero, new ConfigEntry(LogIndex.Zero, ClusterConfig.Empty));
         foreach (var term in new ulong[] { 1, 1, 3, 3, 3, 6 })

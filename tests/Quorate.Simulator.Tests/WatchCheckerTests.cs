@@ -42,7 +42,7 @@ public sealed class WatchCheckerTests : IWatchOwner, IDisposable
         Objects("not of", () => _checker.Changed(_told[1].Changes, _told[1].UpTo));
 
     [Fact]
-    public void A_duplicate_event_is_rejected()
+    public void Checker_rejects_a_duplicate_event()
     {
         _checker.Changed(_told[0].Changes, _told[0].UpTo);
 

@@ -44,8 +44,8 @@ public sealed class DirectoryStepTests
             var isNew = ExpectWhole(disk, step);
             if (!crashed)
             {
-                // Check that the test also covered crashes after the switch to the new identity. Step.Recover is
-                // exempt: it deletes no old files afterwards, so the switch may be its last disk operation.
+                // At least one injected crash must have come after the directory got its new identity. Step.Recover is
+                // exempt: it deletes no old files afterwards, so there may be no later disk operation to crash at.
                 var hasRest = done > 0 || step == Step.Recover;
                 Assert.True(isNew && old > 5 && hasRest, $"{old} before, {done} behind the step");
                 return;
@@ -103,7 +103,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void ReadRemains_returns_null_if_one_hard_state_slot_is_damaged()
+    public void ReadRemains_returns_null_if_one_copy_of_the_hard_state_is_damaged()
     {
         var disk = MakeOld();
         disk.Damage("data/wal/slots", 16, 77);
@@ -171,7 +171,7 @@ public sealed class DirectoryStepTests
     }
 
     [Fact]
-    public void Old_WAL_kept_by_quorum_recovery_is_deleted_once_the_identity_file_backup_is_removed()
+    public void After_a_quorum_recovery_deleting_the_old_identity_file_makes_startup_delete_the_old_WAL()
     {
         var disk = MakeOld();
         Take(disk, Step.Recover);

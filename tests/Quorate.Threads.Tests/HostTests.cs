@@ -19,7 +19,7 @@ public sealed class HostTests
 
     [Fact]
     [Trait("Tier", "Simulator")]
-    public void Every_request_completes_in_many_more_thread_orders() => RunSeeds(first: 11, last: 150);
+    public void Every_request_completes_under_a_large_sample_of_thread_schedules() => RunSeeds(first: 11, last: 150);
 
     private static void RunSeeds(int first, int last)
     {
@@ -81,8 +81,8 @@ public sealed class HostTests
     {
         for (var at = 0; at < 4; at++)
         {
-            // Each client makes one write large enough to be handed to the apply thread. The small writes before and
-            // after it must still complete.
+            // One of each client's puts is large, which makes the node hand it to the apply thread. The small puts
+            // before and after that handoff must complete too.
             var put = Put(host, $"{client} {at}", valueBytes: at == client ? 40_000 : 100);
             Schedule.WaitUntil(() => put.Times > 0, $"put {at}");
             Assert.True(put.IsDone);

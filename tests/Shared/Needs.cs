@@ -18,7 +18,9 @@ internal static class Needs
         ? null
         : Array.Find<string[]>([["--map-root-user", "--mount", "--net"], ["--mount", "--net"]], CanUnshare));
 
-    /// <summary>The flags with which <c>unshare</c> creates the namespaces, or null if it cannot.</summary>
+    /// <summary>
+    /// The flags that let <c>unshare</c> create Linux namespaces on this machine, or null if none work.
+    /// </summary>
     public static string[]? UnshareFlags => Unshare.Value;
 
     /// <summary>Returns the reason to skip a test, or null if the machine meets all its requirements.</summary>

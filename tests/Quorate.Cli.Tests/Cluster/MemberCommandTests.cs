@@ -260,7 +260,7 @@ public sealed class MemberCommandTests
     }
 
     [Fact]
-    public async Task Server_error_leaves_the_outcome_unknown()
+    public async Task Internal_server_error_during_a_removal_exits_with_the_unknown_outcome_code()
     {
         await using var node = await FakeCluster.StartAsync(
             ("DELETE /members/n2", 500, """{"code":"internal","message":"a fault","outcome":"unknown"}"""));

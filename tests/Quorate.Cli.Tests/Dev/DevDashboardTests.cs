@@ -49,7 +49,8 @@ public sealed class DevDashboardTests : IDisposable
     [InlineData("POST", "/ui/api/dev/nodes/n4/kill", 404)]
     [InlineData("POST", "/ui/api/dev/nodes/n1/quit", 404)]
     [InlineData("GET", "/key/a", 404)]
-    public async Task Invalid_requests_do_nothing(string method, string path, int status)
+    public async Task Invalid_request_gets_an_error_status_and_triggers_no_action(
+        string method, string path, int status)
     {
         using var response = await SendAsync(method, path);
 

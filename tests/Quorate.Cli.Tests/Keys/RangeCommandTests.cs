@@ -78,7 +78,7 @@ public sealed class RangeCommandTests
     }
 
     [Fact]
-    public async Task Json_reports_truncation_by_the_limit()
+    public async Task Json_output_sets_the_more_field_if_the_limit_flag_cuts_off_keys()
     {
         await using var node = await FakeStore.StartAsync("a", "b", "c");
 

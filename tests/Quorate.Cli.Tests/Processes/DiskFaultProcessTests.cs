@@ -78,8 +78,8 @@ public sealed class DiskFaultProcessTests : IDisposable
     {
         using var calls = new NodeCalls();
 
-        // Fail the log thread's third write. strace counts calls per thread, so the two writes at startup are not
-        // affected.
+        // Fail the log thread's third write to the WAL. Startup also writes to the WAL twice, but on another thread,
+        // and strace counts each thread's calls separately.
         string[] rejectDirectWrite =
             [.. Inject("pwrite64", "EINVAL:when=3"), "-P", $"{_directory}/wal/0000000000000001.wal"];
         using (var node = QuorateProcess.StartTraced(rejectDirectWrite, ServeLine(_clients, _peers)))

@@ -69,7 +69,7 @@ public sealed class ShellPasswordTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task A_script_gives_the_password_on_the_next_line()
+    public async Task Command_in_a_script_reads_its_password_from_the_next_line()
     {
         var run = await node.RunWithAsync(
             "user add cy --interactive=false\n# s3cret;\nuser add cy --interactive=false\nagain\nuser get cy\n",
@@ -93,7 +93,7 @@ public sealed class ShellPasswordTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task A_permission_keeps_the_exact_bytes_of_its_key()
+    public async Task Granting_a_permission_on_a_binary_key_preserves_the_bytes_of_the_key()
     {
         var run = await node.RunWithAsync(
             "role add bytes; role grant-permission bytes read \"a\\xfe\" --prefix; role get bytes -w fields", "shell");

@@ -11,7 +11,7 @@ public sealed class SrvStartTests
     private const string Peers = "_etcd-server._tcp.example.test";
 
     [Fact]
-    public void Members_derive_the_same_initial_cluster_regardless_of_record_order_and_name_flags()
+    public void Initial_cluster_does_not_depend_on_the_order_of_SRV_records_or_on_the_name_flag()
     {
         using var one = new NameServer(Peers, ("b.example.test", 2), ("localhost", 1));
         using var other = new NameServer(Peers, ("localhost", 1), ("B.example.test", 2));
@@ -36,7 +36,7 @@ public sealed class SrvStartTests
     }
 
     [Fact]
-    public void Members_of_one_host_are_named_with_their_ports()
+    public void Member_names_include_the_port_if_several_members_share_a_host()
     {
         using var dns = new NameServer("_etcd-server-two._tcp.example.test", ("localhost", 2380), ("localhost", 1));
 
@@ -74,7 +74,7 @@ public sealed class SrvStartTests
     [InlineData("a.b.c", 2, "a.b.c a.b.c.x a.b.c.y")]
     [InlineData("a.b.c", 3, "a.b.c.x a.b.c.y a.b.c")]
     [InlineData("a.b.c.", 5, "a.b.c.")]
-    public void Ndots_option_decides_if_search_domains_go_first(string name, int dots, string expected) => Assert.Equal(
+    public void Ndots_option_sets_the_order_of_DNS_lookups(string name, int dots, string expected) => Assert.Equal(
         expected.Split(' '), ResolvConf.Parse(["search x y", $"options ndots:{dots}"]).Candidates(name));
 
     [Fact]

@@ -4,7 +4,10 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>etcd's TLS flags, variables and config keys. No file is read but the config file.</summary>
+/// <summary>
+/// Tests the parsing of etcd's TLS flags, environment variables and config file keys. The certificate and key files
+/// that they name are never opened.
+/// </summary>
 public sealed class TlsSettingsTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();
@@ -87,7 +90,7 @@ public sealed class TlsSettingsTests : IDisposable
         Assert.Contains(expected, Assert.Single(ServerOf(StartLineRun.Of(line)).Validate()), StringComparison.Ordinal);
 
     [Fact]
-    public void A_joining_node_advertises_its_https_peer_url_and_reads_the_password_from_a_file_or_a_variable()
+    public void Join_settings_use_the_https_peer_url_and_a_password_from_a_file_or_the_environment()
     {
         const string Line = "--join=https://n1:2379 --join-user=root --listen-peer-urls=https://127.0.0.1:2380";
         File.WriteAllText(_file, " pass:word\r\n");

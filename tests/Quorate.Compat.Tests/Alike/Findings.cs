@@ -18,15 +18,15 @@ internal sealed class Findings
 
     public IReadOnlyList<string> Differences => _differences;
 
-    /// <summary>The count of each request kind and each error.</summary>
+    /// <summary>How often each kind of request was sent, and how often each error was returned.</summary>
     public IReadOnlyDictionary<string, int> Outcomes => _outcomes;
 
-    /// <summary>The known differences that did not occur in this run.</summary>
+    /// <summary>Describes each known difference between etcd and Quorate that this run did not encounter.</summary>
     public IEnumerable<string> Unused => KnownDifference.All
         .Where(known => (known.EndsWith is null || EtcdPrograms.Version < known.EndsWith) && !_used.Contains(known))
         .Select(static known => known.Reason);
 
-    /// <summary>Counts a response and compares it with the other server's.</summary>
+    /// <summary>Counts the kind of request and any error from etcd, then compares the two servers' responses.</summary>
     public void Judge(IMessage request, string etcd, string quorate)
     {
         Count(NameOf(request));

@@ -76,7 +76,7 @@ internal sealed class Watchers(WatchLog etcd, WatchLog quorate, Seen seen, Findi
         quorate.Dispose();
     }
 
-    // An empty key means the smallest possible key.
+    // Whether the watch should receive this event. An empty key in the watch request means the smallest key, "\0".
     private static bool Wants(WatchCreateRequest watch, Event change)
     {
         ReadOnlySpan<byte> key = watch.Key.IsEmpty ? [0] : watch.Key.Span;

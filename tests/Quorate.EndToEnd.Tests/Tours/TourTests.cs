@@ -20,7 +20,7 @@ public sealed class TourTests
     public Task Tour_gives_its_documented_output(string name) => RunAsync(name, hasTerminals: true);
 
     [FactNeeding(Needs.Namespaces, "ip", "curl", "script")]
-    public Task Interactive_tour_also_works_through_standard_input() => RunAsync("permazen.md", hasTerminals: false);
+    public Task Interactive_tutorial_also_works_without_a_terminal() => RunAsync("permazen.md", hasTerminals: false);
 
     [FactNeeding(Needs.Namespaces, "ip", "curl", "script")]
     public Task The_guide_to_securing_a_cluster_works() => RunAsync("../operations/secure.md", hasTerminals: false);

@@ -11,7 +11,7 @@ internal sealed class Jobs
 
     public IReadOnlyList<Run> Runs => [.. _runs];
 
-    /// <summary>What a job waits for after it is canceled.</summary>
+    /// <summary>Simulates a job's cleanup: a canceled job does not finish until this task completes.</summary>
     public Task Cleanup { get; init; } = Task.CompletedTask;
 
     public Task<App> StartAsync(IQuorateClient client, string election, string instance, int leaseSeconds = 60) =>

@@ -7,8 +7,8 @@ using Quorate.DistributedLock;
 namespace Quorate.Extensions.Tests.Integrations;
 
 /// <summary>
-/// Tests calls to a member that never responds. Only the timeout or cancellation under test can end a call before the
-/// test stops waiting for it.
+/// Tests that calls to an unresponsive member end when they time out or are canceled. All timeouts except the one under
+/// test are longer than the test waits, so they cannot make it pass.
 /// </summary>
 public sealed class TimeLimitTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
@@ -38,7 +38,7 @@ public sealed class TimeLimitTests(OneNode node) : IClassFixture<OneNode>, IDisp
     }
 
     [Fact]
-    public async Task Lock_calls_end_at_their_own_timeout_or_cancellation()
+    public async Task Lock_calls_to_an_unresponsive_member_honor_their_timeout_and_cancellation_token()
     {
         await using var client = NewClient(Hour);
         await using var other = await node.Client.Lock.AcquireAsync("taken");

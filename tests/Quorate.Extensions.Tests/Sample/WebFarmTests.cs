@@ -11,7 +11,7 @@ public sealed class WebFarmTests : IDisposable
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("quorate-web-farm-");
     private readonly List<WebFarmInstance> _instances = [];
 
-    // It keeps cookies as a browser does, for all ports of a host.
+    // Like a browser, this client shares cookies among all ports of a host, and therefore among all web instances.
     private readonly HttpClient _browser = new(new SocketsHttpHandler { UseProxy = false });
 
     [Fact]

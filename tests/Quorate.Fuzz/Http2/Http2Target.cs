@@ -5,8 +5,8 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 namespace Quorate.Fuzz.Http2;
 
 /// <summary>
-/// A whole HTTP/2 connection. The first byte holds <see cref="Setup"/> flags, and the rest is what the client sends
-/// after its preface. Three frame types that HTTP/2 does not define control the harness.
+/// Fuzzes a whole HTTP/2 connection. The input's first byte holds <see cref="Setup"/> flags, and the rest is what the
+/// client sends after its preface. The input can also control the harness, through three made-up frame types.
 /// </summary>
 internal sealed class Http2Target : IFuzzTarget
 {

@@ -6,13 +6,16 @@ namespace Quorate.Mvcc.Tests;
 /// <summary>Shorthand for the tests of users and roles.</summary>
 internal static class AuthStore
 {
-    /// <summary>A store with authentication enabled, and a user "alice" whose role "app" has the permissions.</summary>
+    /// <summary>
+    /// Creates a store with authentication enabled. Its user "alice" has the role "app", which is granted the given
+    /// permissions.
+    /// </summary>
     public static StoreDriver NewSecuredStore(params KeyPermission[] permissions) =>
         NewSecuredStore(FeatureLevels.Latest, permissions);
 
     /// <summary>
-    /// Creates a store at the given feature level with authentication enabled, and a user "alice" whose role "app" has
-    /// the permissions.
+    /// Creates a store at the given feature level with authentication enabled. Its user "alice" has the role "app",
+    /// which is granted the given permissions.
     /// </summary>
     public static StoreDriver NewSecuredStore(uint level, params KeyPermission[] permissions)
     {

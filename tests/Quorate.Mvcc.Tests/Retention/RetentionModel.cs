@@ -14,8 +14,9 @@ internal sealed class RetentionModel
     private readonly Dictionary<string, long> _policies = [];
 
     /// <summary>
-    /// The revision that each key is compacted to. Purges and policies cover whole ranges, including keys that the test
-    /// never writes. To represent those keys, the map also holds each key's successor and the end of its prefix range.
+    /// The revision up to which each key's history is compacted. Purges and policies cover whole ranges, including keys
+    /// that the test never writes. As samples of those keys, the map also holds <c>key + "\0"</c> and
+    /// <c>PrefixEnd(key)</c> for each key.
     /// </summary>
     public Dictionary<string, long> Floors { get; } = CommandMaker.Keys.Concat(Prefixes)
         .SelectMany(static key => new[] { key, key + "\0", Text(KeyRange.PrefixEnd(Bytes(key).Span)) })

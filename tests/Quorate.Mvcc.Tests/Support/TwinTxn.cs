@@ -24,7 +24,9 @@ internal sealed class TwinTxn(TwinStore store)
         }).FirstOrDefault(error => error != ApplyError.None);
     }
 
-    /// <summary>Runs the branch taken and returns its responses in order.</summary>
+    /// <summary>
+    /// Evaluates the compares, runs the success or failure branch, and returns its responses in order.
+    /// </summary>
     public IEnumerable<string> Run(TxnCommand txn)
     {
         Choose(txn);

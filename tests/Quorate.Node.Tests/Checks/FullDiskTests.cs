@@ -103,7 +103,8 @@ public sealed class FullDiskTests : IDisposable
 
     private void FillDisks() => _disks.ForEach(static disk => disk.UsedBytes = disk.TotalBytes);
 
-    // Deleting every other key empties no segment, so freeing space requires rewriting all of them.
+    // Deletes every second key, compacts, and checks that puts succeed again. Each of the store's segment files still
+    // holds live values, so the store can free space only by rewriting them all.
     private void DeleteEveryOtherKeyAndResume(int keys)
     {
         var deletes = Enumerable.Range(0, keys / 2)

@@ -10,7 +10,7 @@ internal sealed class FailingDisk
     /// <summary>Wraps a file system, so that its mutating calls fail when this disk does.</summary>
     public IFileSystem Over(IFileSystem files) => new View(this, files);
 
-    /// <summary>Lets this many further mutating calls succeed.</summary>
+    /// <summary>Makes the disk start failing after the given number of further calls that modify it.</summary>
     public void FailAfter(int calls) => _callsLeft = calls;
 
     /// <summary>A callback that runs once, at the start of the next call that modifies the disk.</summary>

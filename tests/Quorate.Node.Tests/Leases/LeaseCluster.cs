@@ -9,7 +9,7 @@ internal sealed class LeaseCluster : IDisposable
     /// <param name="count">The number of members.</param>
     /// <param name="electionSeconds">The election timeout.</param>
     /// <param name="snapshotCount">Applied entries between snapshots.</param>
-    /// <param name="oldMembers">How many members know only feature level 3.</param>
+    /// <param name="oldMembers">How many members act as an old build, limited to feature level 3.</param>
     public LeaseCluster(int count = 3, int electionSeconds = 1, int snapshotCount = 100_000, int oldMembers = 0)
     {
         Nodes = new TestCluster { Clock = Clock };
@@ -43,7 +43,7 @@ internal sealed class LeaseCluster : IDisposable
 
     public TestNode Leader => Nodes.Leader;
 
-    /// <summary>The leases of the member that has applied most.</summary>
+    /// <summary>The lease table of the running member with the highest applied index.</summary>
     public LeaseTable Leases
     {
         get
@@ -79,7 +79,10 @@ internal sealed class LeaseCluster : IDisposable
         }
     }
 
-    /// <summary>Runs until no lease is left, and returns the seconds since a time on <see cref="Clock"/>.</summary>
+    /// <summary>
+    /// Runs the cluster until all leases have expired. Returns the seconds elapsed since <c>sinceMs</c>, which is a
+    /// time on <see cref="Clock"/>.
+    /// </summary>
     public double SecondsToExpiry(long sinceMs)
     {
         Nodes.Until(() => Leases.Leases.Count == 0, ticksMax: 6000);

@@ -5,9 +5,9 @@ namespace Quorate.Node.Tests.Members;
 /// <summary>No node crashes when a member falls behind the log that the others retain.</summary>
 public sealed class LaggardTests
 {
-    // Tests a race on the leader. While its background loop syncs a snapshot, its node loop asks for old entries to
-    // send to a lagging member. The background loop serves that read after the snapshot, but before the node loop has
-    // learned that the snapshot is complete.
+    // Tests a race between two loops on the leader. The node loop asks the background loop to read old entries for a
+    // lagging member. The background loop first finishes a snapshot, which trims those entries. It then runs the read,
+    // before the node loop has learned that the snapshot is complete.
     [Fact]
     public void Entries_read_for_a_lagging_member_are_skipped_if_a_snapshot_has_trimmed_them_meanwhile()
     {
@@ -94,8 +94,8 @@ public sealed class LaggardTests
         Assert.True(laggard.Holds("second9"));
     }
 
-    // After a restart the member learns that its whole log is committed and applies it from disk. Meanwhile the leader,
-    // which has trimmed the following entries, sends a snapshot.
+    // A restarted follower learns that its whole log is committed, and starts applying it from disk. Meanwhile the
+    // leader sends a snapshot, because it has already trimmed the entries that the follower needs next.
     [Fact]
     public void Entries_waiting_to_be_applied_are_skipped_if_a_snapshot_has_replaced_the_log()
     {

@@ -2,7 +2,9 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>How a requested change becomes a configuration or a rejection.</summary>
+/// <summary>
+/// Tests how <c>MemberChanger</c> validates a membership change and plans the new cluster configuration.
+/// </summary>
 public sealed class MemberChangerTests
 {
     private const string Url4 = "http://127.0.0.1:4";
@@ -98,8 +100,8 @@ public sealed class MemberChangerTests
     {
         var found = Found(NodeState.Member, Cluster, member: 2, directory: 200);
 
-        // Request two URLs for member 2, of which the second belongs to member 3. Member 2 has responded, but possibly
-        // only at the first URL, so nothing proves that it has taken over the second.
+        // This update gives member 2 two URLs: a new one and member 3's. It must be rejected although member 2 has
+        // responded, because that response may have come from the new URL rather than from member 3's.
         var both = new MemberChange.Update(new NodeId(2), ["http://127.0.0.1:4", "http://127.0.0.1:3"]);
         Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(both, found, NewId).Refused);
 
@@ -120,7 +122,7 @@ public sealed class MemberChangerTests
         Assert.Equal(ChangeRefusal.NameTaken, Changer().Plan(Add("n4"), member, NewId).Refused);
     }
 
-    // A machine that was wiped comes back at its address, under its name or a new one.
+    // Member n3 was wiped. An operator tries to add it again, or to update its URL, instead of replacing it.
     [Fact]
     public void Error_for_a_node_that_conflicts_with_a_member_suggests_member_replace()
     {
@@ -136,7 +138,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Node_that_bootstraps_again_with_its_old_member_id_can_replace_that_member()
+    public void Wiped_node_can_replace_its_former_member_even_if_it_bootstraps_with_the_same_id()
     {
         var found = Found(NodeState.FirstStart, Cluster, member: 3);
         var replace = new MemberChange.Replace(new NodeId(3), "", ["http://127.0.0.1:3"]);
@@ -156,7 +158,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Unstarted_member_becomes_the_replacement_if_a_replace_request_names_its_url()
+    public void Replace_request_reuses_an_unstarted_member_that_already_has_the_new_url()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
         var replace = new MemberChange.Replace(new NodeId(3), "heir", [Url4]);
@@ -224,7 +226,7 @@ public sealed class MemberChangerTests
     }
 
     [Fact]
-    public void Replacing_an_unstarted_member_at_its_own_url_keeps_its_member_id()
+    public void Node_that_replaces_an_unstarted_member_at_the_same_url_inherits_its_member_id()
     {
         var announced = Changer().Plan(new MemberChange.Announce([Url4], false), null, NewId).Target!;
         var replace = new MemberChange.Replace(NewId, "n4", [Url4]);

@@ -21,7 +21,7 @@ public sealed class MembershipStateTests
     [InlineData(NodeState.Member)]
     [InlineData(NodeState.Unconfigured)]
     [InlineData(NodeState.Starting)]
-    public void A_write_leaves_the_membership_state_unchanged_unless_the_node_is_alone_and_empty(NodeState state)
+    public void A_write_does_not_change_the_membership_state_except_on_an_empty_standalone_node(NodeState state)
     {
         using var machine = new StateMachine(new StateMachineOptions());
         var standing = new MembershipState(new PeerNotes([]), new StateInUse(machine)) { State = state };

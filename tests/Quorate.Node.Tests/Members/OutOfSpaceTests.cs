@@ -2,7 +2,10 @@ using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
 
-/// <summary>A full disk does not affect the cluster, and its member recovers once there is free space.</summary>
+/// <summary>
+/// Tests that the cluster keeps working while one member's disk is full, and that the member recovers once it has free
+/// space.
+/// </summary>
 public sealed class OutOfSpaceTests
 {
     [Theory]
@@ -66,7 +69,7 @@ public sealed class OutOfSpaceTests
     }
 
     [Fact]
-    public void Snapshot_that_did_not_fit_is_retried_without_new_entries_once_there_is_space()
+    public void Snapshot_that_failed_on_a_full_disk_is_retried_even_if_the_node_is_idle()
     {
         using var cluster = TestCluster.OfList(1, snapshotCount: 20);
         var disk = GiveDisks(cluster)[0];

@@ -9,7 +9,7 @@ public sealed class PromisesTests
     private static readonly NodeId Two = new(2);
 
     [Fact]
-    public void Peer_data_loss_is_detected_only_if_its_term_decreases_or_its_log_shrinks_within_a_term()
+    public void Peer_counts_as_having_lost_data_only_if_its_term_decreases_or_its_log_shrinks_within_a_term()
     {
         Assert.Null(Promises.FindBroken([At(0, 4, 60)], [At(0, 4, 60)]));
         Assert.Null(Promises.FindBroken([At(0, 4, 60)], [At(0, 5, 10)]));

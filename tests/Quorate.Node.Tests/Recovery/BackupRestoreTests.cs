@@ -49,7 +49,7 @@ public sealed class BackupRestoreTests
     }
 
     [Fact]
-    public void Failure_while_copying_values_leaves_no_segment_and_can_be_retried()
+    public void Restore_that_fails_while_copying_values_leaves_no_segment_file_and_can_be_retried()
     {
         var (files, passes) = (new MemoryFileSystem(), 0);
         var failing = Backup with

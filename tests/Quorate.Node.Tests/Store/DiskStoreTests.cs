@@ -5,7 +5,7 @@ using static Quorate.Node.Tests.Store.StoreSteps;
 
 namespace Quorate.Node.Tests.Store;
 
-/// <summary>Members whose values are in segment files.</summary>
+/// <summary>Tests members that store their values on disk, in segment files.</summary>
 public sealed class DiskStoreTests
 {
     [Fact]

@@ -64,8 +64,8 @@ public sealed class LinkedValueTests : IDisposable
             Restart();
         }
 
-        // Pause whenever half a WAL file has been written. Each checkpoint then has too little data to hard-link a WAL
-        // file, so the new WAL files can be recycled.
+        // Make the node recycle WAL files, which requires files that no checkpoint has hard-linked. Write only half a
+        // WAL file between checkpoints: that is too little data for a checkpoint to hard-link the file.
         for (var round = 0; round < 12; round++)
         {
             PutLarge(KeysPerFile / 2);
@@ -138,7 +138,7 @@ public sealed class LinkedValueTests : IDisposable
     [Theory]
     [InlineData(30)]
     [InlineData(4096 + 30)]
-    public void Node_starts_and_replaces_a_map_file_if_one_of_the_two_copies_in_that_file_is_damaged(int offset)
+    public void Map_file_with_one_flipped_bit_loses_no_values_and_is_replaced_after_a_restart(int offset)
     {
         PutLarge(4 * KeysPerFile);
         var path = Files("*.map")[0];

@@ -4,7 +4,9 @@ using Quorate.Node.Tests.Members;
 
 namespace Quorate.Node.Tests.Store;
 
-/// <summary>Fills, reads and damages clusters with small segment files.</summary>
+/// <summary>
+/// Helpers that start a cluster with small segment files, and write, read or damage its stored values.
+/// </summary>
 internal static class StoreSteps
 {
     public const int SegmentBytes = 8192;
@@ -30,7 +32,8 @@ internal static class StoreSteps
     public static PutCommand PutOf(int key, int bytes = 500) =>
         new(Encoding.ASCII.GetBytes($"key{key}"), Encoding.ASCII.GetBytes(ValueOf(key, bytes)));
 
-    // The next two commands are internal to the store, so they are built from bytes; see docs/format/commands.md.
+    // The command types behind PurgeOf and KeepAllHistory are internal to the store, so these helpers decode them from
+    // bytes; see docs/format/commands.md.
     public static Command PurgeOf(byte[] key) => Decode([2, 32, 0, (byte)key.Length, 0, 0, 0, .. key, 0, 0, 0, 0]);
 
     public static Command KeepAllHistory(byte seconds) => Decode([2, 31, 0, 0, seconds, .. new byte[25]]);

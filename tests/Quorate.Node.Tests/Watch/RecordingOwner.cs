@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Node.Tests;
 
-/// <summary>Records what its watchers receive.</summary>
+/// <summary>A fake <c>IWatchOwner</c> that records the events and notifications delivered to its watchers.</summary>
 internal sealed class RecordingOwner : IWatchOwner
 {
     /// <summary>How many more event batches this owner accepts.</summary>

@@ -5,7 +5,7 @@ public sealed class WatchBackpressureTests
     private readonly WatchRoom _room = new(max: 10);
 
     [Fact]
-    public void Full_buffer_accepts_events_again_when_half_is_read()
+    public void Full_buffer_accepts_events_again_once_it_has_drained_to_half_its_capacity()
     {
         _room.Take(6);
         Assert.False(_room.IsFull());

@@ -7,7 +7,8 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.ColdReads;
 
 /// <summary>
-/// Damage that is transient, repaired or overwritten. Each test has its own node, because a repair replaces files.
+/// Tests reads of stored values that are only temporarily unreadable, or that are damaged but already overwritten. Each
+/// test has its own node, because repairing a value replaces files.
 /// </summary>
 [Collection("real nodes")]
 public sealed class PassingDamageTests : IAsyncLifetime
@@ -28,7 +29,7 @@ public sealed class PassingDamageTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Backup_omits_a_damaged_old_value_by_starting_its_history_at_the_revision_that_replaced_it()
+    public async Task Backup_omits_history_up_to_a_damaged_value_that_was_later_overwritten()
     {
         var overwritten = (await _cluster.Kv.PutAsync(new() { Key = Bytes("page/07") })).Header.Revision;
         await _cluster.Kv.PutAsync(new() { Key = Bytes("page/08") });
@@ -64,8 +65,8 @@ public sealed class PassingDamageTests : IAsyncLifetime
     [Fact]
     public async Task Range_that_stops_at_a_damaged_value_returns_a_cursor_that_resumes_at_that_key()
     {
-        // Damage a value in the middle of the response's second chunk. Flip locates the value by its text, so flip a
-        // bit in the padding after that text. The second call can then find the value again and undo the damage.
+        // Damage a value in the middle of the response's second chunk; the second Flip call undoes the damage. Flip
+        // finds the value by searching for "page-20.", so skip ahead into the padding to keep that text intact.
         _cluster.Flip("page-20.", skip: 100);
         var first = await _cluster.Node.GetAsync("/range?prefix=page/");
         _cluster.Flip("page-20.", skip: 100);

@@ -16,7 +16,7 @@ public sealed class UnreadableValueTests(ColdCluster.OfOne cluster) : IClassFixt
 
     [Theory]
     [MemberData(nameof(Reads))]
-    public async Task Damaged_value_is_an_error_that_clients_retry(string api)
+    public async Task Reading_a_damaged_value_returns_a_retryable_error(string api)
     {
         cluster.Flip(ValueReaders.ValueOf(api));
 
@@ -46,7 +46,7 @@ public sealed class UnreadableValueTests(ColdCluster.OfOne cluster) : IClassFixt
     }
 
     [Fact]
-    public async Task Damaged_value_fails_a_less_than_compare_and_an_ignore_value_put_but_not_an_equality_compare()
+    public async Task Damaged_value_can_be_compared_for_equality_but_fails_writes_that_must_read_it()
     {
         var (key, value) = (Bytes("page/07"), Bytes("page-7.".PadRight(4096)));
         var equal = new Compare { Key = key, Target = Compare.Types.CompareTarget.Value, Value = value };

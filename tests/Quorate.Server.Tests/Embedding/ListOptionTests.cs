@@ -31,7 +31,7 @@ public sealed class ListOptionTests
     }
 
     [Fact]
-    public void Unconfigured_list_keeps_its_default_until_a_later_binding_replaces_it()
+    public void List_keeps_its_default_until_a_configuration_sets_that_list()
     {
         var options = new ConfigurationBuilder().AddCommandLine(["KeysMax=5", "Web:HasGateway=false"]).Build()
             .Get<ServerOptions>()!;

@@ -87,7 +87,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     [InlineData("\0\0\0\0\0\0\0\0\0\0\0\0")]
     [InlineData("\u0016\u0003\u0001\u0002\0\u0001\0\u0001\u00fc\u0003\u0003")]
     [InlineData("PRI * HTTP/2.0\r\n\r\nXX\r\n\r\n and more than a frame takes")]
-    public async Task Garbage_in_place_of_a_preface_ends_the_connection(string sent)
+    public async Task Invalid_http2_preface_closes_the_connection(string sent)
     {
         var url = new Uri(node.Node.ClientUrl);
         using var socket = new TcpClient(url.Host, url.Port);
@@ -195,7 +195,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Theory]
     [MemberData(nameof(Reads))]
     [Trait("Tier", "System")]
-    public async Task Backpressure_from_a_stalled_client_applies_to_reads_queued_for_a_slow_disk(string way)
+    public async Task Reads_waiting_for_a_slow_disk_get_backpressure_if_their_client_stalls(string way)
     {
         var (slow, disk) = (new GrpcNode(), new SlowDisk());
         (slow.Node.Files, slow.Node.SnapshotCount) = (disk, 10);
@@ -230,7 +230,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Write_is_reset_with_a_non_retryable_code_if_its_client_leaves_too_many_responses_unread()
+    public async Task Write_gets_a_non_retryable_stream_reset_if_its_client_has_too_many_unread_responses()
     {
         var read = new RequestOp { RequestRange = new RangeRequest { Key = Bytes("unread") } };
         var txn = new TxnRequest { Success = { read, new RequestOp { RequestPut = new() { Key = Bytes("w") } } } };
@@ -318,8 +318,8 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         Assert.Empty(missing);
     }
 
-    // Asserts that a small range completes while large responses are stalled. It counts HEADERS frames to learn how
-    // many responses the server has built, because flow control does not hold those frames back.
+    // Asserts that a small range request completes while large responses are stalled. Flow control does not block
+    // HEADERS frames, so counting them shows how many responses the server has built.
     private static async Task AssertSmallRangePassesAsync(Http2Wire wire)
     {
         const int Stream = 10_001, Crowd = (int)(SendBacklog.CrowdedBytes >> 20);

@@ -102,7 +102,7 @@ public sealed partial class Http2Wire : IDisposable
         }
     }
 
-    /// <summary>Half-closes the connection, so that it can still read.</summary>
+    /// <summary>Closes the sending side of the connection. The test can still read the server's frames.</summary>
     public void Finish() => _socket.Client.Shutdown(SocketShutdown.Send);
 
     /// <summary>The next frame; null when the server has closed the connection.</summary>

@@ -57,7 +57,7 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
     }
 
     [Fact]
-    public async Task Etcd_put_waits_until_a_transaction_reservation_on_its_key_expires()
+    public async Task Put_to_a_key_reserved_by_a_transaction_waits_until_the_reservation_expires()
     {
         await _client.ReserveAsync(new ReserveRequest { TransactionId = 5, Spans = { Prefix("hot") }, TtlMs = 200 });
 

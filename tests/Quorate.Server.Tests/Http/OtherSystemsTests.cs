@@ -26,7 +26,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Get_and_remove_take_the_key_from_the_query()
+    public async Task Get_and_remove_routes_read_the_key_from_the_query_string()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Store("a"u8.ToArray(), "1"u8.ToArray());
@@ -89,7 +89,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Init_of_a_node_with_data_is_refused()
+    public async Task Init_route_returns_409_if_the_node_already_has_data()
     {
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Become = ChangeOutcome.NotDone(ChangeRefusal.HasData, "it already has data");
@@ -141,7 +141,7 @@ public sealed class OtherSystemsTests
         { "another member", "is \"n3\" and was left running" },
     };
 
-    // An outdated or mistyped address may belong to an unrelated node.
+    // If a member's address is outdated or mistyped, an unrelated node may be listening there. It must not be stopped.
     [Theory]
     [MemberData(nameof(Strangers))]
     public async Task Cluster_shutdown_skips_and_reports_a_node_with_an_unexpected_cluster_or_member_id(
@@ -255,7 +255,7 @@ public sealed class OtherSystemsTests
     }
 
     [Fact]
-    public async Task Partly_failed_setup_reports_an_unknown_outcome()
+    public async Task Setup_route_reports_an_unknown_outcome_if_it_starts_a_cluster_but_cannot_add_a_node()
     {
         await using var other = await ApiUnderTest.StartAsync();
         other.Member.Status = FakeMember.StatusOf(leader: 0) with { NodeState = NodeState.Unconfigured };
@@ -296,7 +296,7 @@ public sealed class OtherSystemsTests
         Assert.Equal((HttpStatusCode.Conflict, "unknown"), (answer.Status, answer.Outcome));
     }
 
-    // Starts a leader that lists the other node's URL as the client URL of "n2".
+    // Starts a leader that believes that the given node is its member "n2", by using that node's client URL for "n2".
     private static async Task<ApiUnderTest> LeaderBesideAsync(ApiUnderTest other)
     {
         var api = await ApiUnderTest.StartAsync();

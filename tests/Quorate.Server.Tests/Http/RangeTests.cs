@@ -71,7 +71,7 @@ public sealed class RangeTests
     [InlineData("sort_by=value", "limit=2")]
     [InlineData("", "max_bytes=1")]
     [InlineData("prefix=k&encoding=base64", "max_bytes=100")]
-    public async Task Pages_form_one_snapshot_despite_writes_between_them(string range, string size)
+    public async Task All_pages_are_read_at_one_revision_despite_writes_between_them(string range, string size)
     {
         await using var api = await StartAsync([.. Enumerable.Range(10, 9).Select(number => $"k{number}")]);
         var whole = KeysOf((await api.GetAsync($"/range?{range}")).Json);
@@ -169,7 +169,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Shutdown_ends_a_response_in_progress_with_valid_json()
+    public async Task Response_that_is_cut_short_by_a_shutdown_is_still_valid_json()
     {
         await using var api = await StartAsync([.. Enumerable.Range(0, 5_000).Select(number => $"key{number:d5}")]);
         var views = 0;
@@ -205,7 +205,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Binary_data_needs_base64_and_the_error_names_the_key()
+    public async Task Reading_binary_data_without_base64_encoding_fails_with_an_error_that_names_the_key()
     {
         await using var api = await StartAsync("a");
         api.Member.Store("pic"u8.ToArray(), [0xff, 0x00]);

@@ -45,7 +45,7 @@ public sealed class ConnectionTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Breaches))]
-    public async Task Protocol_violation_closes_the_connection_with_its_code(string what, byte[] sent, int code)
+    public async Task Protocol_violation_closes_the_connection_with_the_right_code(string what, byte[] sent, int code)
     {
         using var wire = await OpenAsync();
 
@@ -234,7 +234,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Unread_response_is_reset_only_if_it_blocks_another_response()
+    public async Task Stream_with_an_unread_response_is_reset_only_if_it_blocks_another_response()
     {
         using var wire = await OpenAsync(window: 0);
         await wire.SendAsync(Get(1, $"/bytes?{SendBacklog.CrowdedBytes}"), Get(3, "/hold"));

@@ -29,7 +29,7 @@ public sealed class SecureJoinTests : IAsyncLifetime
     public Task InitializeAsync() => _first.StartAsync();
 
     [Fact]
-    public async Task Http_and_grpc_calls_reach_a_node_through_every_scheme()
+    public async Task Node_can_make_http_and_grpc_calls_to_another_node_over_every_url_scheme()
     {
         await _second.StartAsync();
         var outgoing = _second.Server!.Services.Outgoing;
@@ -61,7 +61,7 @@ public sealed class SecureJoinTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_a_peer_certificate_the_root_password_is_needed_and_never_logged()
+    public async Task Joining_without_a_peer_certificate_requires_the_root_password_and_never_logs_it()
     {
         await EnableAuthenticationAsync();
         var target = _first.Url("http", 2);

@@ -136,7 +136,7 @@ public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
     }
 
     [Fact]
-    public async Task Large_value_goes_through_a_follower()
+    public async Task Large_value_can_be_written_and_read_through_followers()
     {
         var (_, followers) = await cluster.RolesAsync();
         var value = new byte[1_500_000];

@@ -30,7 +30,7 @@ public sealed class InMemoryTests
     }
 
     [Fact]
-    public async Task Two_restarted_in_memory_nodes_do_not_form_a_quorum_with_the_survivor()
+    public async Task In_memory_cluster_loses_its_quorum_if_two_of_its_three_nodes_restart()
     {
         using var directory = new TempDirectory();
         var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");

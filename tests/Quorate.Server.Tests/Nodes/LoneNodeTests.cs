@@ -69,7 +69,7 @@ public sealed class LoneNodeTests
     }
 
     [Fact]
-    public async Task Program_with_a_host_of_its_own_can_embed_a_node()
+    public async Task Node_can_be_embedded_in_an_existing_web_application()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];

@@ -7,7 +7,7 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>Real clusters whose members use TLS, or move to it.</summary>
+/// <summary>Tests real clusters that use TLS, or that migrate from plaintext to TLS.</summary>
 [Collection("real nodes")]
 public sealed class TlsClusterTests : IAsyncLifetime
 {

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Quorate.Server.Tests.OddRequests;
 
-/// <summary>An HTTP request whose target is sent as it is written.</summary>
+/// <summary>An HTTP request whose path and query (<c>Target</c>) are sent exactly as written.</summary>
 internal sealed record OddHttpRequest(string Method, string Target, string? Body)
 {
     public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];

@@ -27,7 +27,7 @@ internal static class OddRpcs
         .SelectMany(static service => service.Methods)
         .ToDictionary(static method => $"/{method.Service.FullName}/{method.Name}");
 
-    /// <summary>The targets for the methods that a server has bound, and for all paths of the gateway.</summary>
+    /// <summary>Returns a fuzz target for each given gRPC method, and for each path of the JSON gateway.</summary>
     public static IEnumerable<OddTarget> Of(IEnumerable<IMethod> methods) =>
     [
         .. from method in methods
@@ -129,7 +129,8 @@ internal static class OddRpcs
         return request.ToCall(ResultOf);
     }
 
-    // An error is the whole body, or the last line of a stream.
+    // Looks for an error in the last line of a gateway response. That line is either the whole body or the final
+    // message of a stream.
     private static OddResult ResultOf(HttpStatusCode status, string body)
     {
         if (body.Split('\n', StringSplitOptions.RemoveEmptyEntries) is not [.., var last])

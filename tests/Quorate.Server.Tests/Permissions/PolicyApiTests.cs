@@ -47,7 +47,7 @@ public sealed class PolicyApiTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Binary_prefix_is_listed_and_audited_but_hidden_from_metrics()
+    public async Task Policy_on_a_binary_prefix_is_listed_and_audited_but_has_no_metrics()
     {
         var prefix = ByteString.CopyFrom(0xfb, (byte)'\n');
         await SendAsync("POST", "/policies", """{"prefixBase64":"+wo=","maxBytes":100}""");
@@ -94,7 +94,7 @@ public sealed class PolicyApiTests(SecuredNode node) : IClassFixture<SecuredNode
     }
 
     [Fact]
-    public async Task Write_that_exceeds_both_a_prefix_limit_and_the_store_quota_raises_no_alarm()
+    public async Task Write_rejected_by_a_prefix_limit_raises_no_alarm_even_if_it_exceeds_the_store_quota()
     {
         using var directory = new TempDirectory();
         await using var small = RunningNode.Cluster(directory.Path, "n1")[0];

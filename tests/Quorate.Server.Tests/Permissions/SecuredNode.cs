@@ -49,7 +49,10 @@ public sealed class SecuredNode : IAsyncLifetime
         Root = await LogInAsync("root");
     }
 
-    /// <summary>Adds a user with a role of the same name, which has this access to the prefix <c>name/</c>.</summary>
+    /// <summary>
+    /// Adds a user and a role, both called <c>name</c>, and logs the user in. The role gets the given access to the
+    /// prefix <c>name/</c>, or no permissions if <c>access</c> is null.
+    /// </summary>
     public async Task<Metadata> AddUserAsync(string name, PermissionType? access = PermissionType.Readwrite)
     {
         await Auth.UserAddAsync(new() { Name = name, Password = Password }, Root);

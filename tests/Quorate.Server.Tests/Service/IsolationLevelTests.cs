@@ -63,7 +63,7 @@ public sealed class IsolationLevelTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Bounded_staleness_needs_a_recent_quorum_confirmation()
+    public async Task Bounded_staleness_transaction_is_rejected_unless_a_quorum_was_reached_recently()
     {
         Assert.NotNull((await BeginAsync(IsolationLevel.BoundedStaleness, HourMs)).Refused);
         _hasMajority = true;
@@ -80,7 +80,7 @@ public sealed class IsolationLevelTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Transaction_waits_for_its_minimum_revision()
+    public async Task Transaction_does_not_begin_until_the_member_reaches_the_requested_minimum_revision()
     {
         var hasty = await Calls.BeginAsync(IsolationLevel.EventualCommitted, new Revision(3), 0, Within(1));
         var patient = Calls.BeginAsync(IsolationLevel.EventualCommitted, new Revision(3), 0, Within(HourMs));

@@ -75,7 +75,7 @@ public sealed class ServingGateTests
     [InlineData(RefusedBecause.ForeignCluster, false, true)]
     [InlineData(RefusedBecause.Twin, false, true)]
     [InlineData(null, true, false)]
-    public void Status_reports_rejection_by_peers_on_a_wiped_member_but_not_on_an_intact_one(
+    public void Only_a_wiped_member_reports_that_its_peers_have_rejected_it(
         RefusedBecause? cause, bool isBootstrapping, bool isRejected)
     {
         var status = FakeMember.StatusOf(leader: 0) with

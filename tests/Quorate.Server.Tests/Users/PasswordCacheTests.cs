@@ -8,7 +8,7 @@ public sealed class PasswordCacheTests
     private readonly ManualClock _clock = new();
 
     [Fact]
-    public async Task Wrong_password_briefly_forces_bcrypt_checks_for_that_client_even_if_it_cancels_the_login()
+    public async Task Cancelled_login_with_a_wrong_password_briefly_disables_the_cache_for_that_client()
     {
         var checker = new PasswordChecker(cost: 4, TimeSpan.FromMinutes(10), _clock);
         var hash = (await checker.HashAsync(source: null, "u", "right", default)).Value;

@@ -28,7 +28,7 @@ internal sealed class DurableLog
 
     public Term TermAt(LogIndex index) => new(_terms[(int)(index.Value - Before.Index.Value) - 1]);
 
-    /// <summary>Records a synced frame.</summary>
+    /// <summary>Updates this log with the contents of a WAL frame that has been synced to disk.</summary>
     public void Apply(DurableFrame frame)
     {
         HardState = frame.HardState;
@@ -95,9 +95,9 @@ internal sealed class DurableLog
     }
 
     /// <summary>
-    /// Whether the member restarted without this log, but still knows how far the log may have reached. Such a member
-    /// never votes for a candidate that lacks the lost entries. Its earlier acknowledgements therefore still count
-    /// toward a commit quorum; see docs/raft/lost-log.md.
+    /// Whether the member has lost this log in a restart, but still knows an upper bound on its last entry. The member
+    /// uses that bound to deny its vote to candidates that may lack the lost entries. Its acknowledgements of those
+    /// entries therefore still count toward a commit quorum; see docs/raft/lost-log.md.
     /// </summary>
     public bool IsLostBy(RaftCore core) =>
         core.Log.Last == EntryId.Zero && core.HardState.Term > HardState.Term && core.LastHeld >= Last
@@ -160,7 +160,7 @@ internal sealed class DurableFrame
 
     public bool KeepSuffix { get; init; }
 
-    /// <summary>Reads a frame from the bytes on their way to the disk.</summary>
+    /// <summary>Parses the WAL frame that a pending disk write contains.</summary>
     public static DurableFrame Read(DiskWrite write, Action<EntryHeader, ReadOnlyMemory<byte>> found)
     {
         var plan = write.Plan ?? throw new SimulatorException("a log write without a plan");

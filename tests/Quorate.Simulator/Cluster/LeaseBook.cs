@@ -1,8 +1,8 @@
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Generates lease operations. Clients keep renewing a few leases and attaching keys to them, even after they have
-/// expired. The other leases are abandoned and expire.
+/// Generates lease operations. Clients keep renewing a few chosen leases and attaching keys to them, even after those
+/// leases have expired. All other leases are left to expire.
 /// </summary>
 internal sealed class LeaseBook(SeedPlan plan, FaultTable table)
 {

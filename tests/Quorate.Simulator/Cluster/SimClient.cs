@@ -48,7 +48,9 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         }
     }
 
-    /// <summary>Reads twice from a healed node while there are no writes. Rejected reads are retried.</summary>
+    /// <summary>
+    /// Sends two reads and no writes to the given nodes, after the faults have ended. Rejected reads are retried.
+    /// </summary>
     public void OnlyRead(IReadOnlyList<SimNode> core)
     {
         _onlyReads = true;
@@ -174,7 +176,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
     {
         if (machine != call.Node.Member!.Machine)
         {
-            // A snapshot has replaced the state, so a real reader would start over.
+            // A snapshot replaced the node's state during the read. A real reader would start over; this one gives up.
             reader.Unpin();
             Finish(call, OperationOutcome.NotDone);
         }
@@ -198,9 +200,9 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         Finish(call, isDone ? OperationOutcome.Done : OperationOutcome.NotDone);
     }
 
-    // Picks the request's timeout in ticks, and records when the response is due: three election timeouts after the
-    // request times out. That margin covers scheduling delays. One thread detects the timeout and another reports it,
-    // and each may be delayed by one election timeout.
+    // Picks the request's timeout in ticks, and sets the tick by which the node must respond. The node gets a margin of
+    // three election timeouts for scheduling delays: one thread detects that the request has expired, another reports
+    // it, and each may run one election timeout late.
     private int DrawDeadline(Call call)
     {
         var ticks = DrawDeadline();

@@ -9,7 +9,8 @@ internal sealed partial class SimNode
 {
     private const double MigrationChance = 0.25;
 
-    // The host loop that is running now. Null during startup, and while a client or the log disk runs.
+    // Which of the node's loops is running now. Null during startup, and while the simulator runs a client or the disk
+    // that holds the WAL.
     private Pump? _runningPump;
     private bool _isStarting;
     private bool _isMigrating;

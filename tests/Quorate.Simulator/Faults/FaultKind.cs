@@ -1,6 +1,8 @@
 namespace Quorate.Simulator;
 
-/// <summary>Everything that the simulator does to a cluster. A run counts how often each happened.</summary>
+/// <summary>
+/// The faults and other events that the simulator causes. Each run counts how often each kind occurs.
+/// </summary>
 internal enum FaultKind
 {
     MessageLost,

@@ -16,10 +16,13 @@ internal sealed partial class ModelStore
 
     public long CompactRevision { get; private set; }
 
-    /// <summary>Everything that has changed, by revision.</summary>
+    /// <summary>The history of changes to keys, by revision.</summary>
     public ChangeLog Changes { get; } = new();
 
-    /// <summary>The number of applied <c>Add</c> operations, which simulate a future feature level's command.</summary>
+    /// <summary>
+    /// The number of applied <c>Add</c> operations. <c>Add</c> is a made-up command that stands in for one that a
+    /// future feature level might introduce.
+    /// </summary>
     public ulong Added { get; private set; }
 
     /// <summary>The sum of the numbers in the applied <c>Add</c> operations.</summary>
@@ -174,7 +177,7 @@ internal sealed partial class ModelStore
         return null;
     }
 
-    // A null value is a tombstone.
+    // One version of a key. Value is null if this version is a deletion.
     private readonly record struct KeyVersion(
         string? Value, long CreateRevision, long ModRevision, long Version, long Lease)
     {
@@ -183,7 +186,7 @@ internal sealed partial class ModelStore
 }
 
 /// <summary>The model's result for one entry.</summary>
-/// <param name="Revision">The revision right after it.</param>
+/// <param name="Revision">The store's revision after the entry was applied.</param>
 /// <param name="Deleted">The number of deleted keys.</param>
 /// <param name="IsRejected">Whether the store rejected the command.</param>
 /// <param name="Succeeded">Whether the conditions of a transaction held.</param>

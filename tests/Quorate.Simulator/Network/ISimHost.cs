@@ -5,7 +5,7 @@ namespace Quorate.Simulator;
 /// <summary>A machine on the simulated network.</summary>
 internal interface ISimHost
 {
-    /// <summary>The process that runs on it, or null.</summary>
+    /// <summary>The process that is running on this machine, or null if there is none.</summary>
     SimProcess? Process { get; }
 
     /// <summary>Whether its process is paused. The network buffers its incoming data meanwhile.</summary>

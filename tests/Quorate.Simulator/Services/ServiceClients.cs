@@ -140,8 +140,8 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
         var error = await WriteAsync(server, login, Access.Admin, DrawChange());
         if (error is null && cluster.Plan.Has(FaultKind.Kill) && random.Chance(0.03))
         {
-            // Cut the power at an awkward moment. The member has applied a change to users or roles, but the commit
-            // index on its disk does not cover that change yet.
+            // Cut the power right after the member has applied a change to users or roles. The commit index on its disk
+            // does not cover that change yet, so the member restarts without knowing that it is committed.
             cluster.Events.After(0, () =>
             {
                 if (cluster.IsFaulty)

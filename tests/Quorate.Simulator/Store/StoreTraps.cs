@@ -82,7 +82,7 @@ internal enum StorePhase
     /// <summary>A checkpoint that replaces segment files in which much of the data is no longer needed.</summary>
     Rewrite,
 
-    /// <summary>Deleting old checkpoints and unused segments.</summary>
+    /// <summary>Deleting old checkpoints and the store's unused segment files.</summary>
     Deletion,
     Receive,
     Install,

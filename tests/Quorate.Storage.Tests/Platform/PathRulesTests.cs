@@ -26,7 +26,7 @@ public sealed class PathRulesTests
     }
 
     [Fact]
-    public void Names_longer_than_the_file_system_takes_are_rejected()
+    public void Names_over_the_length_limit_of_the_file_system_are_rejected()
     {
         Assert.Null(PathRules.NameFault(SystemKind.Unix, new string('a', 255)));
         Assert.NotNull(PathRules.NameFault(SystemKind.Unix, new string('ä', 128)));

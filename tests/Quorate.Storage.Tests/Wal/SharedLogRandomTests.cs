@@ -9,7 +9,7 @@ namespace Quorate.Storage.Tests;
 public sealed class SharedLogRandomTests
 {
     [Fact]
-    public void Each_group_recovers_all_acknowledged_writes_plus_at_most_one_unacknowledged_frame()
+    public void Each_Raft_group_recovers_all_acknowledged_writes_and_at_most_one_more_WAL_frame()
     {
         for (var seed = 1; seed <= 15; seed++)
         {
