@@ -75,7 +75,7 @@ public sealed class ServingGateTests
     [InlineData(RefusedBecause.ForeignCluster, false, true)]
     [InlineData(RefusedBecause.Twin, false, true)]
     [InlineData(null, true, false)]
-    public void Only_a_wiped_member_reports_that_its_peers_have_rejected_it(
+    public void Status_shows_a_member_as_rejected_if_it_is_wiped_or_duplicated_or_in_another_cluster(
         RefusedBecause? cause, bool isBootstrapping, bool isRejected)
     {
         var status = FakeMember.StatusOf(leader: 0) with
