@@ -117,7 +117,8 @@ internal sealed class Side : IAsyncDisposable
     {
         var (look, idle) = (TimeSpan.FromMilliseconds(200), TimeSpan.Zero);
 
-        // Wait more than a second after writes, because Quorate starts a checkpoint after one idle second.
+        // Quorate starts a checkpoint one second after the last write. Poll for longer than that, so that the pause
+        // before the checkpoint is not mistaken for the end of the background work.
         var looksMin = afterWrites && !Contender.IsEtcd ? 7 : 1;
         for (var looks = 1; looks <= 150; looks++)
         {

@@ -9,7 +9,8 @@ internal sealed class SustainedRun(Side side, int seconds)
     private readonly List<(int Third, double Memory, double Disk)> _samples = [];
 
     /// <summary>
-    /// The mean memory and disk use of the largest node in each third of the run. The first third includes the ramp-up.
+    /// Shows whether memory and disk use grow over time, by averaging each third of the run separately. Samples come
+    /// from the node with the highest use. The first third includes the ramp-up.
     /// </summary>
     public string Trend => $"{seconds} s, compacted every {_compactionSeconds} s; means by thirds: anonymous memory "
         + $"{ByThirds(sample => sample.Memory)} MB, disk {ByThirds(sample => sample.Disk)} MB";
@@ -29,7 +30,7 @@ internal sealed class SustainedRun(Side side, int seconds)
         return await compacting;
     }
 
-    // As in Kubernetes, each compaction keeps the history of one interval.
+    // As in Kubernetes, each periodic compaction goes up to the revision that was current at the previous one.
     private async Task<int> CompactAsync(Stopwatch clock)
     {
         var (failures, compacted, previous) = (0, 0L, await side.ReadRevisionAsync());

@@ -114,7 +114,7 @@ internal sealed record LoadOptions
             yield return "txn, renew and grant need --grpc.";
         }
 
-        // Idle keep-alive streams could use up the server's stream limit, which other operations need.
+        // Lease renewal streams that stay open could reach the server's stream limit and block other operations.
         if (KeepsStreamsOpen && Mix.Kinds.Any(each => each.Kind != OperationKind.Renew && Mix.Has(each.Kind)))
         {
             yield return "--open-streams needs --mix renew=100.";

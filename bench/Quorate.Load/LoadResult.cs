@@ -13,7 +13,9 @@ internal sealed class LoadResult(TimeSpan elapsed, TimeSpan cpuTime, Tally tally
     /// <summary>Whether no request was rejected or had an unknown outcome.</summary>
     public bool IsClean => tally.RefusedCount == 0 && tally.UnknownCount == 0;
 
-    /// <summary>Returns this result combined with other tallies from the same period.</summary>
+    /// <summary>
+    /// Adds other operation statistics from the same period to this result, and returns this instance.
+    /// </summary>
     public LoadResult With(IEnumerable<Tally> others)
     {
         foreach (var other in others)

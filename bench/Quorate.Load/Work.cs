@@ -1,8 +1,8 @@
 namespace Quorate.Load;
 
 /// <summary>The source of operations, shared by all connections.</summary>
-/// <param name="options">The kinds and the keys.</param>
-/// <param name="count">How many operations; 0 for as many as there is time for.</param>
+/// <param name="options">Specifies the mix of operations and the number of keys.</param>
+/// <param name="count">The number of operations to issue; 0 to continue until the run ends.</param>
 /// <param name="revisions">The last known mod revision of each key, for transactions.</param>
 /// <param name="once">If set, this operation runs once on each key in order, instead of the random mix.</param>
 internal sealed class Work(LoadOptions options, long count, int[] revisions, OperationKind? once = null)
@@ -73,7 +73,7 @@ internal sealed class Work(LoadOptions options, long count, int[] revisions, Ope
             OperationKind.Get => chance.Below(options.Keys - options.KeysEach + 1),
             OperationKind.Renew => chance.Below(options.Leases),
 
-            // Key -1 requests lease id 0, because the id sent is key + 1. Id 0 lets the server choose the id.
+            // A grant requests the lease id key + 1. So -1 requests id 0, which lets the server choose the id.
             OperationKind.Grant => -1,
             _ => chance.Below(options.Keys),
         });

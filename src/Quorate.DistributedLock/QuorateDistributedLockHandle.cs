@@ -37,8 +37,8 @@ public class QuorateDistributedLockHandle : IDistributedSynchronizationHandle
     public Compare IsHeld => Hold.IsHeld;
 
     /// <summary>
-    /// Gets a token that is canceled before the lease can expire, or when the lock's key is deleted. Disposing the
-    /// handle does not cancel it.
+    /// Gets a token that is canceled when the lock may be lost: its lease is about to expire, or its key was deleted.
+    /// Disposing the handle does not cancel the token.
     /// </summary>
     /// <exception cref="ObjectDisposedException">The handle is disposed.</exception>
     public CancellationToken HandleLostToken

@@ -17,7 +17,9 @@ public sealed class HashMarks
     private HashMarks(ulong position, ulong hash, HashMarks? older) =>
         (Newest, _hash, _older) = (position, hash, older);
 
-    /// <summary>The position of the newest sampled hash; 0 if there is none.</summary>
+    /// <summary>
+    /// The position, such as a log index, at which the hash was last sampled; 0 if there is no sample.
+    /// </summary>
     public ulong Newest { get; }
 
     /// <summary>The sampled hashes and their positions, newest first.</summary>

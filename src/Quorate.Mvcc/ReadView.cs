@@ -43,10 +43,12 @@ public sealed class ReadView : IDisposable
     /// <summary>The replicated leases in this view.</summary>
     public LeaseTable Leases => Root.Tables.Leases;
 
-    /// <summary>The replicated request ids in this view.</summary>
+    /// <summary>The replicated request ids in this view, which are used to recognize retried writes.</summary>
     public SessionTable Sessions => Root.Tables.Sessions;
 
-    /// <summary>The replicated compaction pins and key reservations in this view.</summary>
+    /// <summary>
+    /// The revisions that open transactions protect from compaction, and the keys that they have reserved.
+    /// </summary>
     public ClaimTable Claims => Root.Tables.Claims;
 
     /// <summary>Whether a downgrade is enabled in this view.</summary>
@@ -78,7 +80,7 @@ public sealed class ReadView : IDisposable
     internal KvReader Reader => new(_board.Index, Root.IndexRoot, Root.Segments, Scope);
 
     /// <summary>
-    /// A reader that can also see the history that retention policies keep below the compact revision.
+    /// Reads old key versions, including those that a retention policy has protected from compaction.
     /// </summary>
     internal HistoryReader History => new(this);
 
@@ -106,7 +108,7 @@ public sealed class ReadView : IDisposable
         return record is not null;
     }
 
-    /// <summary>Whether running these queries may wait for the disk; see <see cref="ColdProbe"/>.</summary>
+    /// <summary>Whether these queries may need uncached values from disk; see <see cref="ColdProbe"/>.</summary>
     internal unsafe bool IsCold(params ReadOnlySpan<RangeQuery> queries)
     {
         var root = Root;
@@ -131,8 +133,8 @@ public sealed class ReadView : IDisposable
     }
 
     /// <summary>
-    /// The oldest revision that a query can read. This is normally the compact revision. It can be older if the query
-    /// asks for the history that retention policies protect from compaction.
+    /// The oldest revision that a query can read, which is normally the compact revision. Retention policies can keep
+    /// older history for some keys, but only a query with <c>ReadsKeptHistory</c> can read it.
     /// </summary>
     internal Revision OldestFor(in RangeQuery query) =>
         query.ReadsKeptHistory ? new(History.FloorOf(query.Key.Span, query.RangeEnd.Span)) : CompactRevision;
@@ -265,8 +267,8 @@ public sealed class ReadView : IDisposable
         ReadVersions(static (_, _) => false, VersionSet.All);
 
     /// <summary>
-    /// Lists the key versions that <c>set</c> selects. A version's value is read only if <c>readsValue</c> returns true
-    /// for its revision and sub-revision.
+    /// Lists key versions; by default, all that are not compacted. The <c>readsValue</c> callback gets each version's
+    /// revision and sub-revision, and returns whether to read its value too.
     /// </summary>
     internal IEnumerable<(KeyVersion Version, int ValueLength)> ReadVersions(
         Func<long, uint, bool> readsValue, VersionSet set = VersionSet.Uncompacted)

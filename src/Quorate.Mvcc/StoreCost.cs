@@ -7,13 +7,14 @@ public static class StoreCost
     private const long LeaseBytes = 64;
 
     /// <summary>
-    /// An upper bound on the bytes that a command's puts add, excluding values reused through <c>ignore_value</c>. It
-    /// is 0 for a command without puts, which the quota never blocks.
+    /// An upper bound on the bytes that a command adds to the store. For a put with <c>ignore_value</c>, the size of
+    /// the existing value is not counted. The quota never blocks a command whose cost is 0, such as a delete.
     /// </summary>
     public static long Of(Command command) => Of(command, view: null);
 
     /// <summary>
-    /// The most bytes that a command adds, including the stored values that puts with <c>ignore_value</c> write again.
+    /// An upper bound on the bytes that a command adds to the store. A put with <c>ignore_value</c> stores the key's
+    /// existing value again, so that value's size is looked up in the view.
     /// </summary>
     internal static long Of(Command command, ReadView? view) => command switch
     {

@@ -6,8 +6,9 @@ namespace Quorate.Node;
 public sealed partial class Member
 {
     /// <summary>
-    /// Called once, from the node loop, when this node has no data and is invited into another cluster. The host then
-    /// stops it, gives the data directory its new identity, and restarts it. Set this before the loop first runs.
+    /// Called when this node has no data and another cluster invites it to join. The host must then stop the node,
+    /// write the new identity to the data directory, and restart the node. The node loop calls this once, so set it
+    /// before that loop first runs.
     /// </summary>
     public Action<Invitation>? TakenOver
     {
@@ -29,8 +30,8 @@ public sealed partial class Member
     }
 
     /// <summary>
-    /// Requests a membership change. Any member accepts the request, and the leader executes it. Changes run one at a
-    /// time, so the request is queued until its deadline.
+    /// Requests a membership change. This works on any member, but the leader executes the change. If another change is
+    /// running, the request waits for it, up to the deadline.
     /// </summary>
     /// <param name="change">What to change.</param>
     /// <param name="force">Accepts the change even if too few of the remaining voters are connected.</param>

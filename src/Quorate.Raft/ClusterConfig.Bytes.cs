@@ -50,7 +50,10 @@ public sealed partial class ClusterConfig
         return bytes;
     }
 
-    /// <summary>Reads a configuration that fills <paramref name="source"/> exactly; copies what it keeps.</summary>
+    /// <summary>
+    /// Decodes a configuration. Returns false if <paramref name="source"/> is malformed or has trailing bytes. The
+    /// result does not refer to the source's memory.
+    /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> source, [NotNullWhen(true)] out ClusterConfig? config)
     {
         config = null;

@@ -1,12 +1,13 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// Remembers the highest forwarded sequence number per (member, boot nonce) for the life of this process, so that each
-/// forwarded proposal is processed exactly once even if the network duplicates it.
+/// Detects forwarded proposals that the network has duplicated, so that each is processed only once. It keeps in memory
+/// the highest sequence number seen from each sender. A sender is one run of a member's process, identified by the
+/// member id and its boot nonce.
 /// </summary>
 /// <remarks>
-/// Beyond <see cref="BootsMax"/> entries, the least recently used one is evicted. Frames do not outlive their
-/// connection, and a duplicate would have to survive a thousand member restarts to be processed again.
+/// Beyond <see cref="BootsMax"/> senders, the least recently seen one is forgotten. To be processed twice, a message
+/// would have to stay in transit during a thousand member restarts, but messages do not outlive their connection.
 /// </remarks>
 internal sealed class ForwardMemory
 {

@@ -84,7 +84,7 @@ public sealed partial class RaftCore
         Message.PreVoteRequest request => PassesPreVoteGate(request),
         Message.AppendRequest or Message.HeartbeatRequest or Message.SnapshotRequest => PassesLeaderGate(message),
 
-        // These two message types have no response, and are meaningless outside our term.
+        // Accept these only from the current leader in the current term. A stale sender gets no response.
         Message.CommitNews or Message.TimeoutNow => message.Term == _hard.Term && LeaderId == message.From,
 
         // A granted pre-vote carries the requested term, which has not started yet.
@@ -177,8 +177,8 @@ public sealed partial class RaftCore
                     _self, request.From, _hard.Term, ReadRound: 0, request.Sent, LogIndex.Zero, LogIndex.Zero));
                 break;
             case Message.SnapshotRequest request:
-                // Send our term in a HeartbeatResponse. The sender may have become the leader of our term since it sent
-                // the request, and would then take a SnapshotResponse to mean that we need no snapshot.
+                // Report our term with a HeartbeatResponse, because a SnapshotResponse could be misread. If the sender
+                // has since become the leader of our term, it would conclude that we need no snapshot.
                 SendNow(new Message.HeartbeatResponse(
                     _self, request.From, _hard.Term, ReadRound: 0, LogIndex.Zero, LogIndex.Zero, LogIndex.Zero));
                 break;

@@ -229,7 +229,9 @@ public abstract record RaftFact
         public override string ToString() => $"ignores snapshot {Last}: commit={Commit}";
     }
 
-    /// <summary>A quorum confirmed leadership after these reads had arrived.</summary>
+    /// <summary>
+    /// A quorum confirmed that this member is still the leader, for a batch of waiting ReadIndex requests.
+    /// </summary>
     public sealed record ReadRoundConfirmed(ulong Round, LogIndex Index, int Reads) : RaftFact
     {
         /// <inheritdoc/>
@@ -244,7 +246,7 @@ public abstract record RaftFact
     }
 
     /// <summary>
-    /// The leader's disk is stalled while a quorum still makes progress, so the leader asked another voter to campaign.
+    /// The leader asked another voter to take over, because its own disk is stalled while a quorum can still write.
     /// </summary>
     public sealed record GaveWay(NodeId To, WriteId Oldest) : RaftFact
     {

@@ -180,8 +180,8 @@ internal sealed class RaftLog
     }
 
     /// <summary>
-    /// Drops the entries up to <paramref name="upTo"/>. Configurations superseded before the snapshot are dropped too,
-    /// since everything up to it is committed.
+    /// Drops the entries up to <paramref name="upTo"/>. Also drops the configurations older than the one in effect at
+    /// the snapshot's index. That one is committed, so the log can never revert to them.
     /// </summary>
     public void TrimPrefix(LogIndex upTo, LogIndex snapshot)
     {

@@ -19,8 +19,8 @@ public sealed class RaftOptions
     public bool HastensFirstElection { get; init; }
 
     /// <summary>
-    /// Whether each follower picks its election timeout from its own part of the range, so that one follower times out
-    /// early and no two time out together. Default false: each picks from the whole range.
+    /// Whether the range of election timeouts is divided among the followers. One follower then always has a short
+    /// timeout, and no two have the same. Default false: each picks at random from the whole range.
     /// </summary>
     public bool StaggersElections { get; init; }
 

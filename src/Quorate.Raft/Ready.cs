@@ -38,7 +38,7 @@ public sealed class Ready
     public IReadOnlyList<Message> HeldMessages => HeldList;
 
     /// <summary>
-    /// The write that must be durable, with all before it, before <see cref="HeldMessages"/> are sent.
+    /// <see cref="HeldMessages"/> may be sent only after this write and all earlier writes are durable.
     /// </summary>
     public WriteId HeldUntil { get; internal set; }
 

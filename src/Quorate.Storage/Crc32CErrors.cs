@@ -2,7 +2,7 @@ namespace Quorate.Storage;
 
 // Quorate.Mvcc compiles this file too, since it may not reference Quorate.Storage.
 
-/// <summary>Locates an error from the way in which it has changed a CRC-32C.</summary>
+/// <summary>Locates a damaged byte in a block by comparing the block's actual CRC-32C with the expected one.</summary>
 internal static class Crc32CErrors
 {
     private const uint Polynomial = 0x82F6_3B78;

@@ -34,7 +34,9 @@ internal sealed class Dataset
 
     public PutRequest Put(int number, int generation) => new() { Key = Key(number), Value = Value(number, generation) };
 
-    /// <summary>Puts the keys in concurrent batches.</summary>
+    /// <summary>
+    /// Puts the numbered keys in concurrent batches. Each <c>generation</c> gives the keys a different set of values.
+    /// </summary>
     public Task PutAllAsync(KV.KVClient kv, IEnumerable<int> numbers, int generation) => Parallel.ForEachAsync(
         numbers.Chunk(PutsPerTxn),
         new ParallelOptions { MaxDegreeOfParallelism = 8 },

@@ -60,8 +60,8 @@ internal sealed class DotNext(CheckContext context) : ICheck
         return sides.All(side => side.Runs.All(runs => runs.All(run => run.Errors == 0)));
     }
 
-    // Runs one workload against one system. Only Quorate keeps history, which is compacted so that every run starts
-    // with the same amount.
+    // Runs one workload against Quorate or DotNext. Quorate is compacted after puts, so that old versions do not
+    // accumulate from run to run. DotNext keeps no old versions.
     private async Task<LoadReport> TurnAsync(
         LoadTool load, Side side, string kind, int outstanding, params string[] more)
     {

@@ -61,8 +61,8 @@ internal sealed class CertificateRevoker(CertificateDirectory directory, DateTim
         return certificate is not null && serials.Exists(one => certificate.SerialNumberBytes.Span.SequenceEqual(one));
     }
 
-    // Renames a revoked certificate and its private key to *.revoked, the key first. In the opposite order, an
-    // interruption could leave the key without a certificate, and a later run would issue a new one for that key.
+    // Renames a revoked certificate and its private key to *.revoked. The key goes first, so that an interruption
+    // cannot leave only the key behind. Such a key would be reused for the next certificate that is issued.
     private void Retire(CertificateSubject subject)
     {
         string[] files = [directory.KeyFile(subject.FileStem), directory.CertificateFile(subject.FileStem)];

@@ -7,8 +7,9 @@ namespace Quorate.Cli.Certs;
 internal sealed record CertificateSubject(bool IsNode, string Name, IReadOnlyList<string> Hosts)
 {
     /// <summary>
-    /// The common name of every node. Nodes and clients have the same CA, so <c>--peer-cert-allowed-cn</c> with this
-    /// name is what keeps clients off the peer port. No client certificate is ever issued for it.
+    /// The common name in every node certificate. No client certificate is ever issued with it. Passing it to
+    /// <c>--peer-cert-allowed-cn</c> keeps clients off the peer port, even though their certificates come from the same
+    /// CA.
     /// </summary>
     public const string NodeCommonName = "quorate-node";
 

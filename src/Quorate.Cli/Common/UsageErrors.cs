@@ -40,7 +40,8 @@ internal static class UsageErrors
             return null;
         }
 
-        // The parser skips an unknown word, and may then match a later word as the command.
+        // Compare the typed words with the commands that the parser matched. The parser skips unknown words, so it may
+        // have matched a later word in place of a mistyped command.
         Option[] known = [.. OptionsBelow(root.Command)];
         var found = Path(parsed.CommandResult).ToArray();
         foreach (var (i, word) in Words(args, known).Index())
@@ -56,7 +57,7 @@ internal static class UsageErrors
             }
         }
 
-        // If the command has subcommands and every unmatched option is a known one, report the missing subcommand.
+        // Report a missing subcommand, unless the command line also has an unknown option.
         var command = found[^1];
         return command.Command.Subcommands.Count == 0 || !parsed.UnmatchedTokens.All(IsKnownOrValue) ? null
             : command == root ? (root, "a command is required")
@@ -114,7 +115,8 @@ internal static class UsageErrors
         ];
     }
 
-    // In --switch=word, the parser treats a non-boolean word as a positional argument.
+    // Finds boolean options with an invalid value, as in --switch=maybe. The parser does not report these: it treats
+    // "maybe" as a positional argument.
     private static IEnumerable<string> WrongSwitches(ParseResult parsed, string[] args) =>
         from arg in args.TakeWhile(arg => arg != EndOfOptions)
         let parts = arg.Split('=', 2)
@@ -123,7 +125,8 @@ internal static class UsageErrors
             option => option.Name == parts[0] && option.ValueType == typeof(bool))
         select $"{parts[0]} must be true or false, not '{parts[1]}'";
 
-    // Rewords a parser error. Returns null if another error for the same command line explains the problem better.
+    // Turns a parser error into a usage message. Returns null for a redundant error, such as a missing subcommand when
+    // an unrecognized argument is reported too.
     private static string? Explain(ParseError error, ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;

@@ -139,7 +139,7 @@ internal sealed class DevLoop(
             dashboard.Feed.Add(new(name) { Event = new("fault", $"{name} exits with code {exited.ExitCode}.", why) });
         }
 
-        // If a node fails before there was any leader, its settings or its directory are at fault.
+        // A failure before the first election points to bad settings or a bad data directory, so stop the cluster.
         if (!_stop && _leader.Length == 0 && exited.ExitCode == ExitCodes.Error)
         {
             Failure = $"{name} could not start: {_lastLines.GetValueOrDefault(name, "no output")}";

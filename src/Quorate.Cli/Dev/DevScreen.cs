@@ -2,7 +2,9 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>Lays out the screen: the table at the top, then messages, then the input line. It does no I/O.</summary>
+/// <summary>
+/// Lays out the screen of <c>quorate dev</c>: the table of nodes, then messages, then the input line. It does no I/O.
+/// </summary>
 internal static class DevScreen
 {
     private const string Prompt = "> ";

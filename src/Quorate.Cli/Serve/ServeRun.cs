@@ -52,8 +52,8 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             await Task.WhenAny(server.Stopped, guest ?? parentGone);
             if (guest is not null)
             {
-                // Let the accompanying task, such as the shell, finish its output. Its result is read after the node
-                // has stopped.
+                // Cancel the task that runs alongside the node, such as the shell, and let it finish its output.
+                // WhenAny does not throw; the task's result is read below, after the node has stopped.
                 await stop.CancelAsync();
                 await Task.WhenAny(guest);
             }
@@ -133,7 +133,8 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         return listened.SequenceEqual(advertised) ? here : $"{here} (advertised: {string.Join(" and ", advertised)})";
     }
 
-    // Describes what triggered the shutdown, for the log. For a stop request through the API, the API logs who sent it.
+    // Describes what triggered the shutdown, for the log. A stop request through the API appears as "the caller"; the
+    // API logs the sender separately.
     private static string AskerOf(StopSignals signals, Task parentGone) =>
         signals.First ?? (parentGone.IsCompletedSuccessfully ? "the exit of the parent process" : "the caller");
 

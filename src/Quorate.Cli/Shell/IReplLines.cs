@@ -19,7 +19,7 @@ internal interface IReplLines
     Task<string?> ReadAsync(CancellationToken cancellationToken);
 
     /// <summary>
-    /// Reads a further line, which may be empty, for the running command; null at the end of the input.
+    /// Reads a line as input to the running command. The line may be empty; null means the end of the input.
     /// </summary>
     Task<string?> ReadMoreAsync(string prompt, CancellationToken cancellationToken) => ReadAsync(cancellationToken);
 

@@ -3,7 +3,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Shell;
 
-/// <summary>Prints the shell's banner and help, in Permazen's layout.</summary>
+/// <summary>Prints the shell's banner and help. The layout imitates the shell of the Permazen database.</summary>
 internal sealed class ReplPrinter(CliContext context)
 {
     private const int NameWidth = 24;
@@ -67,7 +67,7 @@ internal sealed class ReplPrinter(CliContext context)
             .. command.Arguments.Select(one => one.Arity.MinimumNumberOfValues == 0 ? $"[{one.Name}]" : one.Name),
         ]);
 
-    // Names with their meanings beside them, wrapped between words.
+    // Prints names and their descriptions in two columns, and word-wraps the descriptions.
     private void Terms(IReadOnlyList<(string Name, string? Meaning)> terms)
     {
         foreach (var (name, meaning) in terms)

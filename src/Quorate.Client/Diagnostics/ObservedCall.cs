@@ -26,8 +26,8 @@ internal sealed class ObservedCall
     {
         _address = endpoint.Address;
 
-        // Send our own span as the parent. The server's span would otherwise be a child of an activity of the gRPC
-        // library, which nothing exports.
+        // Make this call's span the parent of the server's span. By default the parent would be the gRPC library's own
+        // span, which is not exported and so would be missing from the trace.
         if (_span is not { IdFormat: ActivityIdFormat.W3C, Id: { } id })
         {
             return headers;

@@ -77,8 +77,8 @@ public static partial class CommandValidator
             : null;
     }
 
-    // As in etcd, a transaction's size is its number of compares, success operations or failure operations, whichever
-    // is largest. Its nested transactions may each use what is left of operationsMax.
+    // Validates a transaction. As in etcd, the longest of its three lists (compares, success, failure) must not exceed
+    // operationsMax. The limit for each nested transaction is operationsMax minus that length.
     private static CommandFault? JudgeTxn(TxnCommand txn, int operationsMax, int depth)
     {
         var most = Math.Max(txn.Compares.Count, Math.Max(txn.Success.Count, txn.Failure.Count));

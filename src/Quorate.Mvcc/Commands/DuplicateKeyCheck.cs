@@ -74,9 +74,9 @@ internal sealed class DuplicateKeyCheck
         }
     }
 
-    // Only one of the success and failure branches runs, so both may write the same key. Check the smaller branch
-    // first, and hide its writes while checking the larger one. Hiding the smaller branch means that each write is
-    // touched only O(log n) times in nested transactions.
+    // Adds the writes of both branches, and returns false on a duplicate key. The branches may write the same key,
+    // because only one of them runs. So one branch's writes are removed from the counts while the other is checked.
+    // Removing the smaller branch means that each write is removed only O(log n) times, however deep the nesting.
     private bool TryAdd(TxnCommand txn)
     {
         var (smaller, larger) = TxnSize.Of(txn.Success).Operations < TxnSize.Of(txn.Failure).Operations
@@ -117,7 +117,7 @@ internal sealed class DuplicateKeyCheck
         }
         else if (!KeyRange.IsFromKey(delete.RangeEnd.Span))
         {
-            // As in etcd, a delete without an upper bound conflicts with no put.
+            // Only bounded ranges are recorded. As in etcd, an open-ended delete never conflicts with a put.
             Add(from, Math.Max(from, PositionOf(delete.RangeEnd.Span)));
         }
     }

@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Allocates and reclaims the index's native memory. Each write batch creates a version of the tree. A block created in
-/// batch b and removed in batch r belongs to versions b to r - 1, and is freed when none of them has a reader. So a
-/// slow reader retains only what it can reach. There is one writer. With poisoning, a freed block is overwritten and
-/// never reused.
+/// Allocates and frees the native memory of the key index, a copy-on-write tree with one writer. Each write batch
+/// creates a new version of the tree. A block that was removed from the tree is freed once no reader uses a version
+/// that contains it. A slow reader therefore keeps only its own version's blocks alive. If <c>poison</c> is set, freed
+/// blocks are overwritten and never reused, to expose any use after free.
 /// </summary>
 internal sealed unsafe class IndexMemory(int retiredMax, bool poison) : IDisposable
 {

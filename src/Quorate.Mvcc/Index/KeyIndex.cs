@@ -53,7 +53,9 @@ internal sealed unsafe partial class KeyIndex(IRecordChunks records, IndexMemory
         return exact ? node->Values[at] : 0;
     }
 
-    /// <summary>The place of the first entry of a leaf whose key is not below <paramref name="key"/>.</summary>
+    /// <summary>
+    /// The index of the leaf's first entry whose key is greater than or equal to <paramref name="key"/>.
+    /// </summary>
     public int LowerBound(IndexNode* leaf, ReadOnlySpan<byte> key, out bool exact)
     {
         exact = false;

@@ -4,9 +4,10 @@ using System.Collections.Immutable;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The replicated data from which a member recovers the ages of leases after a restart or a snapshot install. It holds
-/// the time of the last lease checkpoint, and a list of marks. A mark is a log index and a time by which that index had
-/// been applied. Both times are on the lease clock; see <c>ClockMs</c>.
+/// The replicated data from which a member recovers the ages of leases after a restart or a snapshot install. A lease
+/// checkpoint is a log entry that records the current time. This table keeps the last such time, and a list of marks.
+/// Each mark says "this log index had been applied by this time", which dates the renewals up to that index. See
+/// <c>ClockMs</c> for the clock that is used.
 /// </summary>
 internal sealed class LeaseCheckpoints : ReplicatedTable
 {
@@ -25,7 +26,7 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
     private LeaseCheckpoints(ulong index, long clockMs, long wallMs, ImmutableList<Mark> marks) =>
         (Index, ClockMs, WallMs, _marks) = (index, clockMs, wallMs, marks);
 
-    /// <summary>The log index of the last checkpoint; 0 if there is none.</summary>
+    /// <summary>The log index of the last lease checkpoint command; 0 if there is none.</summary>
     public ulong Index { get; }
 
     /// <summary>
@@ -35,7 +36,8 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
     public long ClockMs { get; }
 
     /// <summary>
-    /// The leader's wall clock at the last checkpoint. It is used only to extend leases, never to shorten them.
+    /// The leader's wall-clock time at the last lease checkpoint. When lease ages are recovered, this time can only
+    /// make a lease expire later, never earlier.
     /// </summary>
     public long WallMs { get; }
 
@@ -51,16 +53,16 @@ internal sealed class LeaseCheckpoints : ReplicatedTable
     private ulong Covered => _marks.IsEmpty ? 0 : _marks[^1].Index;
 
     /// <summary>
-    /// A lower bound on the time from a lease's last renewal to the last lease checkpoint; null if no checkpoint covers
-    /// that renewal yet.
+    /// How long a lease had gone without renewal, at least, when the last lease checkpoint was taken. Null if its last
+    /// renewal is too recent to be included in a checkpoint.
     /// </summary>
     public long? AgeMs(in Lease lease) => Find(lease) is var at && at < _marks.Count ? ClockMs - _marks[at].Ms : null;
 
     /// <summary>Returns a copy of the table with a checkpoint command applied at the given log index.</summary>
     public LeaseCheckpoints With(LeaseCheckpointCommand checkpoint, ulong index, LeaseTable leases)
     {
-        // Drop the marks that are not needed to compute any lease's age. Do so only when at least half are unused, so
-        // that the scan costs O(1) per checkpoint on average.
+        // Each lease needs only one (log index, time) mark to compute its age. Drop the unused marks once there are
+        // over twice as many marks as leases. Waiting until then keeps the amortized cost per checkpoint at O(1).
         var marks = _marks.Count >= (2 * leases.Leases.Count) + SpareMarks ? MarksUsedBy(leases) : _marks;
         return new(
             index, checkpoint.ClockMs, checkpoint.WallMs,

@@ -3,9 +3,9 @@ using System.Buffers.Binary;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The policy limit that rejected a write. It is stored with the write's id, so that a retry gets the same error even
-/// if the policy has changed. The prefix's current usage is omitted, because it counts keys that the caller may not be
-/// allowed to read.
+/// The limit of a prefix policy that a rejected write would have exceeded. It is stored with the write's request id, so
+/// that a retry gets the same error even if the policy has changed. It omits the prefix's current usage, which could
+/// reveal information about keys that the caller may not read.
 /// </summary>
 /// <param name="Prefix">The policy's prefix.</param>
 /// <param name="IsKeys">Whether it is the limit on keys, and not the one on bytes.</param>

@@ -26,12 +26,14 @@ internal sealed class FloorTable : ReplicatedTable
     public FloorRange[] Ranges { get; }
 
     /// <summary>
-    /// The Unix time against which retention periods were last checked; 0 while no policy retains history.
+    /// The time, in Unix milliseconds, at which old versions were last checked for expiry under the retention policies;
+    /// 0 while there is no such policy.
     /// </summary>
     public long ClockMs { get; }
 
     /// <summary>
-    /// The number of purges so far. When it changes, each member erases the purged values from its files.
+    /// The number of purge commands applied so far. A purge permanently erases history, so when this number changes,
+    /// each member removes the purged values from its files.
     /// </summary>
     public long Purges { get; }
 
@@ -44,12 +46,12 @@ internal sealed class FloorTable : ReplicatedTable
     internal override int Rows => Ranges.Length == 0 && ClockMs == 0 && Purges == 0 ? 0 : 1 + Ranges.Length;
 
     /// <summary>
-    /// The revision of the last compaction. It equals the store's compact revision, unless a purge has since raised
-    /// that.
+    /// The revision of the last ordinary compaction. The store's compact revision can be higher, because purge commands
+    /// raise it too.
     /// </summary>
     public Revision LastCompaction(Revision compact) => Ranges.Length == 0 ? compact : new Revision(_lastCompaction);
 
-    /// <summary>Whether no key range is compacted beyond the given revision.</summary>
+    /// <summary>Whether the compact revision of every key range is at most the given revision.</summary>
     public bool IsAtOrBelow(Revision compact) =>
         LastCompaction(compact) <= compact && Ranges.All(range => range.Floor <= compact.Value);
 
@@ -120,8 +122,8 @@ internal sealed class FloorTable : ReplicatedTable
     }
 
     /// <summary>
-    /// Returns true for purge and history expiry commands. <see cref="FloorApplier"/> applies them, because they need
-    /// the store's keys as well as this table.
+    /// Returns true for this table's two commands: purge and history expiry. Both also need access to the store's keys,
+    /// so they are implemented in <see cref="FloorApplier"/>.
     /// </summary>
     internal override bool Applies(byte kind) => kind is CommandFormat.Purge or CommandFormat.ExpireHistory;
 }

@@ -32,13 +32,14 @@ internal interface ISegmentFile : IDisposable
     SegmentDamage Damage { get; }
 
     /// <summary>
-    /// If the segment keeps values in a WAL file (see <c>TryLink</c>), the number of bytes in that file that it does
-    /// not use; otherwise null.
+    /// The wasted space in the WAL file that holds this segment's values: the bytes that the segment does not refer to.
+    /// Null if the segment uses no WAL file; see <c>TryLink</c>.
     /// </summary>
     int? UnusedLinkedBytes => null;
 
     /// <summary>
-    /// Appends bytes, makes them durable and verifies them. The caller omits values that <c>TryLink</c> has accepted.
+    /// Appends bytes, makes them durable and verifies them. Do not append a value that <c>TryLink</c> has left in a WAL
+    /// file.
     /// </summary>
     void Append(ReadOnlySpan<byte> bytes);
 
@@ -50,7 +51,8 @@ internal interface ISegmentFile : IDisposable
     bool TryLink(int offset, ReadOnlySpan<byte> value, ValueLink source) => false;
 
     /// <summary>
-    /// Saves where in the WAL file the values accepted by <c>TryLink</c> are. Call it after the last append.
+    /// Finishes the segment file after the last append. If <c>TryLink</c> left any values in a WAL file, this saves
+    /// their locations.
     /// </summary>
     void Complete()
     {
@@ -63,7 +65,9 @@ internal interface ISegmentFile : IDisposable
     /// <summary>Fills <paramref name="target"/> if that is possible without waiting for the disk.</summary>
     bool TryReadResident(long offset, Span<byte> target);
 
-    /// <summary>Records that the index cannot be loaded from the file, and returns the exception to throw.</summary>
+    /// <summary>
+    /// Records that this segment file's index section is damaged, and returns the exception to throw.
+    /// </summary>
     Exception IndexDamaged(long offset, string what);
 
     /// <summary>The verified copy that stands in for the damaged value at an offset; null if there is none.</summary>
@@ -91,8 +95,8 @@ internal enum SegmentDamage
     None,
 
     /// <summary>
-    /// Values are damaged, but each has been removed by compaction or has an intact copy in memory, so the file can be
-    /// rewritten.
+    /// Some values are damaged, but no data is lost: each is either obsolete after a compaction or still intact in
+    /// memory. The file can be rewritten.
     /// </summary>
     Recovered,
 

@@ -17,7 +17,10 @@ internal sealed class SegmentIndex : IDisposable
     /// <summary>Whether there is another entry.</summary>
     public bool HasNext => _at < _bytes.Length;
 
-    /// <summary>Verifies an index piece by piece, without keeping it. Enumerating throws if it is damaged.</summary>
+    /// <summary>
+    /// Verifies the checksum of a segment file's index, without holding the whole index in memory. Each step of the
+    /// enumeration reads one piece. The enumeration throws at its end if the index is damaged.
+    /// </summary>
     /// <returns>How many bytes each step has read.</returns>
     public static IEnumerable<int> Verify(ISegmentFile file, SegmentInfo info, int stepBytes)
     {

@@ -1,9 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Checks whether this node could load a snapshot, as its bytes arrive in chunks of any size. A received snapshot is
-/// checked before the rest of the node learns of it. It keeps only the small tables and the current incomplete row,
-/// never the keys. It cannot be used after an exception.
+/// Checks whether this node could load a snapshot that it is receiving, before the rest of the node learns of that
+/// snapshot. The bytes may arrive in chunks of any size. The inspector keeps only the row being parsed and small tables
+/// such as leases, never the store's keys. It cannot be used after it has thrown.
 /// </summary>
 public sealed class StateInspector
 {

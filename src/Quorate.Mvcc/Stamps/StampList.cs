@@ -7,8 +7,8 @@ namespace Quorate.Mvcc;
 internal readonly record struct SavedStamp(long Revision, uint Changes, ReadOnlyMemory<byte> Stamp);
 
 /// <summary>
-/// Converts revision times and authors between two forms: stored with each key version, and listed once per revision,
-/// as in a backup.
+/// Converts stamps to and from their backup form. A stamp is the time and author of a revision. The store keeps it with
+/// each key version, whereas a backup lists it once per revision.
 /// </summary>
 internal static class StampList
 {
@@ -26,8 +26,9 @@ internal static class StampList
     }
 
     /// <summary>
-    /// Pairs each key version with its revision's time and author. A revision that is missing from the list gets the
-    /// previous revision's time, as when the state machine applies a command without a timestamp.
+    /// Pairs each key version with its revision's time and author from <c>stamps</c>. A revision that is missing from
+    /// <c>stamps</c> inherits the previous revision's time. The state machine uses the same rule for commands without a
+    /// timestamp.
     /// </summary>
     public static IEnumerable<(KeyVersion Version, SavedStamp Saved)> Join(
         IEnumerable<KeyVersion> versions, IEnumerable<SavedStamp> stamps)
@@ -51,7 +52,8 @@ internal static class StampList
         }
     }
 
-    // Returns the time and author of the next retained revision, and advances the scan past that revision's records.
+    // Returns the time and author of the next revision that compaction has not fully discarded. Advances the scan past
+    // that revision's records.
     private static unsafe SavedStamp? Next(StoreRoot root, ref RecordScan scan)
     {
         Record* last = null;

@@ -8,7 +8,9 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed unsafe class KeySort(IRecordChunks records)
 {
-    /// <summary>A flag that the sort sets on a record position if it has the same key as the previous one.</summary>
+    /// <summary>
+    /// Marks duplicates in the sorted output: set on a record's position if the preceding record has the same key.
+    /// </summary>
     public const ulong RepeatBit = 2;
 
     // Groups of up to FewCount keys are sorted by comparing whole keys, which is faster for small groups. The sort also

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Applies a commit atomically. Its removes, puts and adjustments are merged first, so that each key changes at most
-/// once in the revision.
+/// Applies a client transaction's commit atomically. Its deletes, puts and counter adjustments are merged first, so
+/// that each key changes at most once in the new revision.
 /// </summary>
 internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commit)
 {
@@ -22,8 +22,8 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
                 : CheckLimits()?.ToResult() ?? new ApplyResult { Deleted = Write() };
         }
 
-        // The transaction is over, so release its key reservation and its hold on compaction. Keep both if another
-        // transaction's reservation blocked the commit, because the commit will then be retried.
+        // Release the keys that the transaction reserved, and let compaction discard the revision that it read. Skip
+        // this if another transaction's reserved keys blocked the commit, because the commit will be retried.
         if (commit.TransactionId != 0 && result.Error != ApplyError.Reserved)
         {
             batch.Replace(batch.Tables.Claims.Without(new ReleaseCommand(commit.TransactionId)));

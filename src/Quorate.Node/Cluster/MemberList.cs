@@ -47,7 +47,7 @@ public static class MemberList
         (ulong)(cluster >> 64),
         (ulong)Hash($"restored\n{cluster}\n{state.Hash}\n{state.Revision}\n{state.CompactRevision}") | 1);
 
-    /// <summary>Whether a cluster was started, or restored, from this list.</summary>
+    /// <summary>Whether a cluster was bootstrapped or restored with this token and initial member list.</summary>
     internal static bool IsFrom(UInt128 cluster, string token, IReadOnlyList<StartMember> list) =>
         HaveSameList(FromStartList(token, list).ClusterId, cluster);
 

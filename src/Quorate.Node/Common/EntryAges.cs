@@ -12,8 +12,8 @@ internal sealed class EntryAges
     private readonly List<(ulong Index, long Ms)> _samples = [];
 
     /// <summary>
-    /// Records that all entries up to an index are applied. The caller must read the index before the clock, so that
-    /// ages are never overstated.
+    /// Records that all entries up to <c>applied</c> had been applied by <c>nowMs</c>. The caller must read the applied
+    /// index first and the clock second. Otherwise an entry applied in between would seem older than it is.
     /// </summary>
     public void Record(ulong applied, long nowMs)
     {

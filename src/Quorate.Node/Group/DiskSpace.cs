@@ -5,20 +5,22 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Reserves enough disk space for a checkpoint, because deletes and compactions free space only through one; see
-/// docs/adr/0041-full-disks.md. A placeholder file, the ballast, occupies that space until it is needed. This class is
-/// owned by the background loop, and does nothing if the disk cannot be measured.
+/// Keeps enough disk space in reserve to write a checkpoint. Without that, a full disk would stay full, because deletes
+/// and compactions free space only at the next checkpoint; see docs/adr/0041-full-disks.md. A placeholder file, the
+/// ballast, occupies the space until it is needed. This class is owned by the background loop, and does nothing if the
+/// disk cannot be measured.
 /// </summary>
 /// <param name="context">The group's settings and clock.</param>
-/// <param name="state">The state in use.</param>
-/// <param name="store">Its checkpoints.</param>
+/// <param name="state">Supplies the store's current size, applied index and compact revision.</param>
+/// <param name="store">The checkpoint files, whose sizes affect how much space to reserve.</param>
 /// <param name="wal">The WAL, whose growth this limits.</param>
 /// <param name="measure">Measures the disk; null if there is none.</param>
 /// <param name="logger">Logs when free space falls below the reserve, and when it recovers.</param>
 internal sealed class DiskSpace(
     GroupContext context, StateInUse state, CheckpointStore store, Wal wal, Func<DiskRoom?>? measure, ILogger logger)
 {
-    // The apply loop pauses when the values not yet written by a checkpoint would fill this many value files.
+    // The limit on values that wait in memory for a checkpoint, in multiples of the value file size. The apply loop
+    // pauses at this limit.
     private const int UnflushedSegmentsMax = 4;
 
     // A disk shortage ends only when free space exceeds the reserve by a quarter, to avoid flapping.
@@ -27,7 +29,8 @@ internal sealed class DiskSpace(
     private const int BallastShareMax = 8;
     private const int MeasuresPerWalSegment = 16;
 
-    // A disk with more free space than this needs no ballast file yet: it cannot fill up between two measurements.
+    // With more free space than this, no space is reserved for checkpoints. The disk cannot fill up before the next
+    // measurement, so there is still time to reserve it later.
     private const long AmpleBytes = 8L << 30;
 
     private readonly MemberOptions _options = context.Options;
@@ -57,9 +60,9 @@ internal sealed class DiskSpace(
     public bool IsShort => _isShort;
 
     /// <summary>
-    /// Whether the disk's current free space is at least the configured reserve. A corrupt member waits for this before
-    /// it starts its repair. Unlike <c>IsShort</c>, this ignores the values that await a checkpoint, because that
-    /// member will never write them. Thread-safe.
+    /// Whether the disk has the configured minimum of free space right now. A corrupt member waits for this before it
+    /// repairs itself. It does not use <c>IsShort</c>, which also counts the space for the next checkpoint, because a
+    /// corrupt member never writes that checkpoint. Thread-safe.
     /// </summary>
     public bool HasReserve => _hasReserve;
 
@@ -73,8 +76,8 @@ internal sealed class DiskSpace(
     public long AvailableBytes { get; private set; }
 
     /// <summary>
-    /// Roughly how many bytes a checkpoint may copy from old value files (segments) to new ones, given the free space.
-    /// The limit always allows two small files to be merged.
+    /// Roughly how many bytes a checkpoint may spend on rewriting existing value files. The limit shrinks with the free
+    /// disk space, but is always enough to merge two small files.
     /// </summary>
     public long RewriteBytesMax => Math.Max(_segmentBytes / 4, _headroomBytes - _segmentBytes);
 
@@ -99,8 +102,8 @@ internal sealed class DiskSpace(
     }
 
     /// <summary>
-    /// Returns true if a checkpoint should run to free disk space. After returning true, it returns false until
-    /// something changes, such as a compaction or growth of the WAL.
+    /// Returns true if a checkpoint should run to free disk space. It does not request another one until more space
+    /// could be freed, for example after a compaction or after the WAL has grown.
     /// </summary>
     public bool TakeCheckpointRequest()
     {
@@ -125,8 +128,8 @@ internal sealed class DiskSpace(
         (_isCheckpointing, _isExhausted, _measured, _resizeTick) = (false, false, null, 0);
 
     /// <summary>
-    /// Called when a checkpoint runs out of disk space. Returns true if the ballast file's space was released, so that
-    /// the checkpoint can be retried.
+    /// Called when a checkpoint runs out of disk space. Tries to free the space that the placeholder (ballast) file
+    /// reserves. Returns true if it did, in which case the checkpoint can be retried.
     /// </summary>
     public bool OnCheckpointOutOfSpace()
     {
@@ -137,8 +140,8 @@ internal sealed class DiskSpace(
     }
 
     /// <summary>
-    /// Called before a snapshot of this size is received. Frees the disk space that the placeholder (ballast) file
-    /// reserves, if that may make the snapshot fit.
+    /// Called before a snapshot of this size is received. If the snapshot would take more than half of the free space,
+    /// releases the space reserved for checkpoints, unless the snapshot would not fit even then.
     /// </summary>
     public void OnSnapshotOffered(long bytes)
     {
@@ -170,9 +173,9 @@ internal sealed class DiskSpace(
             : _isShort || _headroomBytes < UnflushedSegmentsMax * _segmentBytes ? DiskPressure.Low
             : DiskPressure.None;
 
-        // Free space is normally kept for a checkpoint, which lets the WAL reuse its old files. But if the WAL stays
-        // stalled for lack of space, give it all the free space: its next entries may be a delete and a compaction that
-        // free more.
+        // A checkpoint normally has priority for the free space, because completing it lets the WAL reuse old files.
+        // But if the WAL stays stalled for lack of space, the WAL gets all of it. The blocked entries may be the very
+        // deletes and compactions that would free more space.
         _walFlowedTick = isStalled ? _walFlowedTick : Now;
         var isWalFirst = !_isCheckpointing && Now - _walFlowedTick > 2 * _options.HeartbeatTicks;
         var spare = disk.FreeBytes - pending - (_segmentBytes / 4);
@@ -189,9 +192,9 @@ internal sealed class DiskSpace(
         wal.Limit(Pressure == DiskPressure.None ? null : isWalFirst ? disk.FreeBytes : spare, _isExhausted);
     }
 
-    // Returns how much disk space the ballast file must reserve for one checkpoint. A checkpoint writes the unflushed
-    // values, up to one tombstone per key, and the list of value files. A small store needs no ballast, because its
-    // checkpoint fits in the space of a preallocated WAL file.
+    // Returns the size for the ballast, the placeholder file that reserves disk space for one checkpoint. That space
+    // must hold the unflushed values, up to one tombstone per key, and the list of value files. Returns 0 for a small
+    // store, where deleting a preallocated WAL file frees enough space.
     private long ComputeBallastBytes(StateMachineStats stats, DiskRoom disk)
     {
         var stored = stats.SegmentBytes + stats.UnflushedBytes;

@@ -4,8 +4,9 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Changes the identity of an empty node with one durable update of its data directory, which starts a new log. The
-/// member is stopped before the update and restarted afterwards. The nested records are the only subtypes.
+/// An operation that restarts a node with a new log, usually under a new identity, for example to join a cluster. It is
+/// one durable update of the data directory, made while the member is stopped. The nested records are the only
+/// subtypes.
 /// </summary>
 public abstract record IdentityStep
 {
@@ -14,8 +15,8 @@ public abstract record IdentityStep
     }
 
     /// <summary>Updates the directory atomically: a crash leaves either the old identity or the new one.</summary>
-    /// <param name="directory">The directory; nothing else has it open.</param>
-    /// <param name="random">Where new ids come from.</param>
+    /// <param name="directory">The data directory, which must not be in use.</param>
+    /// <param name="random">Generates the new ids.</param>
     /// <param name="log">The settings of the new log.</param>
     /// <exception cref="StorageException">The disk failed.</exception>
     public abstract void Apply(DataDirectory directory, IRandomSource random, WalOptions log);
@@ -58,8 +59,9 @@ public abstract record IdentityStep
     }
 
     /// <summary>
-    /// Repairs a corrupt member: keeps its identity, but sets aside its state and its log. No entry is lost, because a
-    /// quorum of other members has already applied that whole log; see docs/raft/corruption.md.
+    /// Repairs a corrupt member by setting aside its state and its log. The member keeps its identity. This step runs
+    /// only after a quorum of other members has applied that whole log, so no entry is lost; see
+    /// docs/raft/corruption.md.
     /// </summary>
     public sealed record Repair(string Finding) : IdentityStep
     {

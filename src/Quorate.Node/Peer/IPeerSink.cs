@@ -10,8 +10,8 @@ namespace Quorate.Node;
 public interface IPeerSink
 {
     /// <summary>
-    /// Called when a peer that had no connection gets one. The implementation must persist the id of the peer's data
-    /// directory.
+    /// Called when a disconnected peer becomes connected. The implementation must persist the peer's data directory id,
+    /// which is in <c>hello</c>.
     /// </summary>
     void LinkUp(NodeId peer, PeerHello hello);
 

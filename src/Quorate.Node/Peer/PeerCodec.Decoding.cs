@@ -45,7 +45,8 @@ public static partial class PeerCodec
     }
 
     /// <summary>
-    /// Like <see cref="Promises.Of"/>, for an encoded message: the term and index that it reports as durable, or null.
+    /// Returns the term and log index that an encoded message claims are durable on its sender, or null if it makes no
+    /// such claim. <see cref="Promises.Of"/> does the same for a decoded message.
     /// </summary>
     internal static EntryId? PeekPromise(ReadOnlySpan<byte> body)
     {
@@ -62,8 +63,8 @@ public static partial class PeerCodec
     }
 
     /// <summary>
-    /// Copies a message of forwarded proposals, omitting their payloads. It is used for proposals that the node loop
-    /// will only reject. Returns false if the message is malformed.
+    /// Copies a message of forwarded proposals without their payloads. Used when the proposals are going to be
+    /// rejected, for which their headers are enough. Returns false if the message is malformed.
     /// </summary>
     internal static bool TryStripForward(ReadOnlySpan<byte> body, PeerBuffer target)
     {

@@ -76,8 +76,8 @@ internal static class PeerFrame
 
     /// <summary>Looks for one whole frame at the start of <paramref name="source"/>.</summary>
     /// <param name="source">The bytes received so far.</param>
-    /// <param name="bodyBytesMax">Longest body allowed now.</param>
-    /// <param name="body">The body of a whole frame, else empty.</param>
+    /// <param name="bodyBytesMax">The maximum body length, which is lower during the handshake.</param>
+    /// <param name="body">The frame's body; empty if the frame is incomplete.</param>
     /// <param name="used">The length of the frame in <paramref name="source"/>; 0 if it is incomplete.</param>
     /// <returns>Null, or an error after which the connection must be closed.</returns>
     public static string? Read(ReadOnlySpan<byte> source, int bodyBytesMax, out ReadOnlySpan<byte> body, out int used)

@@ -120,7 +120,8 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
     }
 
     /// <summary>
-    /// Completes as "unknown" the proposals that were forwarded in an earlier term and are not in our log.
+    /// Gives up on proposals that were forwarded to the leader of an earlier term and have not appeared in our log.
+    /// They complete with the outcome "unknown".
     /// </summary>
     public void ForwardsLost(Term current, Completions completions)
     {
@@ -267,7 +268,9 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
 
         public EntryId At { get; set; }
 
-        /// <summary>The next pending proposal that had the same index in a different term.</summary>
+        /// <summary>
+        /// Links the pending proposals that were appended at the same log index, each in a different term.
+        /// </summary>
         public Pending? SamePlace { get; set; }
 
         public Term ForwardTerm { get; set; }

@@ -66,8 +66,8 @@ public sealed record MemberStatus
     public string? Corruption { get; init; }
 
     /// <summary>
-    /// Whether this member's state is corrupt, or a corruption alarm has stopped writes. The repair of another member
-    /// does not by itself make this true.
+    /// Whether this member's state is corrupt, or a corruption alarm has stopped writes. It stays false if another
+    /// member is being repaired while writes continue.
     /// </summary>
     public bool IsCorrupt { get; init; }
 
@@ -119,9 +119,9 @@ public sealed record MemberStatus
     public MemberInfo? Leader => Find(Raft.Leader);
 
     /// <summary>
-    /// Whether so many voters reject this member's handshake that it cannot be part of a quorum. During bootstrap, a
-    /// single rejection for a mismatched data directory id is enough. Later, such rejections are ignored: once this
-    /// member has data, a mismatch means that the peer was wiped.
+    /// Whether so many voters reject this member's handshake that it cannot be part of a quorum. A rejection for an
+    /// unexpected data directory id is a special case. During bootstrap, a single one makes this true. After bootstrap
+    /// it is ignored, because it then means that the peer's data was wiped.
     /// </summary>
     internal bool IsRejected
     {

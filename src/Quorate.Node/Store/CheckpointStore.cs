@@ -91,11 +91,13 @@ internal sealed class CheckpointStore
         Interlocked.Increment(ref _changes);
     }
 
-    /// <summary>Counts down the pause between two steps of garbage deletion by one tick.</summary>
+    /// <summary>Advances the timer that limits how fast <c>DeleteGarbage</c> deletes files.</summary>
     public void Tick() => _pauseTicks = Math.Max(0, _pauseTicks - 1);
 
-    /// <summary>Deletes a segment that is no longer needed. Returns false if there was nothing to do.</summary>
-    /// <param name="isPaced">Whether to delete large segments in parts, one for each <see cref="Tick"/>.</param>
+    /// <summary>
+    /// Does one step of finding and deleting unused segment files. Returns false if there was nothing to do.
+    /// </summary>
+    /// <param name="isPaced">Whether to shrink large files gradually, by one step per <see cref="Tick"/>.</param>
     public bool DeleteGarbage(bool isPaced = false)
     {
         var changes = Changes;
@@ -112,8 +114,8 @@ internal sealed class CheckpointStore
                 _pauseTicks = 1;
                 if (!isPaced || !Segments.TryShorten(id, FreedBytesPerTick))
                 {
-                    // A segment's hard-linked WAL file cannot be truncated in steps, so it is freed all at once. Pause
-                    // afterwards, so that the average stays near FreedBytesPerTick.
+                    // If the segment keeps its values in a hard-linked WAL file, that file is freed all at once rather
+                    // than gradually. Pause longer afterwards, to keep the average rate near FreedBytesPerTick.
                     _pauseTicks += isPaced && Segments.IsLinked(id) ? StateOptions.SegmentBytes / FreedBytesPerTick : 0;
                     Segments.Delete(_garbage.Dequeue());
                 }
@@ -125,7 +127,7 @@ internal sealed class CheckpointStore
         }
         catch (StorageException fault)
         {
-            // The deletion is retried after the next checkpoint.
+            // Leave the unused files for now. Deleting them is retried after the next checkpoint.
             Snapshots.Report(new StorageFact.LeftoverStays(fault.Path, fault.Message));
             _garbage.Clear();
         }
@@ -161,8 +163,8 @@ internal sealed class CheckpointStore
         }
         catch (Exception fault) when (fault is StateFormatException or DamageException { MayPass: false })
         {
-            // A damaged snapshot file can never be loaded, so it protects no segments from deletion. If it is the
-            // newest one, its segments are still safe, because the running state machine has them open.
+            // A damaged snapshot can never be loaded, so its segment files need not be kept for it. Files that the
+            // running state machine still needs are open, and open files are never deleted.
             return [];
         }
     }

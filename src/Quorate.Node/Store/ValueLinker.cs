@@ -10,9 +10,9 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
 {
-    // A checkpoint can leave large values in finished WAL files, but must copy those in the file that is still being
-    // written. So when most data is in large values, prefer to start a checkpoint while that file is nearly empty:
-    // while the last applied entry is in the first 1/StartShare of its WAL file.
+    // When most data is in large values, prefer to start a checkpoint while the last applied entry is in the first
+    // eighth of its WAL file. That minimizes copying: a checkpoint must copy the large values in the current WAL file,
+    // but can just refer to those in finished files.
     private const int StartShare = 8;
 
     /// <summary>

@@ -16,14 +16,16 @@ internal sealed class BatchLoader(Action<PendingBatch> loaded)
     private readonly Queue<Watcher> _turns = new();
     private readonly Dictionary<Watcher, PriorityQueue<(PendingBatch, ReadView), long>> _batches = [];
 
-    // For each shared read view, its number of users minus one.
+    // The number of references to each read view beyond the first. Each queued batch adds one.
     private readonly Dictionary<ReadView, int> _sharers = [];
     private bool _isClosed;
 
     /// <summary>Called when there is a batch to load.</summary>
     public Action? Signal { get; set; }
 
-    /// <summary>Queues a batch, and keeps the view that it was collected from open until it is loaded.</summary>
+    /// <summary>
+    /// Queues a batch of watch events whose values must be read from disk. The view stays open until they are read.
+    /// </summary>
     public void Add(PendingBatch batch, ReadView view)
     {
         lock (_gate)

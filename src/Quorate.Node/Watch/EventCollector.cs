@@ -12,8 +12,8 @@ internal sealed class EventCollector(int bytesMax)
     // Converts bytes to units of work: examining one record costs about as much as copying this many bytes.
     private const int BytesPerUnit = 64;
 
-    // A lagging watcher's scan of the whole history stops early if fewer than one in this many records produce an event
-    // for it. Watcher.IsSparse is then set.
+    // A lagging watcher catches up by scanning all changes. If fewer than one in this many are relevant to it, the scan
+    // stops and sets Watcher.IsSparse, so that the watcher continues through the key index instead.
     private const int RecordsPerEventMax = 32;
 
     // Limits the events in a batch whose values must be read from disk. A batch is delivered only after all its values
@@ -36,9 +36,9 @@ internal sealed class EventCollector(int bytesMax)
         var (revision, records, bytes, deliveries, cold) = (0L, 0, 0L, 0L, 0);
         while (changes.MoveNext() && changes.Revision <= last)
         {
-            // Stop between revisions once a limit is reached. The limit on deliveries (one event for one watcher) is
-            // high, so that batches stay large even with many watchers. A few large responses cost far less than many
-            // small ones.
+            // Once a limit is reached, stop before the next revision. An event counts as one delivery for each watcher
+            // that gets it. The delivery limit is high because many watchers would otherwise force small batches, which
+            // cost far more to send.
             if (changes.Revision != revision
                 && (records >= WorkMax || bytes >= bytesMax || deliveries >= 64 * WorkMax || cold >= ColdEventsMax))
             {

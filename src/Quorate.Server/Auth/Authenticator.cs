@@ -56,8 +56,8 @@ internal sealed class Authenticator(
         }
     }
 
-    // Identifies the caller by the certificate's common name. The caller gets the highest possible auth revision, so
-    // that the certificate never counts as outdated, even if its user is created later.
+    // Identifies the caller by the certificate's common name. Credentials with an old auth revision are rejected as
+    // outdated, so use the highest possible revision. The certificate then works even if its user is created later.
     private static Caller OfCertificate(in Credentials credentials) =>
         credentials.Certificate?.CommonName is { Length: > 0 } name && !AuthTable.IsReserved(name)
             ? Accept(credentials, name, ulong.MaxValue)
@@ -72,8 +72,8 @@ internal sealed class Authenticator(
         Credentials credentials, Task<VerifiedCertificate> sender, CancellationToken cancellationToken) =>
         await AuthenticateAsync(credentials with { Presented = await sender }, cancellationToken);
 
-    // Identifies the caller from cached results. Returns null if that needs a signature check, bcrypt or a newer auth
-    // table.
+    // The fast path: identifies the caller without waiting. Returns null if the member must first verify a JWT
+    // signature, hash a password, or catch up with the log.
     private Caller? FindKnown(in Credentials credentials, AuthTable table)
     {
         if (!table.IsEnabled)
@@ -99,8 +99,8 @@ internal sealed class Authenticator(
             : null;
     }
 
-    // Whether this member sees a token or password for the first time while auth is off. New credentials may mean that
-    // auth was just enabled, and that this member has not applied the change yet.
+    // Whether this token or password has not been seen before while auth was disabled. If so, auth may just have been
+    // enabled, and this member must catch up with the log to find out.
     private bool IsNewWhileOff(in Credentials credentials) => _ignored[SlotOf(credentials, out var code)] != code;
 
     private int SlotOf(in Credentials credentials, out int code)
@@ -157,7 +157,8 @@ internal sealed class Authenticator(
     private async Task<Caller> CheckSimpleAsync(
         Credentials credentials, string token, CancellationToken cancellationToken)
     {
-        // Another member may have issued or renewed the token a moment ago.
+        // The token may only look unknown or expired because this member has not yet applied its creation or renewal.
+        // In that case, catch up with the log before checking it.
         var mayBeNewer = SimpleTokenTracker.IndexOf(token) > member.Raft.Applied.Value
             || simple.HasExpired(token, member.Auth);
         var isCurrent = !mayBeNewer || await CatchUpAsync(cancellationToken);
@@ -182,8 +183,8 @@ internal sealed class Authenticator(
                 return Reject(credentials, Behind);
             }
 
-            // This member has now caught up. If the token's auth revision is still higher than the cluster's, the token
-            // was issued outside the cluster. As in etcd, that is no reason to reject it.
+            // Reload the auth table after catching up. If the JWT's auth revision is still higher than the table's, an
+            // external issuer created the JWT. Like etcd, Quorate allows such tokens.
             table = member.Auth;
             claims.CaughtUpAt = table.Revision;
         }
@@ -196,8 +197,8 @@ internal sealed class Authenticator(
         : claims.Revision < table.Revision ? Reject(credentials, AuthFailures.OldRevision)
         : Accept(credentials, claims.User, table.Revision);
 
-    // Waits until this member has applied all committed entries. It does not wait for the log index that a token names,
-    // because a forged index could prolong the wait.
+    // Waits until this member has applied all committed entries, using ReadIndex. A simple token contains the log index
+    // of its creation, but waiting for that index instead would let a forged token cause a long wait.
     private async Task<bool> CatchUpAsync(CancellationToken cancellationToken) =>
         (member.Raft.Leader != NodeId.None || await member.WaitForLeaderAsync(CatchUpTimeout, cancellationToken))
         && (await member.ReadIndexAsync(CatchUpTimeout)).Confirmed;

@@ -1,23 +1,25 @@
 namespace Quorate.Server;
 
 /// <summary>
-/// What one connection has charged to the <see cref="MemoryBudget"/>. Disposing it releases everything, and later
-/// charges are ignored. Thread-safe.
+/// Tracks one connection's use of the shared <see cref="MemoryBudget"/>. Disposing the account returns all its bytes to
+/// the budget, and later charges are ignored. Thread-safe.
 /// </summary>
 /// <remarks>
-/// The budget has a ceiling for each kind of use. A connection may charge more only if it holds no more than would
-/// remain free below that ceiling, so no connection can take the whole budget. Network switches share their buffers by
-/// the same "dynamic threshold" rule. Once total usage is above the ceiling, each connection gets only a small share.
+/// The budget has a ceiling for each <c>MemoryUse</c>. A connection's share is the memory that is still free below that
+/// ceiling. The share shrinks as the budget fills, so no connection can take it all. This is the "dynamic threshold"
+/// rule of network switches. Above the ceiling, each connection gets only a small share.
 /// </remarks>
 internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
 {
     // Each connection gets this much even if the budget is full, so that it can always put, get and renew leases.
     private const long GuaranteedBytes = 24 << 10;
 
-    // A connection may always hold 1/64 of the unused budget, even if total usage exceeds MemoryBudget.CeilingOf.
+    // A connection may always hold 1/64 of the budget's free memory, even when memory is too scarce for its normal
+    // share.
     private const int SmallShareDivisor = 64;
 
-    // The value of a disposed account's counters. It is so negative that later charges cannot bring it near zero.
+    // Dispose sets the usage counters to this value to mark the account as closed. They stay far below zero even if
+    // more bytes are added afterwards.
     private const long Closed = long.MinValue / 2;
 
     private readonly long[] _used = new long[(int)MemoryUse.Data + 1];
@@ -37,7 +39,8 @@ internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
     /// </param>
     public bool TryAdd(MemoryUse use, long bytes, long own = 0)
     {
-        // The check and the charge are not atomic, so concurrent threads can each exceed the limit by one charge.
+        // Checking the limit and adding the bytes are not one atomic step. Concurrent calls may therefore all pass the
+        // check, and together exceed the limit.
         var (held, total) = (Volatile.Read(ref _used[(int)use]), budget.Used + bytes);
         var guaranteed = use == MemoryUse.Watches ? 0 : GuaranteedBytes;
         if (held + bytes > Math.Max(guaranteed, (budget.Limit - total) / SmallShareDivisor)

@@ -12,6 +12,8 @@ internal enum TimeoutCause
     /// <summary>The leader, or a majority of its followers, has been silent since the request began.</summary>
     ConnectionLost,
 
-    /// <summary>This member has not applied all committed entries. etcd reports this only for leases.</summary>
+    /// <summary>
+    /// This member has not applied all committed entries. etcd reports this cause only for lease requests.
+    /// </summary>
     NotApplied,
 }

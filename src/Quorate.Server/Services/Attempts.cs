@@ -110,8 +110,9 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
             return false;
         }
 
-        // The cluster's feature level may stay too low for a whole rolling upgrade. Stop retrying before the deadline,
-        // so that the caller gets this definite rejection instead of timing out with an unknown outcome.
+        // The request needs a feature that the cluster has not enabled, which can last for a whole rolling upgrade.
+        // Stop retrying shortly before the deadline, so that the caller gets that error rather than a timeout with an
+        // unknown outcome.
         if (refused == RefusalReason.FeatureLevel && options.Deadline.Left <= options.Deadline.Elapsed / 4)
         {
             return false;
@@ -126,13 +127,13 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         or RefusalReason.NoLeader or RefusalReason.NotLeader
         or RefusalReason.Transferring or RefusalReason.Joining
 
-        // A request that needs a higher feature level is worth retrying, because a new cluster raises its level within
-        // a few heartbeats.
+        // The request uses a feature that the cluster has not enabled yet. Retry, because a new cluster enables its
+        // features within a few heartbeats.
         or RefusalReason.FeatureLevel;
 
     /// <summary>
-    /// Awaits <paramref name="wait"/>, but returns without an error if the node starts to shut down. The request then
-    /// continues to the member, which rejects it.
+    /// Awaits <paramref name="wait"/>, but returns early if the node starts to shut down. Shutdown does not throw here,
+    /// because the member itself rejects the request that the caller submits next.
     /// </summary>
     public async Task UnlessStoppedAsync(Func<CancellationToken, Task> wait, CancellationToken callerGone)
     {

@@ -121,7 +121,7 @@ internal static class Failures
     /// <summary>The failure for a store that is briefly unavailable while the member restarts.</summary>
     public static Failure Of(MemberRestartingException restarting) => new(FailureCode.NoLeader, restarting.Message);
 
-    /// <summary>The failure of a range read, or null on success.</summary>
+    /// <summary>Converts a range read's error to a failure; null if the read succeeded.</summary>
     public static Failure? Of(RangeResult result, long revision, Revision oldest) =>
         Of(result.Error, revision, oldest, result.Revision);
 

@@ -29,8 +29,8 @@ internal sealed class Proposal(ValidCommand valid, CallOptions options, CommandH
     }
 
     /// <summary>
-    /// Returns the buffer to its pool. Call it only after the last attempt's outcome, because only then has the member
-    /// copied or rejected the bytes.
+    /// Returns the encoded command's buffer to its pool. Call this only after the proposal, including any retries, has
+    /// completed. Until then, the member may still read the buffer.
     /// </summary>
     public void Release()
     {

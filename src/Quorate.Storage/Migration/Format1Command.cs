@@ -20,7 +20,7 @@ internal static class Format1Command
     {
         if (command is not [1, var kind, .. var body])
         {
-            // The command was invalid in format 1 (too short, or of an unknown version), so it must stay invalid.
+            // The command is too short or has an unknown version byte. Keep it invalid after the migration.
             return command is [1] ? [2] : command.ToArray();
         }
 
@@ -42,9 +42,9 @@ internal static class Format1Command
         return converted;
     }
 
-    // Sets the negative revisions of a transaction's reads to 0, which reads the newest data. A negative revision did
-    // the same in version 1, but fails the transaction in version 2. If the body is malformed, this stops at the first
-    // length that does not fit, and the body stays malformed.
+    // Replaces negative revisions in a transaction's reads with 0. In format version 1, both mean "read the newest
+    // data", but version 2 rejects negative revisions. A malformed transaction is converted only up to its first
+    // invalid length field, and stays malformed.
     private static void ClearNegativeRevisions(Span<byte> txn, int depth)
     {
         if (txn.Length < TxnFixedBytes || depth > TxnDepthMax)

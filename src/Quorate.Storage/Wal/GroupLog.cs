@@ -30,8 +30,8 @@ public sealed class GroupLog
     public LogStore Store { get; }
 
     /// <summary>
-    /// An index known to be committed. A frame normally takes its commit index from a <see cref="WalBatch"/>. This
-    /// value is used when there is no batch, as in the empty frame that is appended when the log becomes idle.
+    /// The commit index to record in a WAL frame that has no <see cref="WalBatch"/> to supply one. An example is the
+    /// empty frame that is written when the log becomes idle.
     /// </summary>
     public LogIndex CommitHint { get; set; }
 
@@ -48,8 +48,8 @@ public sealed class GroupLog
     public override string ToString() => $"{Id} {HardState}";
 
     /// <summary>
-    /// Adds this group's records to the next WAL frame, which all groups share, and returns the metadata of the group's
-    /// part of that frame.
+    /// Adds this Raft group's records to the WAL frame being built. A frame has one part per group; the result
+    /// describes this group's part.
     /// </summary>
     internal PartPlan Plan(WalBatch? batch, FrameBuilder builder)
     {
@@ -78,7 +78,7 @@ public sealed class GroupLog
     }
 
     /// <summary>
-    /// Records the term, vote and write position from the last <c>Plan</c> call, once its WAL frame has been built.
+    /// Called once the WAL frame prepared by <c>Plan</c> has been built. Remembers the frame's term, vote and write id.
     /// </summary>
     internal void Framed()
     {
@@ -87,8 +87,8 @@ public sealed class GroupLog
     }
 
     /// <summary>
-    /// Returns the id of the log entry that precedes the batch's first entry. For a batch without entries, returns the
-    /// id at which the group's log will end once the frame is written.
+    /// Returns the id of the log entry that precedes the batch's first entry. If there are no entries to write, returns
+    /// the id at which the log ends, after any snapshot in <c>marker</c> is installed.
     /// </summary>
     private EntryId BaseOf(WalBatch? batch, InstallMarker? marker, EntryId mark)
     {

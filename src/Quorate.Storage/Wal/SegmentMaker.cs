@@ -60,15 +60,19 @@ internal sealed class SegmentMaker : IDisposable
     public bool ShedsPrepared { get; set; }
 
     /// <summary>
-    /// The id of the WAL segment that was newest when a checkpoint last asked to hard-link a segment file. The next few
-    /// segments are created in a form that allows hard links. Background thread only.
+    /// The id of the newest WAL segment at the time of the last hard-link request. A checkpoint hard-links a WAL file
+    /// to avoid copying the large values in it. The next few segments after this id are created in a form that allows
+    /// that. Background thread only.
     /// </summary>
     public ulong? LinkWantedAt { get; set; }
 
     /// <summary>The id of the next segment to prepare. Background thread only.</summary>
     public ulong NextId => _nextId;
 
-    /// <summary>Whether a file is being removed or zeroed. Background thread only.</summary>
+    /// <summary>
+    /// Whether the creation or deletion of a WAL segment file is incomplete. This includes a creation that failed
+    /// because the disk was full. Background thread only.
+    /// </summary>
     public bool HasUnfinishedFile => _leaving is not null || _making is not null || NoRoom;
 
     /// <summary>Whether a prepared segment is available.</summary>
@@ -95,7 +99,7 @@ internal sealed class SegmentMaker : IDisposable
         {
             if (!_unfitLeaves && _prepared.TryPeek(out var next) && next.Length >= LengthFor(frameBytes, next.Block))
             {
-                // The segment is still empty, so no checkpoint has a hard link to it.
+                // Checkpoints hard-link WAL files only to reuse the values in them, and this one has none yet.
                 (_waitingBytes, next.MayBeLinked) = (0, false);
                 return _prepared.Dequeue();
             }
@@ -190,7 +194,8 @@ internal sealed class SegmentMaker : IDisposable
             if (_prepared.TryPeek(out var next)
                 && (next.Length < LengthFor(_waitingBytes, next.Block) || (ShedsPrepared && _prepared.Count > ahead)))
             {
-                // Keep the writer from taking a later segment until the deletion of this one is durable.
+                // The caller will delete this WAL segment. The writer must never skip a segment that still exists, so
+                // block it from taking the next one until the deletion is durable.
                 _unfitLeaves = true;
                 unfit = _prepared.Dequeue();
                 return 0;
@@ -201,8 +206,8 @@ internal sealed class SegmentMaker : IDisposable
                 return 0;
             }
 
-            // The writer may be waiting to write a frame that is too large for a normal WAL segment. Enlarge the new
-            // segment for that frame only if it is the one that the writer will take next.
+            // If no segment is prepared, the writer will take the new one next. Make it large enough for the frame that
+            // the writer is waiting to write, even if that exceeds the normal WAL segment size.
             return _prepared.Count > 0
                 ? _options.SegmentBytes
                 : Math.Max(_options.SegmentBytes, LengthFor(_waitingBytes, _options.Block));
@@ -224,8 +229,9 @@ internal sealed class SegmentMaker : IDisposable
     {
         DeleteTemp();
 
-        // After a checkpoint asks to hard-link a WAL segment, create linkable segments, but only two beyond those
-        // already preallocated. Linkable segments are not filled with zeros first, so small writes sync more slowly.
+        // If a checkpoint recently asked to hard-link a WAL file, create this segment in a form that allows it. Such
+        // segments are not zero-filled first, which makes small writes slower to sync. So each request applies only to
+        // the next SegmentsAhead + 2 segments.
         if (_nextId <= LinkWantedAt + (uint)_options.SegmentsAhead + 2 && GrowthBytesMax is null && TryAllocate(bytes))
         {
             var id = _nextId;
@@ -277,8 +283,9 @@ internal sealed class SegmentMaker : IDisposable
         _facts.Add(new StorageFact.SegmentCreated(id, _makingBytes));
     }
 
-    // Reuses the file of a trimmed WAL segment. Its rename to the temporary name must be durable before the header gets
-    // the new id, or a crash could leave the new id under the old name.
+    // Reuses the file of a trimmed WAL segment for a new segment. The file is durably renamed to a temporary name
+    // before the new segment id is written to its header. Otherwise a crash could leave a file whose name and header
+    // disagree.
     private void Recycle(WalSegment trimmed)
     {
         _leaving = trimmed;
@@ -308,8 +315,8 @@ internal sealed class SegmentMaker : IDisposable
         }
         catch (StorageException)
         {
-            // Allocation failed, so stop creating WAL segments that checkpoints can hard-link. The caller falls back to
-            // recycling a trimmed segment, which works even on a full disk.
+            // A WAL segment that checkpoints can hard-link needs a newly allocated file, so stop creating that kind.
+            // The caller reuses a trimmed segment's file instead, which works even on a full disk.
             LinkWantedAt = null;
             DeleteTemp();
             return false;
@@ -357,8 +364,8 @@ internal sealed class SegmentMaker : IDisposable
         FinishLeaving(segment);
     }
 
-    // Durably deletes a WAL segment's file. If a full disk interrupts the deletion, it is completed before any other
-    // step, so the remaining segments never have a gap.
+    // Durably deletes a WAL segment's file. If this fails on a full disk, it is retried before any other segment is
+    // created or deleted. That keeps the segment ids on disk consecutive.
     private void FinishLeaving(WalSegment segment)
     {
         var path = PathOf(segment.Id);
@@ -392,7 +399,8 @@ internal sealed class SegmentMaker : IDisposable
         }
         catch (DiskFullException fault)
         {
-            // The disk is too full even to delete the temporary file. The next attempt to create a segment deletes it.
+            // The disk is too full even to delete the temporary file. The deletion is retried before the next WAL
+            // segment is created.
             _facts.Add(new StorageFact.TempFileLeft(fault.Path));
         }
     }

@@ -1,6 +1,8 @@
 namespace Quorate.Cli.Common.Progress;
 
-/// <summary>The rate of work over the last few seconds: work arrives in bursts, and its pace changes.</summary>
+/// <summary>
+/// Averages the rate of progress over the last few seconds, to smooth out bursts but still follow changes in speed.
+/// </summary>
 internal sealed class ProgressRate
 {
     private const int SamplesMax = 10;

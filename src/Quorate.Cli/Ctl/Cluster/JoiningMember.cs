@@ -32,8 +32,8 @@ internal static class JoiningMember
     }
 
     /// <summary>
-    /// Waits until the member is a voter and <paramref name="leaving"/> has been removed, and reports that on a
-    /// terminal.
+    /// Waits until the new member is a voter, and the member that it replaces, if any, has been removed. Prints a
+    /// confirmation if the output is a terminal.
     /// </summary>
     public static async Task AwaitVoteAsync(
         ClientCall call, MemberDetails member, string? leaving, TimeSpan limit, CancellationToken cancellationToken)

@@ -5,13 +5,13 @@ using Quorate.Cli.Common;
 namespace Quorate.Cli.Ctl.Dumps;
 
 /// <summary>
-/// Flattens JSON or YAML as the configuration provider expects: names and array indexes are joined with slashes, and
-/// numbers and booleans keep their spelling.
+/// Flattens JSON or YAML into keys that Quorate's .NET configuration provider can read. Nested names and array indexes
+/// are joined with slashes. Numbers and booleans are stored exactly as written.
 /// </summary>
 internal static class NestedReader
 {
-    // Nulls are skipped because the configuration provider reads a missing key as null, whereas an empty value would
-    // fail to bind to a number.
+    // A null is not stored, because .NET configuration reads a missing key as null anyway. Storing an empty value
+    // instead would make binding fail for numeric settings.
     private const string Skipped = "nulls, empty objects and empty arrays are not stored";
 
     public static IEnumerable<DumpPair> ReadJson(JsonTokens json, DumpNotes notes)

@@ -15,8 +15,8 @@ internal static class EditCalls
     public static Option<bool> DryRun() => new(DryRunFlag) { Description = "Show the differences and change nothing." };
 
     /// <summary>
-    /// Runs a revert, copy or move. A conflict is reported with the code "conflict", as in the HTTP API, instead of
-    /// "transaction_lost".
+    /// Runs a revert, copy or move. If it conflicts with another write or an existing key, the error code is
+    /// "conflict", as in the HTTP API.
     /// </summary>
     public static async Task<EditAnswer> EditAsync(
         this ClientCall call, Func<IHistoryClient, Task<EditAnswer>> edit, CancellationToken cancellationToken)

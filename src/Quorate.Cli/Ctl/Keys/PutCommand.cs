@@ -60,8 +60,8 @@ internal static class PutCommand
         }
         catch (QuorateException fault) when (fault.IsRejection)
         {
-            // The put was rejected, so revoke its unused lease. Errors are ignored, since the lease expires anyway. If
-            // the put's outcome is unknown, the lease is kept, because revoking it could delete the key.
+            // Revoke the lease that was created for this put. If that fails, the lease just expires. Revoking is safe
+            // only after a definite rejection: if the put had been applied, it would delete the key.
             Task revoking = call.Client.Lease.RevokeAsync(lease.Id, cancellationToken);
             await revoking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;

@@ -1,8 +1,8 @@
 namespace Quorate.Cli.Serve.Settings;
 
 /// <summary>
-/// Classifies the etcd settings that the user gave but Quorate does not implement: as errors, as ignored with a
-/// warning, or as merely unused.
+/// Checks the etcd settings that the user gave but Quorate does not implement. A setting that is unsafe to ignore is an
+/// error. The rest are ignored, and either get their own warning or are just listed as unused.
 /// </summary>
 internal sealed class ForeignSettings
 {

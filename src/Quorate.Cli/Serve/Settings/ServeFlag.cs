@@ -8,10 +8,12 @@ namespace Quorate.Cli.Serve.Settings;
 /// <param name="Words">The description.</param>
 internal sealed record ServeFlag(string Name, string Value, string Words)
 {
-    /// <summary>The flags that every flag style has.</summary>
+    /// <summary>The flags that are available regardless of which store's command line is imitated.</summary>
     public static IReadOnlyList<ServeFlag> Common { get; } = [.. SettingTable.Common.SelectMany(Of)];
 
-    /// <summary>The prefix in the help text. One dash and two are both accepted.</summary>
+    /// <summary>
+    /// The dashes shown before the flag's name in the help text. The parser accepts either one or two.
+    /// </summary>
     public string Dashes { get; init; } = "--";
 
     /// <summary>Whether the flag alone means <c>true</c>.</summary>

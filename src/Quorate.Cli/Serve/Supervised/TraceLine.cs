@@ -3,8 +3,9 @@ using System.Text.Json.Serialization;
 namespace Quorate.Cli.Serve.Supervised;
 
 /// <summary>
-/// One observation about a node of <c>quorate dev</c>, with exactly one of the optional parts. Nodes write these to
-/// standard output as JSON lines, and the supervisor passes them on to the dashboard. They contain no keys or values.
+/// A trace record about a node of <c>quorate dev</c>, such as a message that it sent or its Raft state. Exactly one of
+/// the optional properties is set. Nodes write these records to standard output as JSON lines, and <c>quorate dev</c>
+/// passes them on to the dashboard. They contain no keys or values.
 /// </summary>
 /// <param name="Node">The node's name.</param>
 internal sealed record TraceLine(string Node)

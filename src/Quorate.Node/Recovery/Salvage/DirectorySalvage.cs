@@ -120,8 +120,8 @@ internal sealed class DirectorySalvage
         {
             fill(state);
 
-            // Ignore the log if it conflicts with the newest snapshot's last entry. Such a snapshot was received from a
-            // leader and replaces the log, as it does at startup.
+            // If the log conflicts with the newest snapshot's last entry, a leader sent that snapshot to replace the
+            // log. Ignore the log in that case, as a normal startup does.
             var isLogVoid = _log.Entries.Any(entry => entry.Id.Index == _newest.Index
                 ? entry.Id != _newest
                 : entry.Id.Index > _newest.Index && entry.Id.Term < _newest.Term);

@@ -40,8 +40,11 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
         Complete(root.Meta, root.Tables);
     }
 
-    /// <summary>Loads whatever the segment files hold, because the checkpoint file that lists them is lost.</summary>
-    /// <param name="ids">The files. They overlap if some were being rewritten.</param>
+    /// <summary>
+    /// Loads all readable key versions from the segment files. Used when the checkpoint's root, the file that lists its
+    /// segment files, is lost.
+    /// </summary>
+    /// <param name="ids">The segment file ids. An interrupted rewrite may leave the same versions in two files.</param>
     /// <param name="applied">The last entry that the lost checkpoint included.</param>
     /// <param name="older">An older checkpoint for the leases, users and roles, if there is one.</param>
     public void LoadWithoutRoot(IEnumerable<ulong> ids, LogIndex applied, CheckpointRoot? older)
@@ -80,8 +83,8 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
         Complete(meta, tables.With(tables.Find(leases.Name), leases));
     }
 
-    // Loads the segment files that were set aside because their index is damaged. `before` is the first verified key
-    // version after these files, so only versions older than it are accepted from them.
+    // Loads the segment files with a damaged index, which were collected in _unverified. Accepts only key versions
+    // older than `before`, the first verified version that follows these files.
     private void AddUnverified(VersionId before, long floor)
     {
         if (_unverified.Count == 0)
@@ -97,9 +100,9 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
             $"the index of {names} is damaged: of its {total} versions between revisions {after.Revision} and "
             + $"{before.Revision}, {total - (_rows - rows)} are lost with their keys, and the rest cannot be verified");
 
-        // A lost write may have overwritten any key, so normally every earlier key version may be stale. But for writes
-        // up to `floor`, the lowest compact revision, the checkpoint already records what they overwrote. If the damage
-        // ends by that revision, mark only the damaged range as uncertain.
+        // The damaged files may have lost a write to any key, so normally all earlier key versions are marked as
+        // possibly stale. The exception is damage that ends at or before `floor`, the lowest compact revision. The
+        // checkpoint records which versions were overwritten by then, so only the damaged revisions are marked.
         var newest = before.Sub == 0 ? before.Revision - 1 : before.Revision;
         losses.Doubt(newest <= floor ? after : default, before);
         _unverified.Clear();

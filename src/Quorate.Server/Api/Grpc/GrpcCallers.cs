@@ -27,7 +27,7 @@ internal static class GrpcCallers
     public static Caller? FindCaller(ServerCallContext context) =>
         context is OwnContext own ? own.Caller : context.GetHttpContext().Features.Get<Caller>();
 
-    /// <summary>The caller of a call that has been admitted.</summary>
+    /// <summary>Returns the authenticated caller. Throws if the call has not been authenticated.</summary>
     public static Caller CallerOf(ServerCallContext context) =>
         FindCaller(context) ?? throw new InvalidOperationException("The call has not been authenticated.");
 

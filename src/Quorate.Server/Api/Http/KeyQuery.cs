@@ -58,7 +58,7 @@ internal sealed class KeyQuery
     /// <param name="query">The query without its question mark.</param>
     /// <param name="timeoutMax">The longest wait and timeout that are allowed.</param>
     /// <param name="parsed">The parameters, which are valid only on success.</param>
-    /// <param name="acceptsAt">Whether the request reads one key.</param>
+    /// <param name="acceptsAt">Whether to accept <c>at</c>, which is valid only when reading one key.</param>
     /// <returns>An error message, or null on success.</returns>
     public static string? Parse(
         ReadOnlySpan<char> query, TimeSpan timeoutMax, out KeyQuery parsed, bool acceptsAt = false)

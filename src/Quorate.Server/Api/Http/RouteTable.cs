@@ -17,8 +17,8 @@ internal sealed class RouteTable
             Keys("PUT", to.Kv.InQuery(to.Kv.PutAsync)), Keys("DELETE", to.Kv.InQuery(to.Kv.DeleteAsync))]),
         ("range", "/range", to => [Keys("GET", to.Ranges.GetAsync), Keys("DELETE", to.Ranges.DeleteAsync)]),
 
-        // The rate limit treats delete-only transactions differently. Only the body shows whether a transaction is one,
-        // so the handler applies the limit itself.
+        // The handler applies the rate limit itself, after parsing the body, because a transaction that only deletes
+        // keys is limited differently.
         ("txn", "/txn", to => [Keys("POST", to.Txn.PostAsync) with { OverRate = OverRate.Ignore }]),
         ("watch", "/watch", to => [Delayed("GET", to.Watch.GetAsync)]),
         ("history", "/history", to => History(to, keyInPath: false)),
@@ -59,9 +59,9 @@ internal sealed class RouteTable
         ("stepdown", "/leader/step-down", to => [Admin("POST", to.Cluster.Timed(to.Leader.StepDownAsync))]),
         ("election", "/election", to => [Admin("POST", to.Cluster.Timed(to.Leader.ElectAsync))]),
 
-        // The join route, for clients of raftdb, hraftd and balsa. POST can be allowed from other hosts. GET always
-        // needs admin access, because browsers send no Origin header with a GET, so a web page could forge one
-        // undetected.
+        // Compatibility route for clients of the raftdb, hraftd and balsa stores. POST can be opened to other hosts,
+        // but GET always needs admin access. Any web page can make a browser send a GET, without an Origin header that
+        // would reveal the page.
         ("join", "/join", to => [Admin("GET", to.Join.AnswerAsync), new("POST", Access.Join, to.Join.AnswerAsync)]),
 
         // Compatibility routes for clients of the balsa key/value store.
@@ -69,7 +69,7 @@ internal sealed class RouteTable
         ("get", "/get", to => [Keys("GET", to.PlainKv.GetAsync), Keys("POST", to.PlainKv.GetAsync)]),
         ("remove", "/remove", to => [Delayed("GET", to.PlainKv.RemoveAsync), Delayed("POST", to.PlainKv.RemoveAsync)]),
 
-        // Compatibility routes that imitate the cluster management API of EASC.
+        // Compatibility routes for clients of EASC, another store. They imitate its cluster management API.
         ("setup", "/setup", to => [new("POST", Access.Setup, to.Cluster.Timed(to.Setup.PostAsync))]),
         ("shutdown", "/shutdown", to => [new("POST", Access.Setup, to.Cluster.Timed(to.Process.ShutdownAsync))]),
         ("kill", "/kill", to => [Admin("POST", to.Cluster.Timed(to.Process.KillAsync))]),
@@ -95,7 +95,8 @@ internal sealed class RouteTable
     }
 
     /// <summary>
-    /// The API's paths, for a host that does its own routing. Those that end with a slash are prefixes.
+    /// The API's paths, for an application that embeds the node and routes requests itself. A path that ends with a
+    /// slash matches everything under it.
     /// </summary>
     public static IEnumerable<string> Beginnings { get; } =
     [

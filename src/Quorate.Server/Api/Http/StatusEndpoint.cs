@@ -52,8 +52,8 @@ internal sealed class StatusEndpoint(
         json.WriteString("address"u8, LeaderInfo.PeerAddressOf(status, status.Raft.Self));
         json.WriteEndObject();
 
-        // Without a leader, the fields are empty rather than omitted. Clients written for the other stores whose HTTP
-        // APIs Quorate supports expect them to be present.
+        // Without a leader, write an empty id and address. This API imitates other stores, whose clients expect both
+        // fields to be present.
         var leader = LeaderInfo.Of(status);
         json.WriteStartObject("leader"u8);
         json.WriteString("id"u8, leader?.Name ?? "");

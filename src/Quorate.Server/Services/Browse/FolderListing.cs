@@ -5,8 +5,8 @@ namespace Quorate.Server.Services;
 /// <summary>Lists the keys and folders directly under a prefix, seeking past the keys of each folder.</summary>
 internal sealed class FolderListing : IRangeSink
 {
-    // The most entries that one scan visits, to bound a request's duration. If a scan stops at this limit, its count is
-    // reported as a lower bound.
+    // The most index entries to visit when counting a folder's keys, to bound a request's duration. At this limit, the
+    // key count is reported as a lower bound.
     private const long EntriesMax = 8_000_000;
 
     private readonly List<KeyFolder> _folders = [];

@@ -11,7 +11,7 @@ internal sealed class Throttle(TimeProvider time)
 
     private const int GapMs = 5;
 
-    // Delayed requests occupy memory. Once they total DelayedBytesMax, further requests are not delayed.
+    // Limits the memory that delayed requests hold. Once they hold DelayedBytesMax, further requests skip the delay.
     private const long DelayedBytesMax = 8 << 20, RequestOverheadBytes = 2 << 10;
 
     private readonly Lock _gate = new();

@@ -44,7 +44,8 @@ internal sealed class TlsHttp1Connection(Stream tls, int readAheadBytes) : IDupl
             await Input.CompleteAsync();
             await finished.CancelAsync();
 
-            // Kestrel's minimum data rate does not cover the last buffered bytes, so they need their own timeout.
+            // Kestrel has finished, so it no longer times out a client that reads slowly. Limit the wait for the
+            // remaining output here.
             await sending.WaitAsync(TimeSpan.FromSeconds(30)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await receiving;
         }

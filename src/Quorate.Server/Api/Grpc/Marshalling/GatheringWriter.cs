@@ -5,8 +5,8 @@ namespace Quorate.Server.Api.Grpc.Marshalling;
 /// <summary>Batches small writes to a response, because each call to its writer takes the stream's locks.</summary>
 internal ref struct GatheringWriter(IBufferWriter<byte> output)
 {
-    // The minimum buffer size to request. After the client disconnects, the stream returns buffers of only the
-    // requested size, which is one byte without a size hint.
+    // The minimum buffer size to request from the writer. Without it, a disconnected client's stream would return
+    // one-byte buffers, and the response would be copied byte by byte.
     private const int RoomMin = 1024;
 
     private Span<byte> _room;
