@@ -1,6 +1,8 @@
 namespace Quorate.Architecture.Tests;
 
-/// <summary>The analyzer enforces the lists of banned symbols. These tests check that no entry is lost.</summary>
+/// <summary>
+/// Checks that required entries stay in the BannedSymbols.txt files. An analyzer enforces the bans themselves.
+/// </summary>
 public sealed class BannedSymbolsTests
 {
     [Theory]

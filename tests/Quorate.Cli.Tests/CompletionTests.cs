@@ -18,7 +18,7 @@ public sealed class CompletionTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("get --timeout ", "")]
     [InlineData("get -w ", "fields json simple table wide")]
     [InlineData("get --endpoints a --endpoints b ", "")]
-    public async Task Commands_options_and_their_values_are_offered(string typed, string offered) =>
+    public async Task Completion_offers_commands_and_options_and_option_values(string typed, string offered) =>
         Assert.Equal(offered, string.Join(' ', await CompleteAsync(typed)));
 
     [Fact]

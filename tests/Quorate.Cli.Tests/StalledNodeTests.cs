@@ -10,7 +10,7 @@ public sealed class StalledNodeTests(RealNode node) : IClassFixture<RealNode>, I
     public void Dispose() => _stalled.Dispose();
 
     [FactNeeding("true")]
-    public async Task Put_lock_and_get_commands_succeed_when_one_endpoint_stalls_temporarily()
+    public async Task Client_commands_succeed_when_one_endpoint_stalls_temporarily()
     {
         await node.RunAsync("put", "ready", "1");
         _stalled.Freeze();

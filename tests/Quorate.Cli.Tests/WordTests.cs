@@ -16,7 +16,7 @@ public sealed class WordTests
     [InlineData("1m30s", 90_000)]
     [InlineData("7d", 604_800_000)]
     [InlineData("0s", 0)]
-    public void A_duration_has_a_unit_or_means_seconds(string text, int milliseconds)
+    public void Duration_unit_is_optional_and_defaults_to_seconds(string text, int milliseconds)
     {
         Assert.True(Duration.TryParse(text, out var duration));
 

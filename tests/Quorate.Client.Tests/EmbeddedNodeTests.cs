@@ -39,7 +39,7 @@ public sealed class EmbeddedNodeTests
 
         Assert.True((await early).Header.Revision > 1);
 
-        // An in-process client has privileges that remote clients lack.
+        // Compaction is a privileged call, which an in-process client is allowed to make.
         await client.Kv.CompactAsync((await early).Header.Revision);
         await host.StopAsync();
         var late = await Assert.ThrowsAsync<QuorateException>(() => client.Kv.PutAsync("late", "1"));

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Quorate.Client.Tests;
 
-/// <summary>The text of a point in history.</summary>
+/// <summary>Tests parsing and formatting of <c>HistoryPoint</c>.</summary>
 public sealed class HistoryPointTests
 {
     [Theory]

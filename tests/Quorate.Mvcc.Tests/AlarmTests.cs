@@ -2,7 +2,9 @@ using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>A NOSPACE alarm blocks writes that grow the state. A CORRUPT alarm blocks all writes.</summary>
+/// <summary>
+/// A NOSPACE alarm blocks writes that grow the state. A CORRUPT alarm blocks all writes except lease renewals.
+/// </summary>
 public sealed class AlarmTests : IDisposable
 {
     private static readonly Alarm Ours = new(7, AlarmKind.NoSpace);
@@ -70,7 +72,7 @@ public sealed class AlarmTests : IDisposable
     }
 
     [Fact]
-    public void Transaction_cost_is_the_size_of_the_puts_in_its_larger_branch()
+    public void Storage_cost_of_a_transaction_is_the_size_of_the_puts_in_its_larger_branch()
     {
         var put = new PutCommand(Bytes("key"), new byte[1000]);
         var small = new TxnOperation.Put(new PutCommand(Bytes("key"), default));

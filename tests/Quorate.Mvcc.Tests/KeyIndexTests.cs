@@ -75,7 +75,8 @@ public sealed unsafe class KeyIndexTests
             twin.NextBatch();
         }
 
-        // The blocks waiting to be freed amount to about one tree: the version that the reader holds.
+        // Only the blocks of the reader's tree version should still be waiting to be freed, so expect about as many as
+        // one tree has.
         Assert.InRange(twin.Memory.RetiredCount, 1, 400);
         var cursor = KeyCursor.Seek(twin.Index, root, default);
         for (var i = 0; i < 2_000; i++)

@@ -107,7 +107,7 @@ public sealed class LeaseTests : IDisposable
 
     // Older logs can hold a put of the empty key, because earlier versions of Election.Proclaim accepted one.
     [Fact]
-    public void Empty_key_is_deleted_with_its_lease_in_both_the_original_and_a_restored_store()
+    public void Revoking_a_lease_deletes_a_zero_length_key_even_after_a_snapshot_restore()
     {
         Apply(new LeaseGrantCommand(7, 10));
         Put("", 7);
@@ -185,7 +185,7 @@ public sealed class LeaseTests : IDisposable
     }
 
     [Fact]
-    public void Unused_lease_checkpoints_are_dropped_and_lease_ages_stay_exact()
+    public void Pruning_unused_lease_checkpoints_does_not_change_the_age_of_any_lease()
     {
         Apply(new LeaseGrantCommand(1, 10_000));
         Apply(new LeaseGrantCommand(2, 10));

@@ -47,7 +47,7 @@ public sealed unsafe class RangeCostTests : IDisposable
     }
 
     [Fact]
-    public void Page_at_an_older_revision_visits_no_extra_keys()
+    public void Paged_read_at_an_older_revision_does_not_scan_the_rest_of_its_range()
     {
         var before = _store.State.CurrentRevision.Value;
         _store.Put("zz", "later");
@@ -134,7 +134,8 @@ public sealed unsafe class RangeCostTests : IDisposable
         }
     }
 
-    // Corrupts the leaves outside a key range. A leaf spans from its first key up to that of the next leaf.
+    // Corrupts every leaf of the index tree that lies entirely outside the given key range. A leaf covers the keys from
+    // its own first key up to the next leaf's first key.
     private void SpoilBut(int first, int last)
     {
         var spoilt = 0;

@@ -19,7 +19,7 @@ public sealed class StampTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Revision_times_and_authors_survive_compactions_checkpoints_and_snapshots(int seed)
+    public void Time_and_author_of_a_revision_survive_compaction_and_checkpoints_and_snapshots(int seed)
     {
         var (random, program) = (new Random(seed), new byte[8000]);
         random.NextBytes(program);
@@ -81,7 +81,7 @@ public sealed class StampTests : IDisposable
     }
 
     [Fact]
-    public void Timestamps_never_decrease_on_a_late_write_or_on_a_clock_correction_older_than_the_last_write()
+    public void Stale_write_timestamp_or_stale_clock_correction_does_not_move_time_backward()
     {
         Array.ForEach([0, Hour, 10, Hour + 1], PutAt);
 

@@ -1,6 +1,6 @@
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>The data model, as etcd has it.</summary>
+/// <summary>Checks that the state machine follows etcd's data model.</summary>
 public sealed class StateMachineTests
 {
     [Fact]
@@ -188,7 +188,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Command_results_are_returned_only_on_request_and_requesting_them_does_not_change_the_state_hash()
+    public void Command_results_are_optional_and_do_not_affect_the_state_hash()
     {
         using var waited = new StoreDriver();
         using var silent = new StoreDriver();

@@ -31,7 +31,7 @@ public class QuorumProperties
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Joint_agreed_index_is_the_lower_of_both_majorities() =>
+    public void Joint_quorum_index_is_the_minimum_of_the_old_and_new_quorum_indexes() =>
         Prop.ForAll<byte[], byte[]>((left, right) =>
         {
             var incoming = Array.ConvertAll(left, value => (ulong)value);

@@ -62,7 +62,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void Seeds_with_abandoned_lock_calls_have_one_holder_at_a_time()
+    public void A_lock_has_one_holder_at_a_time_even_if_lock_calls_are_abandoned()
     {
         Assert.True(Workload.TryLoad("locks", out var scenario, out var error), error);
         var runner = new SeedRunner(new RunOptions { Workload = scenario }, from: 1, count: 10);

@@ -6,7 +6,7 @@ public sealed class SerializabilityTests
     [Theory]
     [InlineData(2, 3)]
     [InlineData(3, 2)]
-    public void Write_skew_is_rejected_in_either_order(long first, long second) =>
+    public void Checker_rejects_write_skew_whichever_transaction_commits_first(long first, long second) =>
         Assert.Contains("at its turn", Judge(FoundEmpty("b", puts: "a", first), FoundEmpty("a", puts: "b", second)));
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class SerializabilityTests
     }
 
     [Fact]
-    public void Wrong_total_balance_is_rejected()
+    public void Checker_rejects_bank_accounts_that_sum_to_the_wrong_total()
     {
         var audit = new TxnRecord { Base = 2, Reads = { (TxnSpan.Prefix("t/"), [new TxnRow("t/bank/0", 1, 2)]) } };
 

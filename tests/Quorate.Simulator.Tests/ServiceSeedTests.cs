@@ -23,7 +23,7 @@ public sealed class ServiceSeedTests
     }
 
     [Fact]
-    public void Seed_determines_the_run() =>
+    public void Same_seed_produces_the_same_run() =>
         Assert.Equal(Run("service-lost-log", seed: 2).Hash, Run("service-lost-log", seed: 2).Hash);
 
     private static SeedResult Run(string name, ulong seed)

@@ -210,7 +210,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void Create_reports_damage_if_a_directory_joined_another_cluster_and_then_lost_its_identity_file()
+    public void Create_reports_a_missing_identity_file_as_damage_even_after_a_change_of_cluster()
     {
         using (var directory = Create())
         {

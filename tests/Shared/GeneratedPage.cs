@@ -8,7 +8,10 @@ internal static class GeneratedPage
 {
     public static string PathOf(string page) => Path.GetFullPath($"../../docs/operations/{page}", Folder());
 
-    /// <summary>Fails if the committed page differs. <c>QUORATE_REWRITE=1</c> updates it instead.</summary>
+    /// <summary>
+    /// Fails if the committed page differs from the generated text. With <c>QUORATE_REWRITE=1</c>, updates the page
+    /// instead.
+    /// </summary>
     public static void Verify(string page, params IEnumerable<string> blocks) =>
         GoldenText.Demand(PathOf(page), string.Join("\n\n", blocks).ReplaceLineEndings("\n") + "\n");
 

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Shared;
 
 /// <summary>
-/// A list of names that programs depend on, kept in <c>surface/NAME.txt</c> beside the test, one entry a line. It only
-/// grows: <c>QUORATE_REWRITE=1</c> adds new entries and never removes one.
+/// A recorded list of names that other programs depend on. It is kept next to the test in <c>surface/NAME.txt</c>, one
+/// name per line. <c>QUORATE_REWRITE=1</c> adds new names but never removes any.
 /// </summary>
 internal static class GoldenList
 {

@@ -132,7 +132,8 @@ internal sealed class LiveShell : IAsyncDisposable
         }
     }
 
-    // Returns one line per read, so the next read proves that the line's commands have finished.
+    // The shell's piped standard input, which returns one line per read. When the shell reads again, the test knows
+    // that the previous line's commands have finished.
     private sealed class Input(LiveShell shell) : MemoryStream
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>

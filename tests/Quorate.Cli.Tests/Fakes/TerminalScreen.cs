@@ -52,7 +52,7 @@ internal sealed class TerminalScreen(int width = 80, int height = 24)
         }
     }
 
-    /// <summary>The rows, without blanks at their ends and without empty ones below the last.</summary>
+    /// <summary>The screen's text, without trailing spaces or trailing empty rows.</summary>
     public override string ToString() => string.Join('\n', _rows.Select(Text)).TrimEnd('\n') + "\n";
 
     private void Put(Rune rune)

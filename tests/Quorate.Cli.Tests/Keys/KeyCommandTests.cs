@@ -196,8 +196,8 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
 
         var run = await TestRun.OfAsync(["put", "foo", "bar", "--timeout", "50ms", "--endpoints", hanging.Endpoint]);
 
-        // Exit code 5 means that the outcome is unknown. The CLI reports that although it never sent the put. It timed
-        // out on an earlier request, which asks whether the node can deduplicate retried writes.
+        // The CLI timed out before it sent the put, while asking whether the node deduplicates retried writes. It still
+        // exits with code 5, "outcome unknown".
         Assert.Equal(5, run.ExitCode);
         Assert.Contains($"timed out waiting for a response from {hanging.Endpoint}", run.Error);
     }

@@ -6,7 +6,7 @@ namespace Quorate.Cli.Tests.Processes;
 internal sealed class QuorateProcess(string[] command, (string, string)[] environment, bool keepsInputOpen = false)
     : ChildProcess(command, environment, keepsInputOpen)
 {
-    /// <summary>The native executable, or <c>dotnet</c> and the assembly.</summary>
+    /// <summary>The command that starts Quorate: the native executable, or <c>dotnet</c> and the assembly.</summary>
     public static string[] Command => Build.UnderTest.CommandLine();
 
     public static QuorateProcess Start(params string[] arguments) => StartWith([], arguments);

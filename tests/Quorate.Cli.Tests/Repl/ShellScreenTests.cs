@@ -3,7 +3,10 @@ using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Repl;
 
-/// <summary>Sessions on real nodes, compared with <c>screens/shell/</c>: with color, without, and piped.</summary>
+/// <summary>
+/// Runs shell sessions against real nodes, and compares their output with the golden files in <c>screens/shell/</c>.
+/// Covers a color terminal, a terminal without color, and a pipe.
+/// </summary>
 public sealed class ShellScreenTests : IAsyncLifetime
 {
     private static readonly (string Where, string? Variable)[] Places =

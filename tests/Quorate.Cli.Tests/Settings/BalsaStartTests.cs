@@ -3,7 +3,7 @@ using Quorate.Server;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>Tests startup from the environment variables that balsa uses.</summary>
+/// <summary>Tests startup from the environment variables of balsa, another store that Quorate imitates.</summary>
 public sealed class BalsaStartTests
 {
     private static readonly (string, string)[] Whole =
@@ -30,7 +30,7 @@ public sealed class BalsaStartTests
     [InlineData("--name other")]
     [InlineData("-id other d")]
     [InlineData("--raft-identity other --raft-dir d")]
-    public void Etcd_raftdb_or_Permazen_flags_override_the_balsa_environment_variables(string line)
+    public void Flags_in_etcd_or_raftdb_or_Permazen_style_override_the_balsa_variables(string line)
     {
         var (settings, faults) = StartLineRun.Of(line, Whole);
 

@@ -4,7 +4,7 @@ using Quorate.Node;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>Unsupported etcd settings, and variables that are not settings.</summary>
+/// <summary>Tests unsupported etcd settings, and environment variables that only look like node settings.</summary>
 public sealed class ForeignSettingsTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-foreign-").FullName;

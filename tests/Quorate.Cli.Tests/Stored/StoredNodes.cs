@@ -17,7 +17,8 @@ namespace Quorate.Cli.Tests.Stored;
 /// </summary>
 internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
 {
-    // The fixtures use fixed ports from 12701 up. A test process reserves them by listening on this port.
+    // The stored clusters use fixed ports from 12701 up. Listening on this port acts as a lock that reserves those
+    // ports for one test process.
     private const int ClaimPort = 12_700;
 
     private readonly string _root = Directory.CreateTempSubdirectory("quorate-stored-").FullName;
@@ -91,7 +92,7 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
     public Task<JsonElement> GetAsync(string name, string path) =>
         _http.GetFromJsonAsync<JsonElement>(ClientUrl(name) + path);
 
-    /// <summary>Calls etcd's API as JSON.</summary>
+    /// <summary>Posts a request to the named member's etcd JSON API, and returns the response.</summary>
     public async Task<JsonElement> CallAsync(string name, string path, object request)
     {
         using var content = new StringContent(JsonSerializer.Serialize(request));

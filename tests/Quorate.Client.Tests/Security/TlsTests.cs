@@ -3,7 +3,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quorate.Client.Tests.Security;
 
 /// <summary>
-/// These clients retry transient errors for minutes, so a prompt TLS failure also proves that it is not retried.
+/// Tests client TLS. The clients are set to retry transient errors for minutes, so a call that fails promptly proves
+/// that its TLS error was not retried.
 /// </summary>
 [Collection("real nodes")]
 public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>

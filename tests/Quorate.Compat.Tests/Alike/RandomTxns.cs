@@ -19,7 +19,7 @@ internal sealed class RandomTxns(Random random, Seen seen)
     /// <summary>A random revision from six before the store's newest revision to two after it.</summary>
     public long Near() => seen.Revision + random.Next(-6, 3);
 
-    // Only twelve keys: with more, etcd orders sort ties unpredictably.
+    // Picks from only twelve keys. When etcd sorts more keys than that, the order of ties is unpredictable.
     public ByteString Key() => Chance(60)
         ? ByteString.Empty
         : ByteString.CopyFromUtf8($"{(char)('a' + random.Next(3))}{(Chance(2) ? "" : $"{random.Next(3)}")}");

@@ -132,7 +132,8 @@ internal sealed class WatchLog : IDisposable
 
         public List<Event> Changes { get; set; } = [];
 
-        // Revisions arrive in order, each in one response unless it is marked as a fragment.
+        // Records a response's events, and checks that revisions arrive in order. A revision's events may continue in
+        // the next response only if this response is marked as a fragment.
         public void Add(WatchResponse response)
         {
             var first = response.Events[0].Kv.ModRevision;

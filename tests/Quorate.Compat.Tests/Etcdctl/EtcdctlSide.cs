@@ -70,8 +70,8 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
 
     private async Task LookAtMembersAsync()
     {
-        // An alarm request goes through etcd's log, so it makes this member apply the last membership change before the
-        // test requests the next one.
+        // Use an alarm request as a barrier. It goes through etcd's log, so once it returns, the member has applied the
+        // previous membership change and is ready for the next.
         await side.AskAsync(new AlarmRequest());
         _members = await side.ReadMembersAsync();
         _masks.Learn(_members);

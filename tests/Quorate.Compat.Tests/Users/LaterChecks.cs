@@ -41,7 +41,10 @@ internal sealed class LaterChecks(
 
     public static IReadOnlyList<string> JwtOutcomes { get; } = [StaleJwt, OldRevision];
 
-    /// <summary>The first check that fails, or null if both servers must return the same response.</summary>
+    /// <summary>
+    /// Returns the rejection expected from Quorate because of a check that etcd 3.4.23 lacks, or null if both servers
+    /// must return the same response.
+    /// </summary>
     public async Task<Rejection?> FindAsync(IMessage request)
     {
         await foreach (var (rule, error) in CheckAsync(request))

@@ -63,7 +63,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
     }
 
     [Fact]
-    public async Task Without_reload_on_change_only_an_explicit_reload_reads_again()
+    public async Task With_ReloadOnChange_off_changes_appear_only_after_an_explicit_reload()
     {
         Add("fixed/", _up, static source => source.ReloadOnChange = false);
         using var live = new ConfigurationManager();

@@ -43,7 +43,7 @@ internal sealed class FaultyProxy(CallInvoker[] members, int seed) : Interceptor
 
         async Task<TResponse> ForwardAsync()
         {
-            // Most of these random numbers match no case, and inject no fault.
+            // Only 4 of the 14 possible numbers are Fault values, so most calls get no fault.
             switch ((Fault)Next(14))
             {
                 case Fault.Delay:

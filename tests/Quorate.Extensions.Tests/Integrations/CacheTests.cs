@@ -23,7 +23,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_session_continues_at_another_instance()
+    public async Task A_web_session_is_shared_between_application_instances()
     {
         await using var a = await SessionApp.StartAsync(_node.Client);
         await using var b = await SessionApp.StartAsync(_node.Client);
@@ -48,7 +48,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     }
 
     [Fact]
-    public Task Synchronous_methods_work_on_a_thread_whose_context_is_blocked() => BlockedContext.RunAsync(() =>
+    public Task Sync_methods_work_with_a_blocked_SynchronizationContext() => BlockedContext.RunAsync(() =>
     {
         var read = new ArrayBufferWriter<byte>();
 
@@ -117,7 +117,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Concurrent_reads_extend_the_expiry_of_a_large_entry_once_without_rewriting_its_value(
+    public async Task Concurrent_reads_of_a_large_entry_update_only_its_expiry_and_only_once(
         bool isFromOlderVersion)
     {
         var value = new string('v', 200_000);
@@ -144,7 +144,8 @@ public sealed class CacheTests : IClassFixture<OneNode>
         var lease = (await StoredAsync("k")).Lease;
         var later = await leases.GrantAsync((await leases.GetAsync(lease)).Granted);
 
-        // Detect the renewal: only a renewed lease can have more time left than an equally long lease granted later.
+        // Both leases have the same TTL, and the entry's lease is older. It can have more time left than the newer
+        // lease only if a read has renewed it.
         await Wait.UntilAsync(async () => await ReadAfterAsync(900) == value
             && (await leases.GetAsync(later.Id)).Remaining < (await leases.GetAsync(lease)).Remaining);
         await _cache.SetStringAsync("k", value, Sliding);
@@ -158,7 +159,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Random_writes_that_race_with_sliding_reads_match_a_model(int seed)
+    public async Task Cache_matches_a_model_when_writes_race_with_sliding_expiration_refreshes(int seed)
     {
         var (random, other) = (new Random(seed), NewCache());
         var (expected, idleSeconds) = ((string?)null, 0);

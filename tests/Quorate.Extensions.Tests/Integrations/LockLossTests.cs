@@ -36,7 +36,7 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_Lost_token_callback_that_throws_or_blocks_does_not_prevent_releasing_a_lock_or_lease(
+    public async Task Release_succeeds_even_if_a_callback_on_the_Lost_token_throws_or_blocks(
         bool blocks)
     {
         var (work, unblocked) = (new CancellationTokenSource(), new ManualResetEventSlim());
@@ -147,7 +147,7 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_garbage_collected_lock_handle_is_canceled_and_released()
+    public async Task A_lock_is_released_and_reported_as_lost_when_its_handle_is_garbage_collected()
     {
         var lost = await Task.Run(AcquireAndDrop);
 
@@ -161,7 +161,7 @@ public sealed class LockLossTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
-    public async Task A_canceled_watch_discards_its_backlog()
+    public async Task A_canceled_watch_discards_its_unread_events()
     {
         using var cancel = new CancellationTokenSource();
         await using var watch = node.Client.Watch.WatchAsync(_name, new() { TellCreated = true }, cancel.Token)

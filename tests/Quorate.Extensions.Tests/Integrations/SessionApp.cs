@@ -23,7 +23,7 @@ internal static class SessionApp
             var visits = (http.Session.GetInt32("visits") ?? 0) + 1;
             http.Session.SetInt32("visits", visits);
 
-            // The response ends only after the middleware has stored the session.
+            // The middleware saves the session before the response ends, so the next request sees the new count.
             return http.Response.WriteAsync($"visit {visits}");
         });
         await app.StartAsync();

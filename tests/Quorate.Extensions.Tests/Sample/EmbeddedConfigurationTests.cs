@@ -5,7 +5,7 @@ using Quorate.Client;
 
 namespace Quorate.Extensions.Tests.Sample;
 
-/// <summary>The sample's way of reading configuration from the application's own node.</summary>
+/// <summary>Tests how the sample application reads its configuration from a node embedded in its own process.</summary>
 public sealed class EmbeddedConfigurationTests
 {
     private readonly string _members = $"a=http://{FreePorts.TakeAddress()},b=http://{FreePorts.TakeAddress()}";

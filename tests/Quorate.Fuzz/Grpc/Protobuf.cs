@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace Quorate.Fuzz.Grpc;
 
-/// <summary>Google.Protobuf as the reference for the hand-written code.</summary>
+/// <summary>Wraps Google.Protobuf, the reference against which Quorate's own protobuf code is checked.</summary>
 internal static class Protobuf
 {
     /// <summary>Parses a message; null if it is malformed.</summary>

@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Fuzz.Peer;
 
-/// <summary>Decodes the payload of a proposal or a log entry, as apply does.</summary>
+/// <summary>Decodes a command from a proposal or a log entry, as the state machine does before applying it.</summary>
 internal static class CommandChecks
 {
     /// <summary>Returns false if the payload is malformed or comes from a later version.</summary>

@@ -23,7 +23,7 @@ internal sealed class PeerTarget : IFuzzTarget
 
     private enum Form : byte
     {
-        // The bytes of a connection.
+        // The raw byte stream that a peer sends over a connection.
         Raw,
 
         // Frame bodies. The harness adds the checksums, which the fuzzer could not guess.
@@ -44,8 +44,8 @@ internal sealed class PeerTarget : IFuzzTarget
         yield return [(byte)Form.Bodies, .. bodies];
         yield return [(byte)Form.Bodies | Dialed, .. bodies];
 
-        // Put all examples in one seed. AFL++ spends thousands of runs on a seed before it picks the next, so it would
-        // be slow to reach them all as separate seeds.
+        // Put all example frames in one seed input. AFL++ spends thousands of runs on each seed, so with one seed per
+        // frame it would take a long time to reach them all.
         yield return [(byte)Form.BodiesAfterHandshake, .. Chunks.Join(ExampleBodies())];
         yield return [(byte)Form.Commands, .. Chunks.Join(Fixtures("command-*"))];
     }
@@ -123,8 +123,8 @@ internal sealed class PeerTarget : IFuzzTarget
         return frame.Written.ToArray();
     }
 
-    // Builds an append frame with a configuration entry that includes member metadata, which no fixture covers. The
-    // entry's checksum is deliberately wrong, to prove that the Seal method recomputes it.
+    // Builds a case that the fixture files lack: an append frame whose configuration entry has member metadata. The
+    // entry's checksum is deliberately wrong, to prove that the harness recomputes checksums.
     private static byte[] AppendWithRoster()
     {
         var (self, other) = (MemoryPeer.Self, MemoryPeer.Other);

@@ -10,13 +10,13 @@ public sealed class GrainStorageTests(ProviderFixture node) : IClassFixture<Prov
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Competing_activations_overwrite_only_state_they_have_seen_even_if_writes_are_delayed(int seed)
+    public async Task Grain_activation_never_overwrites_state_it_has_not_seen_even_if_writes_are_delayed(int seed)
     {
         var (random, network) = (new Random(seed), new DelayedWrites(node.Kv));
         var storage = node.Silo(client: network.Client).GetRequiredService<IGrainStorage>();
 
-        // The model: every write has a unique text, and null means no record. A write succeeds only if the stored text
-        // is still the one that its activation last saw.
+        // The value that the store should hold, or null for no record. Every write uses a unique value, and should
+        // succeed only if the store still holds the value that the writing grain activation last saw.
         string? stored = null;
         var seen = new string?[2];
         var delayed = new Queue<(string? From, string? To)>();
@@ -80,7 +80,7 @@ public sealed class GrainStorageTests(ProviderFixture node) : IClassFixture<Prov
     }
 
     [Fact]
-    public async Task Different_grain_ids_state_names_and_providers_never_map_to_the_same_key()
+    public async Task Storage_key_is_unique_per_grain_id_and_state_name_and_provider()
     {
         var silo = node.Silo("names");
         (GrainId Grain, string State)[] names =

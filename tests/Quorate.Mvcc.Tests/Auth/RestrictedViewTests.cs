@@ -29,7 +29,7 @@ public sealed class RestrictedViewTests : IDisposable
     [InlineData("a", false)]
     [InlineData("b2", true)]
     [InlineData("c", false)]
-    public void Unreadable_key_is_hidden_from_gets_cursors_compares_history_and_leases(string name, bool exists)
+    public void Key_without_read_permission_is_hidden_from_every_kind_of_lookup(string name, bool exists)
     {
         var key = Bytes(name).ToArray();
         var sorted = new RangeQuery(Bytes("b"), Bytes("c")) { OrderBy = SortTarget.Value, Cursor = key };
@@ -60,7 +60,7 @@ public sealed class RestrictedViewTests : IDisposable
     }
 
     [Fact]
-    public void Uncommitted_txn_by_root_can_compare_a_hidden_key_without_exposing_it_to_the_view()
+    public void Hidden_key_stays_hidden_when_an_uncommitted_txn_of_the_root_user_compares_it()
     {
         var head = new CommandHead("root", _view.Auth.Revision);
         var txn = new TxnCommand(

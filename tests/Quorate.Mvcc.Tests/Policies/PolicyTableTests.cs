@@ -5,7 +5,7 @@ using static Quorate.Mvcc.Tests.TransactionStore;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>The policy command and its table.</summary>
+/// <summary>Tests how policies, such as a limit on the keys under a prefix, are set and stored.</summary>
 public sealed class PolicyTableTests : IDisposable
 {
     private static readonly PolicyCommand OneKey = PolicyCommand.ForPrefix(Bytes("/a/"), maxKeys: 1);
@@ -64,7 +64,7 @@ public sealed class PolicyTableTests : IDisposable
     }
 
     [Fact]
-    public void View_of_uncommitted_entries_skips_a_put_that_exceeds_an_uncommitted_key_limit()
+    public void Preview_of_uncommitted_entries_enforces_a_key_limit_set_by_one_of_them()
     {
         _store.Put("/a/1", "v");
         using var view = _store.State.OpenView();

@@ -5,7 +5,7 @@ namespace Quorate.Mvcc.Tests;
 /// </summary>
 internal static class TwinQuery
 {
-    /// <summary>The keys in order, and whether the limit truncated them.</summary>
+    /// <summary>Returns the query's key/value pairs in order, and whether its limit cut off any more.</summary>
     public static (IReadOnlyList<string> Kvs, bool More) Answer(RangeQuery query, List<TwinVersion> range)
     {
         var kept = range.Where(version => Passes(query, version)).ToList();
@@ -22,7 +22,7 @@ internal static class TwinQuery
         return ([.. shown], kept.Count > limit);
     }
 
-    /// <summary>The whole answer to a range, as text.</summary>
+    /// <summary>Formats the expected response to a range query as lines of text.</summary>
     public static IEnumerable<string> Lines(RangeQuery query, List<TwinVersion> range, long revision)
     {
         // From etcd's API documentation: "count_only when set returns only the count of the keys in the range."

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Quorate.Mvcc.Tests;
 
-/// <summary>One version in the model. Keys are Latin-1 strings, so their ordinal order is byte order.</summary>
+/// <summary>
+/// One version of a key in the reference model. Keys are Latin-1 strings, so their ordinal order is byte order.
+/// </summary>
 internal sealed record TwinVersion(
     long Mod, int Sub, string Key, string? Value, long Create, long Version);
 
@@ -49,7 +51,8 @@ internal sealed class TwinStore
             });
         }
 
-        // "The revision is incremented with each modification to the key-value store": once, however many keys.
+        // etcd's docs: "The revision is incremented with each modification to the key-value store". A command that
+        // changes several keys is one modification.
         Revision += _changes > 0 ? 1 : 0;
         return new TwinAnswer(error, lines);
     }
@@ -95,9 +98,9 @@ internal sealed class TwinStore
         })];
     }
 
-    // "If ignore_value is set, etcd updates the key using its current value. Returns an error if the key does not
-    // exist." The same holds for ignore_lease. A lease must exist, and this model has none. In a transaction, a missing
-    // key is reported before a missing lease.
+    // etcd's docs: "If ignore_value is set, etcd updates the key using its current value. Returns an error if the key
+    // does not exist." The same holds for ignore_lease. This model has no leases, so any put that names a lease fails.
+    // In a transaction, KeyNotFound takes precedence over LeaseNotFound.
     public ApplyError JudgePut(PutCommand put, bool inTxn = false)
     {
         var lacksKey = (put.IgnoreValue || put.IgnoreLease) && Find(put.Key) is null;
@@ -115,7 +118,7 @@ internal sealed class TwinStore
         return ["put", .. put.PrevKv && before is not null ? [TwinQuery.Print(before)] : Array.Empty<string>()];
     }
 
-    // "deleted is the number of keys deleted by the delete range request."
+    // etcd's docs on the response: "deleted is the number of keys deleted by the delete range request."
     public IEnumerable<string> Delete(DeleteRangeCommand delete)
     {
         var gone = Range(delete.Key, delete.RangeEnd, long.MaxValue);

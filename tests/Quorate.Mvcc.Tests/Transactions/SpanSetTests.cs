@@ -3,7 +3,7 @@ namespace Quorate.Mvcc.Tests;
 public sealed class SpanSetTests
 {
     [Fact]
-    public void A_set_overlaps_a_span_exactly_if_one_of_its_own_spans_does()
+    public void SpanSet_overlaps_a_range_if_and_only_if_one_of_its_spans_overlaps_that_range()
     {
         // The spans include single keys, ranges, empty ranges and open-ended ranges.
         KeySpan[] all =

@@ -5,7 +5,10 @@ using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Hosting;
 
-/// <summary>Identity changes of a node, and the results that callers get.</summary>
+/// <summary>
+/// Tests changing a running node's cluster identity, such as from unconfigured to a single-node cluster, and the
+/// results that callers get.
+/// </summary>
 public sealed class NodeHostTests
 {
     [Fact]
@@ -157,7 +160,7 @@ public sealed class NodeHostTests
     }
 
     [Fact]
-    public void Status_during_an_identity_change_is_that_of_the_previous_member()
+    public void Status_shows_the_old_identity_while_an_identity_change_is_in_progress()
     {
         using var cluster = new TestCluster { TakesSteps = false };
         var (node, seen) = Watched(cluster);
@@ -235,7 +238,7 @@ public sealed class NodeHostTests
     [InlineData("alone")]
     [InlineData("none")]
     [InlineData("member")]
-    public void Disk_failure_during_an_identity_change_leaves_the_old_or_the_new_directory(string becomes)
+    public void Disk_failure_during_an_identity_change_leaves_either_the_old_or_the_new_identity(string becomes)
     {
         var left = new SortedSet<bool>();
         for (var calls = 0; ; calls++)

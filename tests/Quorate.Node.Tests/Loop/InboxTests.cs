@@ -8,7 +8,7 @@ public sealed class InboxTests
     private readonly InboxTurn _turn = new(ticksMax: 3);
 
     [Fact]
-    public void A_full_proposal_queue_rejects_proposals_and_never_blocks_acknowledgements()
+    public void A_full_inbox_rejects_proposals_but_accepts_disk_write_acknowledgements()
     {
         var waiter = new Nobody();
         Assert.True(_inbox.TryPost(new ProposalRequest(new byte[1], 1, waiter)));
@@ -32,7 +32,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Under_load_requests_share_one_deferred_wakeup_but_a_tick_wakes_the_loop_immediately()
+    public void Under_load_a_tick_wakes_the_loop_immediately_but_a_request_does_not()
     {
         var (later, signals) = (new Later(), 0);
         var inbox = new Inbox(new InboxBounds(10, 100, 100), later) { Signal = _ => signals++, IsCrowded = true };
@@ -74,7 +74,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Forwarded_proposals_over_their_limit_are_marked_for_rejection_and_do_not_block_other_frames()
+    public void Excess_forwarded_proposals_are_rejected_without_blocking_other_peer_messages()
     {
         var inbox = new Inbox(new InboxBounds(RequestsMax: 2, RequestBytesMax: 100, PeerBytesMax: 1000));
         var forward = Peer.Samples.Forward;
@@ -120,7 +120,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void Acknowledgements_are_merged_by_keeping_the_highest_value()
+    public void Inbox_keeps_only_the_highest_persisted_and_applied_positions()
     {
         _inbox.PostPersisted(new WriteId(4), mayRunLoop: true);
         _inbox.PostPersisted(new WriteId(2), mayRunLoop: true);

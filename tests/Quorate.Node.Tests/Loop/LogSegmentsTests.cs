@@ -4,7 +4,10 @@ using Quorate.Node.Tests.Members;
 
 namespace Quorate.Node.Tests.Loop;
 
-/// <summary>Runs a single node without ticks. Like real threads, its loops run only when they are signalled.</summary>
+/// <summary>
+/// Tests that writes roll over to new WAL segments without timer ticks. Like real threads, the node's loops run only
+/// when they are signalled.
+/// </summary>
 public sealed class LogSegmentsTests : IDisposable
 {
     private readonly TestCluster _cluster = new();
@@ -30,7 +33,7 @@ public sealed class LogSegmentsTests : IDisposable
     }
 
     [Fact]
-    public void Puts_fill_one_segment_after_the_other()
+    public void Puts_do_not_stall_when_a_WAL_segment_fills_up()
     {
         for (var at = 0; at < 50; at++)
         {
@@ -42,7 +45,7 @@ public sealed class LogSegmentsTests : IDisposable
     }
 
     [Fact]
-    public void Put_larger_than_a_segment_gets_its_own_segment()
+    public void Put_larger_than_the_WAL_segment_size_gets_its_own_segment()
     {
         var command = new PutCommand(Encoding.UTF8.GetBytes("large"), new byte[100_000]);
 

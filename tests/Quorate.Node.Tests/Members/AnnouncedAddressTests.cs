@@ -7,7 +7,7 @@ namespace Quorate.Node.Tests.Members;
 public sealed class AnnouncedAddressTests
 {
     [Fact]
-    public void Node_at_the_old_url_is_not_added_after_the_url_of_an_unstarted_member_is_changed()
+    public void Unstarted_member_whose_url_was_changed_can_join_only_from_the_new_url()
     {
         using var cluster = TestCluster.OfList(1);
         var leader = cluster.UntilLed();

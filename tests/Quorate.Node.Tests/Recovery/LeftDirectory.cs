@@ -66,7 +66,7 @@ internal sealed class LeftDirectory(int number)
         return this;
     }
 
-    /// <summary>Adds a configuration.</summary>
+    /// <summary>Appends a log entry that changes the cluster configuration.</summary>
     public LeftDirectory Config(ulong term, ClusterConfig config)
     {
         _entries.Add((term, EntryKind.ConfigChange, config.ToBytes()));

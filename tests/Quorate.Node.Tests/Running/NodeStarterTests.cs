@@ -52,7 +52,7 @@ public sealed class NodeStarterTests
     }
 
     [Fact]
-    public void Wrong_name_or_token_is_rejected_with_the_expected_value()
+    public void Wrong_member_name_or_cluster_token_gets_an_error_that_shows_the_stored_one()
     {
         Open(new Start());
         MeetPeer();

@@ -56,7 +56,7 @@ public sealed class ValueRepairTests
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
-    public void Leader_with_an_unreadable_disk_block_repairs_its_data_and_sends_a_snapshot_to_a_lagging_member(
+    public void Leader_repairs_an_unreadable_disk_block_and_can_still_send_a_snapshot(
         int block)
     {
         var disk = new FullDisk();
@@ -151,7 +151,8 @@ public sealed class ValueRepairTests
     [Theory]
     [InlineData(0x10, false)]
     [InlineData(0xFF, true)]
-    public void A_lone_member_keeps_its_other_keys_if_both_an_index_and_a_value_are_damaged(byte bits, bool isRunning)
+    public void Single_node_with_a_damaged_file_index_and_a_damaged_value_loses_only_that_value(
+        byte bits, bool isRunning)
     {
         using var cluster = Filled(1);
         var node = cluster.Leader;
@@ -186,7 +187,7 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
-    public void A_segment_file_is_deleted_once_its_damaged_value_is_compacted()
+    public void A_damaged_segment_file_is_deleted_once_compaction_removes_the_damaged_value()
     {
         using var cluster = Filled(1);
         var node = cluster.Leader;
@@ -231,8 +232,9 @@ public sealed class ValueRepairTests
         Fill(cluster, keys: 120);
         cluster.Tick(300);
 
-        // The lagging member must not apply the put, so restart the other members to force an election. A new leader
-        // does not know the lagging member's match index, so its heartbeats do not advance that member's commit index.
+        // The put of key 200 must stay unapplied in the lagging member's log. Restarting the other members forces an
+        // election. The new leader does not know how much of that log matches its own, so its heartbeats cannot mark
+        // the put as committed there.
         Array.ForEach([.. cluster.Running], node => Damage(Restart(node), key: 200));
 
         laggard.PutDisk(crashed);

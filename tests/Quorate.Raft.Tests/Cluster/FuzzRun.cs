@@ -221,7 +221,7 @@ internal sealed partial class FuzzRun
         }
     }
 
-    // Some writes survive a crash although their completion was never reported.
+    // Simulates disk writes that become durable just before a crash, without Raft being notified.
     private void KeepSomeWrites(TestMember member)
     {
         while (member.Disk.PendingCount > 0 && _random.Chance(40))

@@ -12,7 +12,7 @@ using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.Embedding;
 
-/// <summary>The node's APIs as routes of the host.</summary>
+/// <summary>Tests serving an embedded node's APIs as routes of the ASP.NET Core application that hosts it.</summary>
 [Collection("real nodes")]
 public sealed class MappingTests
 {
@@ -44,7 +44,7 @@ public sealed class MappingTests
     }
 
     [Fact]
-    public async Task Authorization_of_the_host_covers_every_route()
+    public async Task Authorization_required_by_the_host_application_applies_to_every_route()
     {
         using var keys = new TempDirectory();
         await using var host = await EmbeddedHost.StartAsync(

@@ -55,7 +55,7 @@ internal sealed class FakeMember : IHostedMember, IDisposable
     /// <summary>Simulates the member restarting under a new identity, during which its state cannot be read.</summary>
     public bool IsRestarting { get; set; }
 
-    /// <summary>Called before each view is opened.</summary>
+    /// <summary>Called just before each read view of the store is opened.</summary>
     public Action ViewOpened { get; set; } = static () => { };
 
     public ReadView OpenView()
@@ -105,7 +105,7 @@ internal sealed class FakeMember : IHostedMember, IDisposable
         return IsRestarting ? throw new MemberRestartingException() : WaitForLeader(cancellationToken);
     }
 
-    /// <summary>The changes that were asked for.</summary>
+    /// <summary>The membership changes that callers have requested.</summary>
     public List<MemberChange> Changes { get; } = [];
 
     public Func<MemberChange, ChangeOutcome> Change { get; set; } = static _ => ChangeOutcome.Done(new NodeId(Other));
@@ -130,7 +130,10 @@ internal sealed class FakeMember : IHostedMember, IDisposable
 
     public RaftStatus Raft => Status.Raft;
 
-    /// <summary>The calls made to the host, as in <c>begin 1 http://127.0.0.1:7151</c>.</summary>
+    /// <summary>
+    /// The requested identity changes, as text. For example, <c>begin NAME URL</c> is a request to become a single-node
+    /// cluster.
+    /// </summary>
     public List<string> Asked { get; } = [];
 
     public ChangeOutcome Become { get; set; } = ChangeOutcome.Done(new NodeId(Self));

@@ -25,7 +25,8 @@ public sealed class NonInterferenceTests : IAsyncLifetime
     private static readonly Regex AboutMember = new(
         "^/(status|metrics|members|leader|info)|/(Status|MemberList)$|^/v3/(maintenance/status|cluster/member/list)");
 
-    // Matches response fields that depend on the member or on time. That includes writeIdFloor, which is a log index.
+    // Matches the response fields that may differ between the two clusters because they depend on the member or on
+    // timing. writeIdFloor is one of them because it holds a log index.
     private static readonly Regex Incidental = new(
         """
         "(cluster_?id|member_?id|raft_?term|index|writeIdFloor|ttl|remaining|lastLinearizableUnixMs)":[ ]?"?\w+
@@ -66,8 +67,8 @@ public sealed class NonInterferenceTests : IAsyncLifetime
             var pins = _worlds.Select(static world => world.PinsOfOthers).ToList();
             foreach (var name in tables.Grpc.Methods.Select(static method => method.FullName).Order())
             {
-                // One round is enough for an RPC that needs the root role, because it is denied whatever the request
-                // contains.
+                // Send an RPC that needs the root role only in the first round. The tested user is always denied, so
+                // more random requests would test nothing new.
                 if (round == 0 || RpcAccess.Declared[name] is not (Access.Admin or Access.Root or Access.Anyone))
                 {
                     await CompareRpcAsync(name, requests);
@@ -241,7 +242,7 @@ public sealed class NonInterferenceTests : IAsyncLifetime
             return $"{response.StatusCode} {response.Headers.ETag} {isReplayed} {text}";
         }
 
-        // A stream is read up to its first event that has a key.
+        // Reads a response body. For an event stream, returns only the first event that contains a key.
         private static async Task<string?> ReadBodyAsync(StreamReader body, string target, HttpResponseMessage response)
         {
             if (response.Content.Headers.ContentType?.MediaType != "text/event-stream")

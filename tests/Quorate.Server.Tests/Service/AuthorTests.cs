@@ -13,7 +13,7 @@ public sealed class AuthorTests
     private const long Start = 1_800_000_000_000, Hour = 3_600_000;
 
     [Fact]
-    public async Task Author_is_recorded_for_every_write_lock_lease_revocation_and_lease_expiry()
+    public async Task Revisions_created_by_writes_and_by_locks_and_by_ended_leases_have_an_author()
     {
         using var temp = new TempDirectory();
         await using var node = RunningNode.Lone(temp.Path, Compat.None, "n1")[0];
@@ -22,8 +22,8 @@ public sealed class AuthorTests
         var began = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         await node.StartAsync();
 
-        // A new cluster raises its feature level just after startup, and the first write waits up to a second for that.
-        // The write's deadline uses the paused clock, so that the wait cannot time out.
+        // The first write waits up to a second for a new cluster to raise its feature level. Put the write's deadline
+        // on the paused clock, so that this wait cannot time out.
         var (caller, limit) = (new Caller(new Credentials(IPAddress.Loopback)), TimeSpan.FromMinutes(1));
         var first = node.Server.Services.Kv.WriteAsync(
             new PutCommand("first"u8.ToArray(), default), new(Deadline.After(clock, limit), caller) { Wait = limit });

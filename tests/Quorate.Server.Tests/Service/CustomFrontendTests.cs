@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests.Service;
 public sealed class CustomFrontendTests
 {
     [Fact]
-    public async Task Put_get_and_members_work_through_a_line_protocol_frontend()
+    public async Task A_line_protocol_frontend_can_put_and_get_keys_and_list_members()
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];

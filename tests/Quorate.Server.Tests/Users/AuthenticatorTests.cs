@@ -46,7 +46,7 @@ public sealed class AuthenticatorTests : IDisposable
     public void Dispose() => _member.Dispose();
 
     [Fact]
-    public async Task Simple_token_expires_a_ttl_after_its_last_use()
+    public async Task Simple_token_expires_once_it_has_been_idle_for_longer_than_its_ttl()
     {
         var token = CommitLogin();
 
@@ -62,7 +62,7 @@ public sealed class AuthenticatorTests : IDisposable
     }
 
     [Fact]
-    public async Task Unused_simple_token_expires_a_ttl_after_it_was_issued()
+    public async Task Simple_token_that_is_never_used_expires_after_its_ttl()
     {
         var token = CommitLogin();
 
@@ -220,7 +220,7 @@ public sealed class AuthenticatorTests : IDisposable
     }
 
     [Fact]
-    public async Task Jwt_from_a_newer_revision_is_accepted_only_after_catching_up()
+    public async Task Jwt_with_a_newer_auth_revision_is_accepted_only_after_the_member_catches_up()
     {
         UseJwts();
         var (revision, catchUp) = (Table.Revision + 1, _member.ReadIndex);

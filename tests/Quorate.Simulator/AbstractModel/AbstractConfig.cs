@@ -15,8 +15,8 @@ internal static class AbstractConfig
     public static bool IsSpecial(AbstractBounds bounds, int id) => bounds.Change != AbstractChange.None && id == New;
 
     /// <summary>
-    /// Whether a leader may append the next configuration. An entry of its own term and all earlier configurations must
-    /// be committed.
+    /// Whether a leader may append the next configuration. It must first have committed every earlier configuration,
+    /// and at least one entry from its own term.
     /// </summary>
     public static bool MayChange(AbstractBounds bounds, in AbstractNode node)
     {

@@ -17,7 +17,7 @@ internal sealed class SegmentChecker(SimCluster cluster)
     // compaction.
     private const long WatchGraceUs = 6_000_000;
 
-    /// <summary>Runs until the members have found and repaired the damage to their segments.</summary>
+    /// <summary>Runs the cluster until the members have found and repaired their damaged store segment files.</summary>
     public void RequireRepair(IReadOnlyList<SimNode> core) => cluster.RunUntil(
         () => core.All(static node => !node.HasDamagedSegments()), RepairUs, "repair of the damaged segments");
 
@@ -56,8 +56,8 @@ internal sealed class SegmentChecker(SimCluster cluster)
         var held = probe.Segments.Select(static segment => segment.Info.Id).ToList();
         var listed = roots.List().Select(root => ListSegments(node, roots, root.Last)).ToList();
 
-        // Only the live state and the newest checkpoint must have all their segment files. If an older checkpoint's
-        // metadata file was ever unreadable, the node may have taken its segments for unused and deleted them.
+        // Only the live state and the newest checkpoint must have all their segment files. An older checkpoint may lack
+        // some: while its metadata was unreadable, the node may have deleted them as unused.
         var missing = held.Union(listed.FirstOrDefault([])).Except(files).ToList();
         var leaked = files.Except(held).Except(listed.SelectMany(static ids => ids)).ToList();
         return missing.Count > 0 ? $"has lost the segments {string.Join(", ", missing)}"

@@ -96,8 +96,8 @@ internal sealed class SilentStreamChecker : IWatchOwner
         Demand(!isGone || HasEnded(_stream), "is no active member and keeps a stream open");
         if (HasEnded(_stream))
         {
-            // Replace the ended stream. If the member is still inactive at the next check, the new stream must have
-            // ended too.
+            // Open a new stream, as a reconnecting client would. The next check then verifies that an inactive member
+            // also ends newly opened streams.
             _stream = _monitor.Open(StreamNeeds.Membership);
             Demand(isGone || !HasEnded(_stream), "is an active member and rejects streams");
             _watcher = member == _member ? _watcher : null;
@@ -116,8 +116,8 @@ internal sealed class SilentStreamChecker : IWatchOwner
         Demand(!isCutOff || HasEnded(_streamWithLeader), "is cut off and keeps a stream with hasleader open");
     }
 
-    // Checks that the watcher receives events or progress notifications. Seeds without watch clients skip this check,
-    // so that their watch hub stays idle.
+    // Checks that the watcher receives events or progress notifications. Runs without watch clients skip this check, so
+    // that they test members that have no watchers at all.
     private void CheckWatcher()
     {
         if (_cluster.Plan.WatchClients == 0 || HasEnded(_stream))

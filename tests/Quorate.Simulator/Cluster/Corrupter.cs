@@ -16,14 +16,14 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
     private const long LookUs = 100_000;
     private const uint Stain = 1 << 30;
 
-    // The alarms that each node has applied since the last corruption. They are remembered because a node may disarm an
-    // alarm while its report of that alarm is still in flight.
+    // Every alarm that each node has applied since the last corruption, including alarms it has since disarmed. A
+    // message that reports such an alarm may still be in flight.
     private readonly HashSet<(SimNode By, Alarm Alarm)> _named = [];
     private SimNode? _victim;
     private bool _isFound;
     private bool _isDamageFound;
 
-    /// <summary>Starts the scenario, if the seed enables it.</summary>
+    /// <summary>Schedules the first corruption, if the seed enables this fault.</summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.RecordSpoiled))
@@ -38,7 +38,10 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
     /// <summary>Whether this machine's state may be corrupt.</summary>
     public bool HasStruck(SimNode node) => node == _victim;
 
-    /// <summary>Called after a machine's node loop has run.</summary>
+    /// <summary>
+    /// Checks that a member reports corruption only if its data was damaged, and tracks the alarms it has applied.
+    /// Called after each run of the node loop.
+    /// </summary>
     public void Pumped(SimNode node, Member member)
     {
         if (_isDamageFound || (_victim is not null && _isFound))
@@ -80,8 +83,8 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
             $"node {node.Number} gives up a log that ends at {last}; {holders} others name it and hold as much");
         if (node != _victim)
         {
-            // Leave _isDamageFound set, so that Pumped refills _named with the alarms that are still active. If a crash
-            // undoes this repair, the node repairs itself again, and the check above needs the same alarm.
+            // A crash may undo this repair, and the check above then needs the same alarm for the second repair. So
+            // leave _isDamageFound set, which makes Pumped record the active alarms again.
             cluster.Table.Count(FaultKind.DamageRepaired);
             _named.Clear();
         }
@@ -167,8 +170,8 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
 
         Demand(cluster.Events.Now < untilUs, $"node {victim.Number} is not {(_isFound ? "repaired" : "found out")}");
 
-        // Time that the member spends down does not count toward the repair deadline, because injected crashes may keep
-        // it down for seconds during every attempt.
+        // Extend the repair deadline while the member is down. Injected crashes may interrupt every repair attempt for
+        // several seconds.
         cluster.Events.After(LookUs, () => Follow(victim, untilUs + (victim.IsUp ? 0 : LookUs)));
     }
 

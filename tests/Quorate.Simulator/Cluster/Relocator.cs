@@ -6,12 +6,12 @@ namespace Quorate.Simulator;
 /// </summary>
 internal sealed class Relocator(SimCluster cluster, SimRandom random)
 {
-    // No move starts in this final part of the fault phase. That gives the members time to record their new addresses,
-    // unless another fault intervenes.
+    // Machines keep their addresses for this long before fault injection ends, so that the members have time to record
+    // the last address change. Other faults may still prevent that.
     private const long RestUs = 10_000_000;
     private int _moves;
 
-    /// <summary>Starts moving the machines at random times, if the seed enables this fault.</summary>
+    /// <summary>Schedules address changes for all machines at random times, if the seed enables this fault.</summary>
     public void Begin()
     {
         if (cluster.Plan.Has(FaultKind.ClusterMoved))
@@ -32,7 +32,8 @@ internal sealed class Relocator(SimCluster cluster, SimRandom random)
 
     private void Move()
     {
-        // Changing the member list before bootstrap would create a different cluster.
+        // Wait until every machine has bootstrapped. A move changes the initial member list, and a machine that
+        // bootstrapped from the new list would form a different cluster.
         if (!cluster.Nodes.TrueForAll(static node => node.HasDirectory))
         {
             return;

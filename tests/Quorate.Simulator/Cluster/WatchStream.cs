@@ -26,7 +26,9 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
     /// <summary>Closes the stream.</summary>
     public void End() => _isEnded = true;
 
-    /// <summary>Sends a request to the node. As on a gRPC stream, it waits while the buffer is full.</summary>
+    /// <summary>
+    /// Sends a request to the node. As on a gRPC stream, the request stays queued while the response buffer is full.
+    /// </summary>
     public void Ask(Action<WatchHub> request)
     {
         _requests.Enqueue(request);
@@ -74,8 +76,8 @@ internal sealed class WatchStream(SimCluster cluster, SimRandom random, SimNode 
 
     private void CallHub(Action<WatchHub> call) => node.Enter(_life, () =>
     {
-        // Skip the call if the member has detected corruption, because it has then closed its WatchHub, which serves
-        // all its watches. This stream ends when that member is replaced.
+        // A member that detects corruption closes its WatchHub, which serves its watches, so do not call the hub then.
+        // This stream ends when that member is replaced.
         if (node.Member!.Watches == _hub && node.Member.Corruption is null)
         {
             call(_hub);

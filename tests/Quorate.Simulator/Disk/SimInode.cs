@@ -25,7 +25,7 @@ internal sealed class SimInode
     /// <summary>Whether <see cref="Rot"/> or <c>MakeUnreadable</c> has damaged the file.</summary>
     public bool IsRotted { get; private set; }
 
-    /// <summary>What a reader sees.</summary>
+    /// <summary>The file's content as reads see it, including unsynced writes.</summary>
     public ReadOnlySpan<byte> Cached => _cached.AsSpan(0, _cachedLength);
 
     /// <summary>What surely survives a power failure.</summary>

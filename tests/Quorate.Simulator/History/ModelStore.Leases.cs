@@ -2,7 +2,7 @@ using Quorate.Mvcc;
 
 namespace Quorate.Simulator;
 
-/// <content>The model's leases and their keys. The store does not decide when a lease expires.</content>
+/// <content>The reference model's leases and their keys. The model never expires a lease on its own.</content>
 internal sealed partial class ModelStore
 {
     private readonly SortedDictionary<long, Lease> _leases = [];

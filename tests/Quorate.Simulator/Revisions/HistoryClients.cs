@@ -9,8 +9,8 @@ using static Quorate.Simulator.RevisionChecker;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Clients that write, revert, copy, move, compact, purge and set policies through the real service layer, while one
-/// machine's wall clock jumps away and back.
+/// Clients that write, revert, copy, move, compact, purge and set policies through the real service layer. Meanwhile,
+/// one machine's wall clock is repeatedly set wrong by days and then corrected.
 /// </summary>
 internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom random)
 {
@@ -31,8 +31,8 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
         Repeat(100_000 / count, Send);
         Repeat(5_000_000, () =>
         {
-            // If two clocks disagree, a member that has no revision timestamps yet trusts the earlier clock. So set a
-            // clock back only once all members have timestamps.
+            // Set a clock back only once every member has a timestamped revision. Until then, a member trusts the
+            // earlier of two clocks that disagree, which would be the wrong clock here.
             var sign = cluster.Nodes.TrueForAll(HasStamps) ? random.Pick([1, -1]) : 1;
             SetClockError(TimeSpan.FromDays(_clockError == TimeSpan.Zero ? sign * random.Between(3, 400) : 0));
         });

@@ -186,8 +186,9 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
         Think();
     }
 
-    // A transaction must not fail with a conflict while its keys are reserved. A reservation can expire early, because
-    // clocks may run fast and a paused node gets its missed ticks all at once. So check only the first half of its TTL.
+    // Checks that a transaction gets no conflict while its keys are reserved. The check covers only the first half of
+    // the reservation's TTL, because a reservation can expire early: clocks may run fast, and a paused node gets its
+    // missed ticks all at once.
     private void DemandClaimHeld(ApplyError error)
     {
         if (error == ApplyError.Conflict && _claim is { IsPin: false }
@@ -231,7 +232,7 @@ internal sealed class TxnClient(SimCluster cluster, int number, SimRandom random
         }
     }
 
-    // Schedules the next step and cancels the current wait.
+    // Schedules the transaction's next step. Callbacks that the current step still awaits will be ignored.
     private void After(long us, Action next)
     {
         _step++;

@@ -47,12 +47,12 @@ public sealed class TxnRecord
 {
     public string Label { get; init; } = "";
 
-    /// <summary>When it began, on a clock that all clients share.</summary>
+    /// <summary>When the transaction began, on a clock that all clients share.</summary>
     public long Invoked { get; init; }
 
     public long Returned { get; set; }
 
-    /// <summary>Whether the base revision must include every write acknowledged before the transaction began.</summary>
+    /// <summary>Whether the transaction's reads must see every write acknowledged before it began.</summary>
     public bool IsFresh { get; set; }
 
     public long Base { get; set; }
@@ -67,12 +67,12 @@ public sealed class TxnRecord
 
     public TxnEnd End { get; set; }
 
-    /// <summary>The revision of its writes, or of the reported conflict.</summary>
+    /// <summary>The revision that the transaction created, or the revision reported in its conflict error.</summary>
     public long Revision { get; set; }
 
     /// <summary>
-    /// Whether the transaction has writes. Deletes need no check here: clients always combine them with a put or a
-    /// counter adjustment, so that the commit creates a revision.
+    /// Whether the transaction has writes. Checking puts and counter adjustments is enough: simulated clients add one
+    /// of those to every delete, so that the commit always creates a revision.
     /// </summary>
     public bool Writes => Puts.Count + Adjusts.Count > 0;
 

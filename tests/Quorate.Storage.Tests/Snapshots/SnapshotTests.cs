@@ -206,7 +206,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void Snapshots_newer_than_the_index_passed_to_Retain_are_kept_and_do_not_count_toward_its_limit()
+    public void Retain_applies_its_limit_only_to_snapshots_up_to_the_given_index()
     {
         var snapshots = Open();
         for (ulong index = 1; index <= 5; index++)

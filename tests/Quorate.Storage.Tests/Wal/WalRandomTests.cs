@@ -6,7 +6,7 @@ namespace Quorate.Storage.Tests;
 public sealed class WalRandomTests
 {
     [Fact]
-    public void Log_recovers_its_acknowledged_writes_and_at_most_the_frame_in_flight()
+    public void Recovery_keeps_all_acknowledged_writes_and_at_most_one_unacknowledged_frame()
     {
         for (var seed = 1; seed <= 15; seed++)
         {

@@ -18,7 +18,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Entries_term_and_vote_survive_a_restart()
+    public void Entries_and_hard_state_survive_a_restart()
     {
         var log = new WalHarness();
         log.Begin(term: 2, vote: 9).Add(1, 1).Add(2, 2).Write();
@@ -229,7 +229,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Trimmed_segments_are_recycled_and_the_surplus_is_removed()
+    public void Trimmed_WAL_segments_are_reused_or_deleted_if_there_are_enough_spares()
     {
         var log = new WalHarness(spares: 1);
         for (ulong index = 1; index <= 40; index++)
@@ -325,7 +325,7 @@ public sealed class WalTests
     }
 
     [Fact]
-    public void Log_needs_an_empty_closing_frame_after_a_write_that_changes_neither_term_nor_vote()
+    public void Write_without_a_term_or_vote_change_must_be_sealed_by_an_empty_frame()
     {
         var log = new WalHarness();
         Assert.False(log.Wal.SealNeeded);
