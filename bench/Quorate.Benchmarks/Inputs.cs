@@ -18,7 +18,7 @@ internal static class Inputs
     {
         public void Completed(int ordinal, ApplyResult result)
         {
-            // A benchmark has no waiters to notify.
+            // Discard the result: in a benchmark, no client is waiting for it.
         }
     }
 }

@@ -116,8 +116,8 @@ internal sealed unsafe class ChangeReader : IDisposable
     /// <summary>Moves to the next change; false after the last one.</summary>
     public bool MoveNext()
     {
-        // _oldest acts as the compact revision, so skip the versions that such a compaction discards. If that revision
-        // wrote a key twice, only the second version is kept.
+        // Skip the versions that a compaction at revision _oldest would discard. For example, if that revision wrote a
+        // key twice, skip the first write.
         do
         {
             _record = _found is null ? _scan.Next() : _nextFound < _found.Count ? (Record*)_found[_nextFound++] : null;

@@ -25,9 +25,9 @@ public abstract class ReplicatedTable
     /// <summary>Writes a row, which fills <paramref name="target"/> exactly.</summary>
     internal abstract void WriteRow(int row, Span<byte> target);
 
-    /// <summary>Returns the table with the next row of a snapshot added.</summary>
-    /// <param name="row">The row.</param>
-    /// <param name="limits">The limits of the state.</param>
+    /// <summary>Returns a copy of the table with one more row, while a snapshot is being loaded.</summary>
+    /// <param name="row">The encoded row from the snapshot.</param>
+    /// <param name="limits">The limits that the loaded table must respect.</param>
     /// <exception cref="StateFormatException">The row breaks a rule of the table.</exception>
     internal abstract ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits);
 
@@ -38,7 +38,8 @@ public abstract class ReplicatedTable
     internal virtual uint LevelOf(byte kind) => Level;
 
     /// <summary>
-    /// Returns the table after one of its commands. It depends only on the table and the bytes, and never throws.
+    /// Applies a command and returns the resulting table. The result depends only on this table and the command's
+    /// bytes. Never throws.
     /// </summary>
     /// <param name="body">The command without its header.</param>
     /// <param name="error">Why the command failed, if it did.</param>

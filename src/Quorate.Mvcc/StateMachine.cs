@@ -59,7 +59,9 @@ public sealed class StateMachine : IDisposable
     /// <summary>The replicated members.</summary>
     public MemberTable Members => _board.Current.Members;
 
-    /// <summary>The replicated compaction pins and key reservations.</summary>
+    /// <summary>
+    /// The revisions that transactions protect from compaction, and the key ranges that they have reserved.
+    /// </summary>
     public ClaimTable Claims => _board.Current.Tables.Claims;
 
     /// <summary>
@@ -115,9 +117,9 @@ public sealed class StateMachine : IDisposable
         Apply(entries, sink, defersReads: false);
 
     /// <summary>
-    /// Like <see cref="ApplyBatch"/>. If <paramref name="defersReads"/> is set, stored key-values are not copied into
-    /// the results. The caller must then attach a view to each <see cref="ApplyResult.Pending"/> that it needs, before
-    /// it changes the state again.
+    /// Like <see cref="ApplyBatch"/>, but <paramref name="defersReads"/> postpones reading the keys and values that the
+    /// results return. To read them later, the caller must attach a read view to the result's
+    /// <see cref="ApplyResult.Pending"/> before the state changes again.
     /// </summary>
     internal void Apply(ReadOnlySpan<CommittedEntry> entries, IApplySink sink, bool defersReads)
     {
@@ -147,9 +149,9 @@ public sealed class StateMachine : IDisposable
             hasPendingReads |= result.Pending is not null;
             if (_batch.HasRaisedFloors)
             {
-                // This entry compacted history. The results of earlier entries in the batch may still have to read that
-                // history. If so, attribute the compaction to the next batch, so that the compactor keeps the history
-                // while a view of this batch is open.
+                // This entry compacted history that deferred reads from this batch may still need. If there are such
+                // reads, tell the compactor that the compaction happened one batch later. It then keeps the history for
+                // as long as a view of this batch is open.
                 _compactor.Note(_batch.Floors, hasPendingReads ? NextBatch + 1 : NextBatch);
             }
 
@@ -193,8 +195,8 @@ public sealed class StateMachine : IDisposable
     /// </summary>
     public bool Allows(ReadOnlySpan<byte> encodedCommand)
     {
-        // Reject a command whose request id, time stamp or write id needs a higher feature level. An older member would
-        // either stop at such a header field, or fail to recognize a retry and apply the command twice.
+        // Request ids, timestamps and write ids in a command's header each need a minimum feature level. A member that
+        // is too old for such a field would either halt, or fail to recognize a retry and apply the command twice.
         if ((CommandHead.NamesRequest(encodedCommand) && FeatureLevel < SessionTable.Empty.Level)
             || (CommandHead.HasStamp(encodedCommand) && FeatureLevel < Stamp.FirstLevel)
             || (CommandHead.HasWriteId(encodedCommand) && FeatureLevel < WriteSlots.FirstLevel))
@@ -253,10 +255,10 @@ public sealed class StateMachine : IDisposable
     }
 
     /// <summary>
-    /// Begins a checkpoint of the current state, in constant time. Another thread can then write it. It must be adopted
-    /// or disposed before the next one begins. Only the writer may call this.
+    /// Begins a checkpoint of the current state, in constant time. Another thread can then write the checkpoint. Pass
+    /// it to <c>Adopt</c> or dispose it before beginning the next one. Only the writer may call this.
     /// </summary>
-    /// <param name="rewrites">Whether it may also copy the live values out of sparse segments.</param>
+    /// <param name="rewrites">Whether old segment files may be rewritten to reclaim space.</param>
     internal StateCheckpoint BeginCheckpoint(bool rewrites)
     {
         DemandWhole();

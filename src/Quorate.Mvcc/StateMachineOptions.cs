@@ -9,7 +9,7 @@ namespace Quorate.Mvcc;
 public sealed class StateMachineOptions
 {
     /// <summary>
-    /// The maximum size of a chunk. A record's position has only 20 bits for the offset in its chunk.
+    /// The maximum size of a chunk, a block of memory that holds records. Offsets in a chunk must fit in 20 bits.
     /// </summary>
     internal const int ChunkBytesMax = 1 << 20;
 

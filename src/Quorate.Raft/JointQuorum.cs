@@ -5,7 +5,10 @@ namespace Quorate.Raft;
 /// </summary>
 internal static class JointQuorum
 {
-    /// <summary>The highest value that a majority of each set has reached; 0 when there are no voters.</summary>
+    /// <summary>
+    /// The highest value, such as a match index, that a majority of both the incoming and the outgoing voters has
+    /// reached; 0 if there are no voters.
+    /// </summary>
     public static ulong Agreed(Span<ulong> incoming, Span<ulong> outgoing)
     {
         // A configuration without voters decides nothing.

@@ -93,8 +93,8 @@ internal sealed class Progress(
     public LogIndex CommitTold { get; set; }
 
     /// <summary>
-    /// The tick from which a replication stall is measured: when the peer last acknowledged entries, or when the leader
-    /// sent the append or probe that started its wait for an acknowledgement.
+    /// The tick at which the leader began waiting for this peer's next acknowledgement. Used to detect stalled
+    /// replication.
     /// </summary>
     public ulong MovedAt { get; set; } = tick;
 
@@ -113,7 +113,10 @@ internal sealed class Progress(
         return true;
     }
 
-    /// <summary>Updates the peer's role for the configuration at <paramref name="index"/>.</summary>
+    /// <summary>
+    /// Records whether the peer is a voter, a learner or removed in the configuration at log index
+    /// <paramref name="index"/>.
+    /// </summary>
     public void Place(ClusterConfig config, LogIndex index, ulong tick)
     {
         IsLearner = !config.IsVoter(Id);

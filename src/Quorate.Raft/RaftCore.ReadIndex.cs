@@ -33,8 +33,8 @@ public sealed partial class RaftCore
     /// </remarks>
     internal bool TryCommitAsSoleVoter()
     {
-        // If recovery could not fsync the last entries, we cannot tell whether they were acknowledged before the
-        // restart. No read index is safe until a write has made them durable.
+        // Startup may have found entries at the end of the log that it could not fsync. They may or may not have been
+        // acknowledged before the restart. No read index is safe until a later log write has made them durable.
         var isTailUnknown = StartedWith is { DurableUpTo: not null } && _writes.Acknowledged == WriteId.None;
         var commitsAsLeader = _role is RoleState.Leader leader && leader.Noop <= _writes.Persisted;
         if (isTailUnknown || commitsAsLeader || !MayRun || _log.Configs[^1].Index > _commit

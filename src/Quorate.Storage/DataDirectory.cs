@@ -174,7 +174,9 @@ public sealed class DataDirectory : IDisposable
     /// Gives the member an empty log under the same identity, after it has lost its log or the snapshot that the log
     /// builds on. The change is atomic, like <see cref="Begin"/>. The old files are kept for inspection.
     /// </summary>
-    /// <param name="left">What is still known for certain about the member.</param>
+    /// <param name="left">
+    /// What is still known of the lost log, including its term and the last entry that it may have held.
+    /// </param>
     /// <param name="damage">What was lost.</param>
     /// <param name="log">Settings of the log.</param>
     public void BeginAgain(LogRemains left, DamageException damage, WalOptions log)
@@ -205,8 +207,8 @@ public sealed class DataDirectory : IDisposable
         Begin(Identity.TakenOver(cluster, member, name), new DirectoryStart { Log = log });
 
     /// <summary>
-    /// Resets the directory so that it keeps its member name but belongs to no cluster; see <see cref="Begin"/>. Files
-    /// retained by recoveries are removed too.
+    /// Resets the directory so that it keeps its member name but belongs to no cluster; see <see cref="Begin"/>. Also
+    /// removes the old logs and snapshots that earlier cluster recoveries have kept.
     /// </summary>
     public void Reset(IRandomSource random, WalOptions log)
     {

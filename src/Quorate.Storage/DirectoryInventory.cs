@@ -38,7 +38,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     public static string DamagedNameOf(DirectoryLife life) => $"{DamagedPrefix}{life.Number}";
 
     /// <summary>
-    /// Lists the generations (the log and snapshots of one identity) kept after a quorum recovery or a lost log.
+    /// Lists the old sets of log and snapshot files that were kept after a quorum recovery or after the log was lost.
     /// </summary>
     public IReadOnlyList<DirectoryLife> Kept() =>
         [.. files.List(path).Select(KeptLifeOf).OfType<DirectoryLife>()];
@@ -85,7 +85,9 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
         }
     }
 
-    /// <summary>Removes a generation's log, snapshots and peer file, so that it can start empty.</summary>
+    /// <summary>
+    /// Removes the log, snapshots and peer file that belong to <c>life</c>, so that they can be created empty.
+    /// </summary>
     public void Remove(DirectoryLife life)
     {
         foreach (var name in files.List(path).Where(name => DirectoryLife.Of(name) == life))
@@ -206,8 +208,8 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
             return true;
         }
 
-        // A recovery saves a copy of the identity file before replacing it. A copy of the current identity means that
-        // the recovery was interrupted or undone, so that copy can be removed.
+        // A cluster recovery backs up the identity file and then replaces it. If the backup is of the identity that is
+        // still in use, the recovery was interrupted or undone, and the backup can be removed.
         return KeptLifeOf(name) is { } keptLife
             ? keptLife == current
             : DirectoryLife.Of(name) is { } life && life != current && !kept.Contains(life);

@@ -25,13 +25,15 @@ public interface ILogDiskListener
     void Failed(DiskWrite write, Exception fault);
 }
 
-/// <summary>One frame on its way to the disk; made by <see cref="Wal"/>.</summary>
-/// <param name="File">The segment.</param>
+/// <summary>A request from <see cref="Wal"/> to write one frame to disk.</summary>
+/// <param name="File">The WAL segment file to write to.</param>
 /// <param name="Offset">Where the frame goes.</param>
-/// <param name="Buffers">Its bytes; they and the list stay untouched until the write has ended.</param>
+/// <param name="Buffers">The frame's bytes. The list and its buffers must not change until the write has ended.</param>
 public sealed record DiskWrite(IFile File, long Offset, IReadOnlyList<ReadOnlyMemory<byte>> Buffers)
 {
-    /// <summary>For each group in this frame, the newest write id that it makes durable.</summary>
+    /// <summary>
+    /// For each Raft group in this frame, the id of the group's newest write that the frame makes durable.
+    /// </summary>
     public IReadOnlyList<(GroupId Group, WriteId UpTo)> HandOvers { get; internal init; } = [];
 
     /// <summary>How many bytes go to the segment.</summary>
@@ -51,8 +53,8 @@ public sealed record DiskWrite(IFile File, long Offset, IReadOnlyList<ReadOnlyMe
     internal FramePlan? Plan { get; init; }
 
     /// <summary>
-    /// Writes and syncs the frame, blocking. If the term or vote changed or the log is going idle, it also writes the
-    /// state slot (a separate record of each group's term, vote and last entry), but only after the frame is durable.
+    /// Writes and syncs the frame, blocking until it is durable. Then, if the term or vote changed or the log is going
+    /// idle, updates the WAL's separate record of each Raft group's term, vote and last entry.
     /// </summary>
     public static void Run(DiskWrite write)
     {
@@ -70,7 +72,9 @@ public sealed record DiskWrite(IFile File, long Offset, IReadOnlyList<ReadOnlyMe
         }
     }
 
-    /// <summary>For example, <c>g0 w7 12 records 4096 bytes at 512</c>.</summary>
+    /// <summary>
+    /// Describes the write, starting with each Raft group and its write id: <c>g0 w7 12 records 4096 bytes at 512</c>.
+    /// </summary>
     public override string ToString() =>
         string.Concat(HandOvers.Select(static part => $"{part.Group} {part.UpTo} "))
         + $"{Records} records {Bytes} bytes at {Offset}";

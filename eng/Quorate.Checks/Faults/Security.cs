@@ -55,7 +55,8 @@ internal sealed class Security(CheckContext context) : ICheck
         _root = Accounts.Headers(await Accounts.LoginAsync(admin, Accounts.Root));
         _user = Accounts.Headers(await Accounts.LoginAsync(admin, Accounts.User));
 
-        // The health check is a linearizable read, so afterwards every node knows the users and their tokens.
+        // Wait until every node has applied the new users and tokens. The health check ensures this, because it does a
+        // linearizable read.
         await Cluster.WaitForHealthAsync(Patience);
         try
         {

@@ -126,8 +126,8 @@ internal sealed class CertificateIssuer(CertificateDirectory directory, DateTime
             : throw new CommandException($"cannot sign certificates: {problem}");
     }
 
-    // Fails if the directory has certificates of an earlier CA, because they and the new ones would not trust each
-    // other.
+    // Creates the key of a new CA. Fails if the directory still has certificates from an earlier CA, because nodes with
+    // old and new certificates would not trust each other.
     private AsymmetricAlgorithm NewAuthorityKey() => directory.List() is [var first, ..]
         ? throw new CommandException(
             $"{directory.CertificateFile(first.FileStem)} exists but its CA does not; restore "

@@ -75,8 +75,9 @@ internal sealed class ClientCall : IAsyncDisposable
         AskAsync(ask, isAboutThisNode: false, cancellationToken);
 
     /// <summary>
-    /// Makes a call with retries. Retries may normally outlast <c>--wait</c>, to let an election finish. Set
-    /// <c>isAboutThisNode</c> to turn that off for a request that concerns the contacted node's own role.
+    /// Makes a call with retries. Retries may continue beyond <c>--wait</c>, to let an election finish. Set
+    /// <c>isAboutThisNode</c> to skip those extra retries if only the contacted node can fulfill the request, as when
+    /// it is asked to step down.
     /// </summary>
     public Task<T> AskAsync<T>(
         Func<IQuorateClient, Task<T>> ask, bool isAboutThisNode, CancellationToken cancellationToken) =>
@@ -221,8 +222,8 @@ internal sealed class ClientCall : IAsyncDisposable
         }
         catch (QuorateException diagnosis)
         {
-            // The diagnostic request failed too. If the original call was a write with an unknown outcome, keep its
-            // error, unless the port turns out not to be a client port. Only then was the write certainly not applied.
+            // The probe failed too. Its error may replace a write's "unknown outcome" error only if it shows that the
+            // endpoint is not a client port. Such an endpoint cannot have applied the write.
             return isUnreachable || (isBrokenWrite && diagnosis.Reason == QuorateErrorReason.Unsupported)
                 ? diagnosis
                 : fault;

@@ -40,7 +40,8 @@ internal static class Connections
     {
         var handler = CreateHandler(address, options, SslApplicationProtocol.Http11);
 
-        // Connecting must time out before the call does: only then is a write known not to have been sent.
+        // Cap the connect timeout at the call timeout. A connect timeout proves that a write was never sent, whereas a
+        // call timeout leaves its outcome unknown.
         handler.ConnectTimeout =
             options.CallTimeout < options.ConnectTimeout ? options.CallTimeout : options.ConnectTimeout;
 

@@ -57,8 +57,8 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
     /// <param name="refreshes">How many times the call has already been retried with a new login.</param>
     public bool TryRefresh(Login? used, QuorateErrorReason reason, int refreshes)
     {
-        // "Permission denied" also requires a new login if the last login returned no token. Authentication may have
-        // been enabled since then. Without a token, the call ran as the user named in the client certificate.
+        // A login returns no token while authentication is disabled. If it has been enabled since, the call ran as the
+        // client certificate's user and may fail with "permission denied". Log in again in that case too.
         var isStale = reason == QuorateErrorReason.Unauthenticated
             || (reason == QuorateErrorReason.PermissionDenied && used is { Token: null } && refreshes == 0);
         if (!isStale || used is null or { IsBasic: true } || IsToken(credentials) || refreshes >= RefreshesMax)
@@ -149,8 +149,8 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
         catch (RpcException cause) when (CallFault.Of(cause) is { IsByQuorate: true, MayPass: true } fault
             && fault.Reason is QuorateErrorReason.NoLeader or QuorateErrorReason.Refused)
         {
-            // Fall back to basic authentication. A login needs a leader, but status, stale reads and snapshots matter
-            // most when there is none.
+            // Fall back to sending the password with each call. No token can be issued without a leader, but status
+            // requests, stale reads and snapshots must still work during such an outage.
             return login = _basic!;
         }
         finally

@@ -43,8 +43,8 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
     public async ValueTask<Endpoint> AfterAsync(
         ICallFault fault, Endpoint failed, bool hasWriteId, CancellationToken cancellationToken)
     {
-        // Diagnosing the failure may probe whether the endpoint expects TLS. Skip that probe if the call is idempotent
-        // and another endpoint is still untried.
+        // ExplainAsync can contact the failed endpoint to find out whether it expects TLS. Skip that probe if the call
+        // is idempotent and can move on to an untried endpoint.
         var mayProbe = !isHarmlessTwice || _count + 1 >= endpoints.Count;
         fault = await failed.ExplainAsync(fault, mayProbe, Left, cancellationToken).ConfigureAwait(false);
         _tlsFaultsInRow = fault is TlsFault ? _tlsFaultsInRow + 1 : 0;

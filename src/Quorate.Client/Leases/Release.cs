@@ -45,8 +45,8 @@ internal sealed class Release(
     {
         try
         {
-            // Always yield, so that the caller stores this task in _current first. Otherwise an immediate failure would
-            // store its retry in _current, and the caller would overwrite it.
+            // Yield even if the delay is zero, so that the caller can first assign this task to _current. A failed
+            // attempt assigns its retry to _current, and the caller's assignment must not overwrite that retry.
             await Task.Delay(delay, closed).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             await attempt(closed).ConfigureAwait(false);
             return null;

@@ -10,8 +10,9 @@ public sealed record HoldOptions
 
     /// <summary>A lease to share between locks. By default, each lock gets its own.</summary>
     /// <remarks>
-    /// Calls with the same name and lease share one lock and do not exclude each other. A call that fails in an outage
-    /// may leave its key in the queue if the write arrives late: call again, or dispose the lease.
+    /// Calls with the same name and lease share one lock and do not exclude each other. If a call fails during an
+    /// outage, its write may still arrive later and leave a key in the lock's wait queue. In that case, repeat the call
+    /// or dispose the lease.
     /// </remarks>
     public IKeptLease? Lease { get; init; }
 
@@ -22,8 +23,8 @@ public sealed record HoldOptions
     public Action<KeyValue>? OnWaiting { get; init; }
 
     /// <summary>
-    /// Replaces the signal that tells the lock that <see cref="Lease"/> is lost. Once the lease's owner triggers this
-    /// signal, releasing the lock does not delete its key, which expires with the lease instead.
+    /// Lets the caller decide when <see cref="Lease"/> counts as lost; null to use the lease's own signal. After the
+    /// signal fires, releasing the lock does not delete its key. The key expires with the lease instead.
     /// </summary>
     internal CancellationSignal? LeaseLost { get; init; }
 }

@@ -47,8 +47,8 @@ internal sealed class ConflictWatch(
                 return;
             }
 
-            // Ask a member for the conflict's details. With EarlyConflict.Fail, no commit will be sent, so this check
-            // also adds the conflict to the member's statistics.
+            // Ask a member for the conflict's details. Members normally count a conflict in their statistics at commit.
+            // With EarlyConflict.Fail no commit is sent, so ask the member to count it now.
             var check = new CheckRequest
             {
                 BaseRevision = revision,

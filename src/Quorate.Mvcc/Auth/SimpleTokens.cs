@@ -91,8 +91,8 @@ internal sealed class SimpleTokens
         _byIndex.Except(tokens),
         _byUser.Except(tokens));
 
-    // Finds a user's tokens by searching for the lowest and highest possible log index. No token has either index, so
-    // both searches return an insertion point.
+    // Finds the range of a user's tokens in _byUser, which is sorted by user and log index. It searches for two dummy
+    // tokens with the lowest and highest possible index. Neither exists, so their insertion points bound the range.
     private (int First, int Count) RangeOf(string user)
     {
         var first = ~_byUser.IndexOf(new SimpleToken(default, user, 0, Index: 0));

@@ -30,8 +30,10 @@ internal sealed unsafe class StateCheckpoint : IDisposable
     private bool _isCopying;
     private Segment? _withDamagedIndex;
 
-    /// <param name="owner">The state machine.</param>
-    /// <param name="tailEnd">The position after its newest value; see <see cref="SegmentTable.TailEnd"/>.</param>
+    /// <param name="owner">The state machine to checkpoint.</param>
+    /// <param name="tailEnd">
+    /// The position just after the newest value to save; see <see cref="SegmentTable.TailEnd"/>.
+    /// </param>
     /// <param name="rewrites">Whether old segment files may be rewritten to reclaim space.</param>
     public StateCheckpoint(StateMachine owner, (long Row, long Bytes) tailEnd, bool rewrites)
     {
@@ -165,8 +167,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
             return;
         }
 
-        // The bitmap has one bit for each key version in the segment file. Start with all marked dead, and unmark the
-        // live ones. The scan cannot find all the dead ones, because some have already been dropped from memory.
+        // Build a bitmap of the segment file's compacted (dead) key versions. Some of them are no longer in memory, so
+        // a scan would miss them. Instead, set every bit, and then clear the bit of each live version.
         var segment = _marked[_at];
         var dead = new byte[(segment.Info.Rows + 7) / 8];
         dead.AsSpan().Fill(byte.MaxValue);
@@ -188,8 +190,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         _marked[_at++] = segment with { Info = info };
     }
 
-    // Starts copying the next segment file that is being replaced. When none is left, starts on the values that are
-    // only in memory. Adjacent replaced files are merged in the output.
+    // Selects the next source of values to copy: each segment file marked in isReplaced, and finally the values that
+    // are only in memory. Adjacent source files may be merged into one new file.
     private void BeginNextCopy(bool[] isReplaced)
     {
         for (; _at < _marked.Length && !isReplaced[_at]; _at++)
@@ -253,9 +255,9 @@ internal sealed unsafe class StateCheckpoint : IDisposable
         return null;
     }
 
-    // A segment file with a damaged index must be rewritten before the next startup, even if a value is damaged too.
-    // For such a file, this returns a damaged value's raw bytes so that the copy can continue; otherwise null. The
-    // bytes keep their original checksum, so reads still detect the damage.
+    // Returns a damaged value's raw bytes if its segment file also has a damaged index, and otherwise null. Such a file
+    // must be rewritten before the next startup, so a damaged value must not stop the copy. The value keeps its
+    // original checksum, so later reads still detect the damage.
     private byte[]? ReadLost(Record* record) => _withDamagedIndex is { } segment
         ? segment.File.ReadLost(segment.Offsets[segment.OrdinalOf(record->Row)], record->ValueLength)
         : null;
@@ -272,7 +274,8 @@ internal sealed unsafe class StateCheckpoint : IDisposable
 
     private void Seek(long revision, long firstRow, long lastRow)
     {
-        // The scan starts at the revision's first record, which may be in an earlier segment. Skip ahead to firstRow.
+        // A revision's records may span segment files, so the scan may start too early. Skip the records numbered below
+        // firstRow.
         (_records, _lastRow) = (RecordScan.From(_view.Root.Records, revision), lastRow);
         var ahead = _records;
         while (ahead.Next() is var record && record is not null && record->Row < firstRow)

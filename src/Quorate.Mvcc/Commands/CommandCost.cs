@@ -66,9 +66,9 @@ internal static class CommandCost
             ? CommandFormat.CompareFixedBytes + NumberAt(lengths, 0)
             : 0;
 
-    // Returns the encoded length of a cheap operation, and 0 for any other. The cheap ones are a put without
-    // IgnoreValue, a single-key delete, and a read. Apply does not run reads: the member that responds to the client
-    // runs them afterwards.
+    // Returns an operation's encoded length if it is cheap to apply, and otherwise 0. Puts without IgnoreValue and
+    // single-key deletes are cheap. So are all reads, because they run after apply, on the member that responds to the
+    // client.
     private static long MeasureBriefOperation(ReadOnlySpan<byte> operation) => operation switch
     {
         [CommandFormat.Put, _, _, _, _, .. var put] when IsPlainPut(put) => MeasureOperation(operation),

@@ -1,8 +1,8 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The lists of a transaction as spans, which need no enumerator and no interface calls. Requests are decoded into
-/// arrays; any other list is copied.
+/// Exposes a transaction's compares and operations as spans, to avoid enumerators and interface calls. A list is copied
+/// only if it is not an array; decoded requests use arrays.
 /// </summary>
 internal static class TxnLists
 {

@@ -1,9 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Checks the net effect of a command against the usage limits of key prefixes, before anything is written. It reads no
-/// values. If several limits are exceeded, it reports the one whose prefix sorts last. For nested prefixes, that is the
-/// longest.
+/// Checks, before anything is written, whether a command's net effect would exceed the usage limit of a key prefix. It
+/// reads no values. If several prefixes would exceed their limits, it reports the last in key order, which is the
+/// innermost if they are nested.
 /// </summary>
 internal sealed unsafe class LimitCheck
 {

@@ -71,7 +71,8 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     }
 
     /// <summary>
-    /// Counts a superseded version or a tombstone toward the bytes that compaction may be able to free in its chunk.
+    /// Adds a record's size to its chunk's estimate of how many bytes compaction could free. Call it for a tombstone,
+    /// or for a version that has been superseded.
     /// </summary>
     public void Doubt(ulong position, Record* record) => chunks.ChunkOf(position).DoubtfulBytes += record->Bytes;
 
@@ -131,8 +132,8 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
     public void Retire(RecordChunk chunk) => _retired.Add(new Retired(chunk, _batch));
 
     /// <summary>
-    /// Frees retired chunks that no open view can reach. Does nothing unless the oldest open view has changed or more
-    /// chunks have been retired since the last call.
+    /// Frees the chunks that were passed to <c>Retire</c> and that no open view can reach. Skips the scan if neither
+    /// the oldest open view nor the number of retired chunks has changed since the last call.
     /// </summary>
     public void Sweep(List<long> pins)
     {
@@ -177,8 +178,8 @@ internal sealed unsafe class RevisionLog(IRecordChunks chunks, int chunkBytes) :
 
         if (Count > 0)
         {
-            // Record where the previous chunk's data ends. Updating the shared array is safe: readers take the end of
-            // the last part from RecordSequence.TailEnd, not from this field.
+            // Set End on the chunk that was last until now. Readers share this array, but the update is safe: for their
+            // last chunk, they use RecordSequence.TailEnd instead of End.
             _parts[Count - 1] = _parts[Count - 1] with { End = _parts[Count - 1].Chunk.Used };
         }
 

@@ -24,8 +24,8 @@ internal readonly ref struct SegmentRow
     public int Length => OwnBytes + Version.HeadLength;
 
     /// <summary>
-    /// The bytes that a version's index entry and value occupy in a segment file, if it has no stamp (write time and
-    /// author).
+    /// The size of one key version in a segment file: its index entry plus its value. This excludes the optional write
+    /// time and author.
     /// </summary>
     public static int BytesOf(int keyLength, int valueLength) =>
         OwnBytes + StateFormat.KvFixedBytes + keyLength + valueLength;
@@ -38,8 +38,8 @@ internal readonly ref struct SegmentRow
     public static bool CanRead(ReadOnlySpan<byte> index) => index.Length > OwnBytes && KvRow.HasHead(index[OwnBytes..]);
 
     /// <summary>
-    /// Given the bytes that some key versions take in segment files, returns the bytes that they take in a snapshot. A
-    /// snapshot stores one length prefix per version instead of a value length and a checksum.
+    /// Converts the total size of <c>rows</c> key versions in segment files to their size in a snapshot. Each version
+    /// is 4 bytes smaller in a snapshot, where one length prefix replaces the value's length and checksum.
     /// </summary>
     public static long ToSnapshotBytes(long bytes, int rows) => bytes - ((long)rows * (OwnBytes - sizeof(uint)));
 

@@ -32,9 +32,9 @@ public sealed record StateImport(
     private FloorTable Floors { get; init; } = FloorTable.Empty;
 
     /// <summary>
-    /// Returns a copy with the data that feature level 8 added: the time and author of each revision, the policies, and
-    /// the compact revision of each key range. This also changes <c>Hash</c>, from which the cluster id is derived. An
-    /// older release that restores the backup without this data therefore gets a different cluster id.
+    /// Returns a copy with the policies, each revision's time and author, and each key range's compact revision. The
+    /// copy has a different <c>Hash</c>, which determines the cluster id. It therefore cannot share a cluster id with a
+    /// restore by a release before feature level 8, which omits this data.
     /// </summary>
     internal StateImport WithExtras(IEnumerable<SavedStamp> stamps, PolicyTable policies, FloorTable floors) =>
         this with { Stamps = stamps, Policies = policies, Floors = floors, Hash = Hash ^ (1UL << 62) };
@@ -80,16 +80,16 @@ public sealed record StateImport(
     }
 
     /// <summary>
-    /// Returns a copy with the users and roles, unless auth was never configured. This also changes <c>Hash</c>, from
-    /// which the cluster id is derived. An older release that restores the backup without users and roles therefore
-    /// gets a different cluster id.
+    /// Returns a copy with the users and roles, unless auth was never configured. The copy has a different <c>Hash</c>,
+    /// which determines the cluster id. It therefore cannot share a cluster id with a restore by an older release,
+    /// which omits users and roles.
     /// </summary>
     internal StateImport WithAuth(AuthTable auth) =>
         auth is { IsEmpty: true, Revision: 1 } ? this : this with { Auth = auth, Hash = Hash ^ (1UL << 63) };
 
     /// <summary>
-    /// Returns a copy with <c>BumpMarker</c> set. This also changes <c>Hash</c>, from which the cluster id is derived.
-    /// An older release that restores the backup without the marker therefore gets a different cluster id.
+    /// Returns a copy with <c>BumpMarker</c> set. The copy has a different <c>Hash</c>, which determines the cluster
+    /// id. It therefore cannot share a cluster id with a restore by an older release, which omits the marker.
     /// </summary>
     internal StateImport WithBumpMarker(long revision) =>
         this with { BumpMarker = revision, Hash = Hash ^ (ulong)revision };
@@ -167,9 +167,9 @@ public sealed record StateImport(
             CompactRevision = CompactRevision,
             Hash = Hash,
 
-            // Use the lowest feature level that supports the backup's contents, so that every build makes the same
-            // state from one backup. If the backup has users and roles, that level supports auth, so they are enforced
-            // from the first entry on, without waiting for a leader to raise the level.
+            // Use the lowest feature level that supports the backup's contents, so that every release restores the same
+            // state. A backup with users and roles gets a level that supports auth. Its permissions are therefore
+            // enforced at once, without waiting for a leader to raise the level.
             FeatureLevel = Stamps is not null ? Stamp.FirstLevel : Auth == AuthTable.Empty ? leases.Level : Auth.Level,
             Limits = StateLimits.Default,
             BumpMarker = BumpMarker,
@@ -180,8 +180,8 @@ public sealed record StateImport(
         return loader.Complete();
     }
 
-    // Rebuilds the table of possible clock jumps from the backup's revision timestamps. If the original cluster's clock
-    // had jumped ahead, the restored cluster needs this table to correct the timestamps written since the jump.
+    // Replays the backup's revision timestamps to find where the original cluster's clock may have jumped ahead. The
+    // restored cluster needs to know this to correct the timestamps written after such a jump.
     private (ClockTable Clock, long LastStampMs) ReplayClock() => (Stamps ?? [])
         .Select(static one => Stamp.Read(one.Stamp.Span).UnixMs)
         .Aggregate((Clock: ClockTable.Empty, Ms: 0L), static (last, ms) => (last.Clock.Advance(last.Ms, ms), ms));

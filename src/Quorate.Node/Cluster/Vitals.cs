@@ -44,8 +44,8 @@ internal sealed record Vitals
     public long QuotaBytes { get; init; } = long.MaxValue;
 
     /// <summary>
-    /// The sender's rolling hashes by log index. Empty while the sender's state is corrupt, or while the sender is
-    /// still catching up on log entries that it lost.
+    /// The hash of the sender's state at each of several log indexes. Empty while that state is corrupt, or while the
+    /// sender is still catching up on log entries that it lost.
     /// </summary>
     public HashMarks Entries { get; init; } = HashMarks.None;
 

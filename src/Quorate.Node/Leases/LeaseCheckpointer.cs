@@ -21,8 +21,8 @@ internal sealed class LeaseCheckpointer(LeaseClock clock, MemberTime time) : IPr
         var (leases, checkpoints) = (state.Tables.Leases, state.Tables.LeaseCheckpoints);
         if (_term != state.Applied.Term)
         {
-            // Lease checkpoints record the local lease clock plus an offset. In a new term, choose the offset so that
-            // the recorded time continues from the previous leader's.
+            // The time written to the log is this member's lease clock plus an offset. In a new term, choose the offset
+            // so that this time continues from where the previous leader left off.
             (_term, _offsetMs, _marked) = (state.Applied.Term, clock.ReplicatedMs(checkpoints) - clock.NowMs, null);
         }
 

@@ -163,9 +163,9 @@ internal sealed partial class NodeLoop
         return upTo;
     }
 
-    // Handles damage found while reading log entries to send to a follower. If the entries are already applied, a
-    // snapshot will replace them; until then, each heartbeat retries the append. A local snapshot cannot replace
-    // unapplied entries, so in that case the node fails and must restart without them.
+    // Handles damaged log entries that were found while reading them for a follower. If they are already applied, a
+    // snapshot will replace them, and until then each heartbeat retries the append. If they are not applied, this node
+    // cannot take a snapshot that covers them, so it fails and must restart without them.
     private void OnRangeDamaged(NodeInput.RangeDamaged damaged)
     {
         if (damaged.Range.First > _applied)

@@ -9,8 +9,9 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class HistoryExpirer(MemberOptions options, ClusterClock clock) : IProposalWaiter
 {
-    // History expires by a replicated clock, which each expiry command advances by at most ClockStepMsMax. Proposing
-    // six commands per ClockStepMsMax lets that clock catch up with real time after an outage.
+    // The age of history is measured by a replicated clock. Each expiry command advances that clock by at most
+    // ClockStepMsMax, so it falls behind during an outage. At this interval, it can catch up by running six times as
+    // fast as real time.
     private readonly int _interval = options.Ticks(TimeSpan.FromMilliseconds(FloorApplier.ClockStepMsMax / 6));
     private long _lastTick;
 

@@ -10,8 +10,8 @@ namespace Quorate.Node;
 public readonly record struct ApplyTimes(EntryRange Entries, long Committed, long Began, long Ended);
 
 /// <summary>
-/// Records the times of recent fsyncs and applies. They show what a slow or traced request waited for, so requests need
-/// not carry timestamps through the loops. Thread-safe.
+/// Records when recent WAL fsyncs ran and when recent batches of entries were applied. These times show what a slow or
+/// traced request waited for, without each request having to collect timestamps. Thread-safe.
 /// </summary>
 public sealed class Timeline
 {

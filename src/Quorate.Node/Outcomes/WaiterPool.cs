@@ -16,8 +16,8 @@ internal sealed class WaiterPool<T>
         {
             var waiter = _free.TryPop(out var free) ? free : new Waiter(this);
 
-            // Burst.IsOpen means that this thread is handling a socket read or a finished fsync. Only short work may
-            // start there, so the code that awaits this request can run inline on the thread that completes it.
+            // Burst.IsOpen means that the caller is running inside the handler of a socket read or a finished fsync.
+            // Only short requests are started there, so it is safe to run the caller's continuation inline.
             waiter.IsBrief = Burst.IsOpen;
             return waiter;
         }

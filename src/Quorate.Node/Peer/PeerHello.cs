@@ -53,10 +53,10 @@ public sealed record PeerHello(
     /// <summary>The sender's membership state.</summary>
     public NodeState State { get; init; }
 
-    /// <summary>The directory id recorded for the expected member; 0 if unknown.</summary>
+    /// <summary>The data directory id of the member that the sender expects to reach; 0 if unknown.</summary>
     public UInt128 ExpectedDirectory { get; init; }
 
-    /// <summary>The name of the expected member in the sender's cluster; empty when it is not known.</summary>
+    /// <summary>The name of the member that the sender expects to reach; empty if unknown.</summary>
     public string ExpectedName { get; init; } = "";
 
     /// <summary>The feature level of the sender's cluster, as far as the sender knows.</summary>

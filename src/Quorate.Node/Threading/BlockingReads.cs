@@ -7,9 +7,9 @@ internal static class BlockingReads
     private static bool _isForbidden;
 
     /// <summary>
-    /// Whether a read that would wait for the disk always throws in the node loop, on the watch thread, and while a
-    /// thread handles an I/O event (a <see cref="Burst"/>). Only tests turn this on, because an application that embeds
-    /// a member may read the store in a continuation that runs inline on one of those threads.
+    /// For tests: makes blocking disk reads throw in the node loop, on the watch thread and in I/O event handlers. This
+    /// is off in production, because an application that embeds a member may read the store from a continuation on one
+    /// of those threads.
     /// </summary>
     public static bool IsStrict { get; set; }
 

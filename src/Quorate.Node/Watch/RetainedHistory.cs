@@ -43,7 +43,9 @@ internal sealed class RetainedHistory(Action<ReadView> release)
     }
 
     /// <summary>Releases the oldest views, up to the first one that is still needed.</summary>
-    /// <param name="isNeeded">Is given a view and the tick at which its grace period ends.</param>
+    /// <param name="isNeeded">
+    /// Returns whether to keep a view, given the view and the expiry tick that was passed to <c>Add</c>.
+    /// </param>
     public void Trim(Func<ReadView, long, bool> isNeeded)
     {
         while (_views.TryPeek(out var oldest) && !isNeeded(oldest.View, oldest.ExpiresAt))

@@ -18,9 +18,9 @@ internal static class PeerAccess
             return denial;
         }
 
-        // If clients and peers share a CA, a user's certificate may pass as a peer certificate, and joining would
-        // replicate all keys to that user. So reject a certificate with the name of a non-root user, unless it belongs
-        // to a cluster member.
+        // If clients and peers share a CA, a user's certificate may also be valid as a peer certificate. That user
+        // could then join the cluster and receive every key. So reject a certificate that names a non-root user, unless
+        // the certificate belongs to a cluster member.
         certificate = certificate.PeerLookup is { } lookup ? await lookup.Value : certificate;
         var isRestrictedUser = table.Users.Find(certificate.PeerName)?.Roles.Contains(AuthTable.Root) == false;
         return certificate.IsPeer && (certificate.IsMember || !isRestrictedUser) ? null : denial;

@@ -12,7 +12,8 @@ internal static class AvailabilityMonitor
     private static readonly TimeSpan CatchUpInterval = TimeSpan.FromMilliseconds(10);
 
     /// <summary>
-    /// Sets the listener's availability once synchronously, and then keeps it up to date until the node stops.
+    /// Keeps the listener informed of whether this member can serve calls, until the node stops. The first check runs
+    /// before this method returns its task.
     /// </summary>
     public static async Task RunAsync(
         IHostedMember member, ClientListener listener, ILogger logger, TimeProvider time, CancellationToken stopping)

@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 namespace Quorate.Server;
 
 /// <summary>
-/// The default of a list option. Configured values should replace it, but .NET's configuration binder appends them to
-/// the property's current list. So each options object gets its own instance of the default string, which the setter
-/// recognizes by reference and removes. An equal string from configuration or from another object is kept.
+/// Lets configured values replace a list option's default item. .NET's configuration binder only appends to a list, so
+/// the option's setter has to remove that item. Each options object gets its own string instance as the default, and
+/// the setter compares by reference. An equal string from configuration or from another object is therefore kept.
 /// </summary>
 internal sealed class ListDefault(string value)
 {

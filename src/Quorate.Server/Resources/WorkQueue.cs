@@ -4,9 +4,9 @@ using Quorate.Node;
 namespace Quorate.Server;
 
 /// <summary>
-/// Starts one client's work items in order on the thread pool. All of them share a single slot in the pool's queue. So
-/// even a client with thousands of items delays other clients by only a millisecond, or by the duration of one item if
-/// that is longer.
+/// Starts one client's work items in order on the thread pool. This whole queue takes only one entry in the pool's
+/// queue, so a client with thousands of items cannot crowd out other clients. It delays them by only a millisecond, or
+/// by the duration of one item if that is longer.
 /// </summary>
 /// <param name="isPaused">No item starts while this is true. Call <see cref="Resume"/> when it changes.</param>
 /// <param name="isForReads">Runs on <see cref="ThreadScheduler.Reads"/> instead of the thread pool.</param>

@@ -26,8 +26,8 @@ internal sealed class WorkerPool(string name, int threadsMax)
     public static WorkerPool? Current => _current;
 
     /// <summary>
-    /// Whether work on this pool pauses when it calls <see cref="ReadPacing.Yield"/>, to leave the CPU to lease
-    /// renewals.
+    /// Whether <see cref="ReadPacing.Yield"/> has an effect on this pool's threads. Reads call that method to give up
+    /// the CPU, so that they do not delay lease renewals.
     /// </summary>
     public bool IsPaced { get; init; }
 

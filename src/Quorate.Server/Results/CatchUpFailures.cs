@@ -5,7 +5,9 @@ namespace Quorate.Server;
 /// <summary>The errors of a member that has not caught up. Nothing was done, so the request can be retried.</summary>
 internal static class CatchUpFailures
 {
-    /// <summary>The error for any state but <see cref="CatchUp.Done"/>.</summary>
+    /// <summary>
+    /// Creates the error that explains why the member has not caught up. Do not pass <see cref="CatchUp.Done"/>.
+    /// </summary>
     public static Failure Of(CatchUp state) =>
         new(FailureCode.NoLeader, $"this member {Describe(state)}; retry, or use another member")
         {

@@ -4,8 +4,8 @@ namespace Quorate.Server.Services;
 internal sealed record CallOptions(Deadline Deadline, Caller Caller)
 {
     /// <summary>
-    /// The period, from the start of the call, in which it may wait for a leader and may retry attempts that definitely
-    /// had no effect. Zero disables both waiting and retrying.
+    /// How long the call may keep waiting for a leader or retrying, measured from its start. Only attempts that
+    /// definitely had no effect are retried. Zero disables both waiting and retrying.
     /// </summary>
     public TimeSpan Wait { get; init; }
 
@@ -51,7 +51,8 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     public bool IsExpensive { get; init; }
 
     /// <summary>
-    /// Whether the response may be large. Set after the read has waited in the queue for large or expensive reads.
+    /// Whether the read is allowed to build a large response. Large or expensive reads must first wait in a queue, and
+    /// <c>ReadPipeline</c> sets this after that wait.
     /// </summary>
     public bool IsLarge { get; init; }
 

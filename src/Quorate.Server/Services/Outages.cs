@@ -5,8 +5,8 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Diagnoses why this node cannot serve requests. Errors, the status and health checks all use this diagnosis, so none
-/// of them blames an election when no leader can be elected.
+/// Diagnoses why this node cannot serve requests. Error messages, status responses and health checks share this
+/// diagnosis. That keeps them from reporting an election in progress when no leader can be elected.
 /// </summary>
 /// <param name="member">The local member.</param>
 /// <param name="settings">Supplies the data directory and addresses for suggested commands.</param>
@@ -172,8 +172,8 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
                 + $"`{TypedCommand.Recover(settings.DataDirectory)}`, which may lose writes";
     }
 
-    // Describes the TLS errors of unreachable members. Such a member is running, so the usual advice to start it or to
-    // continue without it would mislead.
+    // Describes the TLS errors on connections to other members. A TLS error shows that the other member is running, so
+    // the usual advice to start it or to continue without it would mislead.
     private static string? TlsErrors(MemberStatus status, IEnumerable<PeerAway> away) => string.Join(
         "; ",
         from peer in away

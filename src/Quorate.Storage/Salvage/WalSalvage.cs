@@ -150,9 +150,9 @@ internal sealed class WalSalvage
         }
     }
 
-    // Drops the salvaged entries after `previous`. If frames were lost just before this point, they may have replaced
-    // earlier entries, so uncommitted entries whose term differs from that of `previous` are dropped too. Entries of
-    // the same term stay: a leader never replaces its own entries.
+    // Drops the salvaged entries after `previous`. If followsDamage is set, the preceding WAL frames were lost, and
+    // they may have overwritten uncommitted entries. Those entries are then dropped too, unless they have the same term
+    // as `previous`: a leader never overwrites its own entries.
     private void ContinueAfter(EntryId previous, bool followsDamage)
     {
         while (_entries is [.., var last] && (last.Id.Index > previous.Index
@@ -172,10 +172,10 @@ internal sealed class WalSalvage
 
     private long? TruncatedAt(SalvagedFrame frame) => _segments.Find(one => one.Id == frame.Header.Segment).TruncatedAt;
 
-    // Whether frames may have been lost after `last`, because the place for the next frame is missing or unreadable.
-    // `durable` is the number of the frame that the WAL's slots file records as synced. If that frame is after `last`,
-    // the caller already handles the loss. If it is `last`, the node was idle, so a missing next WAL segment does not
-    // indicate a loss.
+    // Whether frames after `last` may have been lost: the bytes where the next frame belongs are missing or unreadable.
+    // `durable` is the frame number that the WAL separately recorded as synced.
+    // - If it is above the number of `last`, the caller already handles the loss.
+    // - If it is equal, the node went idle after `last`, so a missing next WAL segment does not indicate a loss.
     private bool MayContinue(SalvagedFrame last, ulong? durable)
     {
         var (id, number) = (last.Header.Segment, last.Header.Number);

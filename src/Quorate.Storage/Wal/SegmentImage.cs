@@ -83,8 +83,8 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
     }
 
     /// <summary>
-    /// The WAL stores each frame twice. Rebuilds the requested copy from the intact one, whose header is
-    /// <c>serving</c>.
+    /// Rebuilds one of the two copies that the WAL stores of each frame. <c>serving</c> is the header of the intact
+    /// copy, and <c>copy</c> selects the one to rebuild.
     /// </summary>
     public byte[] CopyOf(in FrameHeader serving, FrameCopy copy)
     {

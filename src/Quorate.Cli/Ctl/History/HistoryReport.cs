@@ -11,7 +11,7 @@ internal sealed class HistoryReport(ClientCall call, ChangesAnswer history, long
 {
     private readonly DiffPrinter _printer = new(call);
 
-    // The newest revision that was not printed because revisionsMax was reached.
+    // The first revision that was omitted when the output reached revisionsMax; null if none was omitted.
     private long? _next;
 
     public async Task PrintAsync(KeyRange keys, ChangesOptions filter)

@@ -1,9 +1,12 @@
 namespace Quorate.Cli.Serve.Supervised;
 
-/// <summary>Selects the first few messages of each kind to each peer in every second, and counts the rest.</summary>
+/// <summary>
+/// Samples messages for tracing. Each second, it selects the first few per peer and message kind, and only counts the
+/// rest.
+/// </summary>
 /// <remarks>
-/// The seconds are those of the wall clock, which all nodes share. A sampled request is therefore usually followed by
-/// its own response in the receiver's trace.
+/// All nodes restart their counts on the same wall-clock second. So if one node samples a request, the receiving node
+/// usually samples the matching response.
 /// </remarks>
 /// <typeparam name="TKey">Identifies a peer and a kind of message.</typeparam>
 internal sealed class MessageSampler<TKey>(TimeProvider time)

@@ -81,9 +81,10 @@ internal sealed class IncrCommand(KeyArguments keys) : ReplCommand
         }
     }
 
-    // Rejects incrementing a value that looks like text. A counter below 6 * 10^17 never does. The server cannot make
-    // this check: existing logs may increment any 8-byte value, and must replay with the same result. Inside a
-    // transaction, the value is read without conflict checking, so that concurrent increments do not conflict.
+    // Throws if the key's value looks like text instead of a binary counter. No counter below 6 * 10^17 looks like
+    // text. The server cannot enforce this, because existing Raft logs may contain increments of 8-byte text, and must
+    // still replay with the same result.
+    // In a transaction, this read skips conflict checking, so that concurrent increments do not conflict.
     private static async Task RejectTextAsync(Bytes key, ReplSession session, CancellationToken cancellationToken)
     {
         var open = session.Transactions.FindOpen();

@@ -69,9 +69,9 @@ internal static class CountedMessages
                     throw GrpcErrors.Of(memory.Reject());
                 }
 
-                // An EncodedRange gives its buffers to the transport, so its memory reservation can end when it is
-                // sent. Other messages keep their reservation, because the handler may still reference a message until
-                // it sends the next one.
+                // An EncodedRange hands its buffers to the transport, so its memory can be released once it is sent.
+                // Any other message stays counted against the memory budget, because the handler may hold on to it
+                // until the next send.
                 if (message is EncodedRange)
                 {
                     memory.ReleaseWhenSent();

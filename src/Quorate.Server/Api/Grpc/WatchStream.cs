@@ -84,8 +84,8 @@ internal sealed class WatchStream(
             responses.WriteOptions = unflushed > 0 ? MoreFollows : null;
             OnLeftQueue(answer);
 
-            // If the connection tracks its unsent responses, it charges the memory budget for its own copy of the
-            // events. Release our charge before the write, so that the events are not counted twice.
+            // If `unsent` is set, writing the events makes the connection count them against the memory budget. Release
+            // this stream's reservation for them first, so that they are not counted twice.
             var handedOver = unsent is null ? 0 : answer.EventBytes;
             _memory?.Add(-handedOver);
             await responses.WriteAsync(toMessage(answer), cancellationToken);
@@ -114,8 +114,8 @@ internal sealed class WatchStream(
     }
 
     /// <summary>
-    /// Waits while the connection has many unsent responses, if the request creates a watcher with a start revision.
-    /// Such a watcher reads history, so it gets the same backpressure as a read.
+    /// Delays a request to watch from a start revision while the connection has many unsent responses. Such a watch
+    /// reads history, so it gets the same backpressure as a read. Other requests are not delayed.
     /// </summary>
     public Task TurnAsync(WatchRequest request, CancellationToken cancellationToken) =>
         unsent is { AreMany: true } && request.CreateRequest is { StartRevision: > 0 }
@@ -300,7 +300,8 @@ internal sealed class WatchStream(
         Fail(GrpcErrors.Of(reason));
     }
 
-    // Deferred until the first request, so that an idle stream uses no memory budget.
+    // Starts tracking this stream's memory. Not called until the first request, so that an idle stream uses none of the
+    // memory budget.
     private void OpenMemory() => _memory ??= reservation is null ? null : new WatchMemory(reservation, session.Resume);
 
     private void Create(WatchCreateRequest request)
@@ -363,7 +364,7 @@ internal sealed class WatchStream(
 
     private string OverBudgetReason() => GrpcErrors.ToCancelReason(_memory!.Budget.Reject());
 
-    // The request's size counts twice, because the watch hub keeps its own copy of the key.
+    // The memory to reserve for one watcher. The request's size is doubled, because the watched key is stored twice.
     private static long ChargeFor(WatchCreateRequest request) =>
         WatchMemory.WatcherBytes + (2L * request.CalculateSize());
 

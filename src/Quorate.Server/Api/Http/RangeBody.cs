@@ -15,7 +15,10 @@ namespace Quorate.Server.Api.Http;
 internal sealed class RangeBody(
     AnswerBuffer buffer, KeyQuery how, RangeQuery query, long bytesMax, MemoryReservation? memory = null) : IRangeSink
 {
-    /// <summary>Bytes reserved per byte of a value: its JSON form is longer, and buffers grow by doubling.</summary>
+    /// <summary>
+    /// A value's size is multiplied by this factor when memory is reserved for the response. The margin covers JSON
+    /// encoding, and buffers that grow by doubling.
+    /// </summary>
     public const int Copies = 3;
 
     private const int PieceBytes = 64 * 1024;

@@ -12,15 +12,14 @@ namespace Quorate.Server;
 internal sealed record JwtClaims(string User, ulong Revision, double Expires, double NotBefore)
 {
     /// <summary>
-    /// A token with a newer auth revision makes this member catch up with the leader. This is the member's auth
-    /// revision after that catch-up. It is recorded so that a token that is still ahead does not cause a catch-up on
-    /// every use.
+    /// The member's auth revision after it last caught up with the leader to check this token. If the token's revision
+    /// is higher still, this value keeps the member from catching up again on every use of the token.
     /// </summary>
     public ulong CaughtUpAt { get; set; }
 
     /// <summary>
-    /// Whether the token may have been issued after auth changes that a member at the given auth revision has not
-    /// applied yet.
+    /// Whether the member must catch up with the leader before it checks this token. True if the token's auth revision
+    /// is newer than the member's <c>revision</c>, unless an earlier catch-up already ended at <c>revision</c>.
     /// </summary>
     public bool IsAheadOf(ulong revision) => Revision > revision && CaughtUpAt != revision;
 }

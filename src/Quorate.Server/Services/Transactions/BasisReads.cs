@@ -10,7 +10,9 @@ namespace Quorate.Server.Services;
 /// </summary>
 internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts attempts)
 {
-    /// <summary>Waits for a view at or after a revision. Dispose the view.</summary>
+    /// <summary>
+    /// Waits until the store has reached revision <c>least</c>, and returns a view that the caller must dispose.
+    /// </summary>
     public async ValueTask<Outcome<ReadView>> ViewFromAsync(Revision least, Privilege needed, CallOptions options)
     {
         do

@@ -4,8 +4,8 @@ using Quorate.Node;
 namespace Quorate.Server.Services;
 
 /// <summary>
-/// Renews through the Raft log the simple (non-JWT) auth tokens that clients use at this member, so that the tokens
-/// stay valid at the other members too.
+/// Keeps simple (non-JWT) auth tokens from expiring while clients use them at this member. The renewals go through the
+/// Raft log, so the tokens stay valid at the other members too.
 /// </summary>
 internal sealed class TokenRenewer : IDisposable
 {
@@ -39,8 +39,8 @@ internal sealed class TokenRenewer : IDisposable
 
         try
         {
-            // No version check is needed: until all members support RenewTokens, this member rejects the command before
-            // it reaches the log.
+            // There is no need to check here that all members support the RenewTokens command. If one does not, the
+            // proposal is rejected before it reaches the log.
             var due = _tokens.CollectRenewals(() => _member.Auth).OrderBy(static use => use.Hash.High);
             foreach (var uses in due.Chunk(UsesPerEntry))
             {

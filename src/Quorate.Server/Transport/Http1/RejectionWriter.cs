@@ -14,7 +14,7 @@ namespace Quorate.Server;
 /// </remarks>
 internal sealed class RejectionWriter(PipeWriter inner, Func<int, byte[]> bodyOf) : PipeWriter
 {
-    // Fits all headers of a rejection, so that they are never split across two writes.
+    // Large enough for all headers of Kestrel's error response, so that they are never split across two writes.
     private const int HeadBytesMax = 512;
     private const int StatusAt = 9;
     private Memory<byte> _memory;

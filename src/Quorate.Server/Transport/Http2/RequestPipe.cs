@@ -64,7 +64,7 @@ internal sealed class RequestPipe(Http2Client client, Http2Stream stream) : Pipe
         }
     }
 
-    /// <summary>Fails the body if it is incomplete.</summary>
+    /// <summary>Makes the handler's next read throw, unless the request body has already ended.</summary>
     public void Abort()
     {
         if (!Volatile.Read(ref _hasEnded))
