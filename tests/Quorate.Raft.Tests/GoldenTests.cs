@@ -32,7 +32,7 @@ public class GoldenTests
         // These event types need not occur in a scenario. Unit tests cover MessageRejected and SnapshotIgnored.
         SortedSet<string> told = new(StringComparer.Ordinal)
         {
-            nameof(RaftFact.MessageRejected), nameof(RaftFact.ConfigInForce), nameof(RaftFact.SnapshotIgnored),
+            nameof(RaftFact.MessageRejected), nameof(RaftFact.SnapshotIgnored),
         };
         foreach (var file in Directory.EnumerateFiles(Folder(), "*.golden", SearchOption.AllDirectories))
         {
