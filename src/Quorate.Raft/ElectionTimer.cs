@@ -8,8 +8,8 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     // be shorter than PartTicksMin, all followers use the whole range.
     private const int SkewTicks = 3, PartTicksMin = 8;
 
-    // The width of the random timeout range. By default a timeout is between ElectionTicks and twice that (Raft thesis,
-    // section 3.4).
+    // The width of the random timeout range. By default a timeout is between ElectionTicks and twice that
+    // (Raft thesis, 3.4).
     private readonly int _spread = options.ElectionTicksMax == 0
         ? options.ElectionTicks
         : Math.Max(1, options.ElectionTicksMax - options.ElectionTicks);

@@ -1,8 +1,9 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// Validates a snapshot and writes its versions to segment files as its bytes arrive. It builds no state machine, so it
-/// needs memory only for the small tables and the index of one segment. After an exception it can only be disposed.
+/// Validates a snapshot and writes its keys and values to segment files as its bytes arrive. It builds no state
+/// machine, so it needs memory only for the other tables, such as leases and users, and the index of one segment. After
+/// an exception it can only be disposed.
 /// </summary>
 internal sealed class CheckpointImport : IVersionSink, IDisposable
 {

@@ -16,7 +16,7 @@ internal sealed class EditPlan
     /// <summary>The maximum number of keys that one edit may change. A moved key counts twice.</summary>
     public const int KeysMax = 20_000;
 
-    /// <summary>The maximum size of one edit, as measured by <see cref="Bytes"/>.</summary>
+    /// <summary>The maximum size of one revert, undo, copy or move, as measured by <see cref="Bytes"/>.</summary>
     public const int BytesMax = 32 << 20;
 
     private readonly ReadView _view;

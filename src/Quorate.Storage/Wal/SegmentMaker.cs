@@ -2,7 +2,8 @@ namespace Quorate.Storage;
 
 /// <summary>
 /// Preallocates WAL segments, and removes those that were trimmed from the log. It works in bounded steps, on one
-/// thread at a time. The WAL writer takes preallocated segments in id order, so it never skips an existing one.
+/// thread at a time. The WAL writer takes preallocated segments in id order, because recovery expects the log to
+/// continue in the next existing segment.
 /// </summary>
 internal sealed class SegmentMaker : IDisposable
 {

@@ -11,7 +11,7 @@ namespace Quorate.Server.Services;
 /// <param name="resume">Called when events that did not fit can be offered again.</param>
 internal sealed class WatchMemory(MemoryReservation response, Action resume) : IDisposable
 {
-    /// <summary>The memory that a watcher uses in its stream and in <c>WatchHub</c>, excluding its keys.</summary>
+    /// <summary>The memory that a watcher uses in its stream and in the node, excluding its keys.</summary>
     public const int WatcherBytes = 1 << 10;
 
     private readonly Lock _gate = new();
