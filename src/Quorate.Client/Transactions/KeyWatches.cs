@@ -8,7 +8,7 @@ namespace Quorate.Client;
 /// those watches are open, and how long each lasts.
 /// </summary>
 /// <param name="watches">A client whose watches end when the member installs a snapshot.</param>
-/// <param name="calls">Is told the revision at which each wait ended.</param>
+/// <param name="calls">Receives the revision at which each wait ended.</param>
 /// <param name="options">Supplies the limits on the number and duration of watches.</param>
 internal sealed class KeyWatches(IWatchClient watches, TransactionCalls calls, QuorateClientOptions options)
 {

@@ -11,7 +11,7 @@ public sealed class PartitionTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
     // The lock holder is connected to a follower, and the test isolates that follower. Isolating the leader would be an
     // easier case: the election would delay the lease's expiry and give the holder more time to stop.
     [Fact]
-    public async Task A_partitioned_lock_holder_is_told_to_stop_before_another_instance_gets_the_lock()
+    public async Task A_partitioned_lock_holder_is_signaled_to_stop_before_another_instance_gets_the_lock()
     {
         var leader = await nodes.Cluster.WaitForLeaderAsync();
         var follower = nodes.Cluster.Nodes.First(node => node != leader);
