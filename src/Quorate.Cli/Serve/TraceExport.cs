@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Security;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
@@ -6,6 +7,7 @@ using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Server;
+using Shared;
 
 namespace Quorate.Cli.Serve;
 
@@ -14,11 +16,19 @@ namespace Quorate.Cli.Serve;
 /// </summary>
 internal static class TraceExport
 {
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromMinutes(1);
+
     /// <summary>Starts exporting; disposing sends what is left.</summary>
     public static IDisposable Start(TraceSettings traces, string member, ILogger logger)
     {
         // OpenTelemetry's option classes read the standard OTEL_* variables.
         var otlp = new OtlpExporterOptions { Endpoint = traces.Collector };
+        otlp.HttpClientFactory = () => new OutgoingHttp().CreateClient(
+            TimeSpan.FromMilliseconds(otlp.TimeoutMilliseconds), static handler =>
+            {
+                (handler.AllowAutoRedirect, handler.ConnectTimeout) = (true, ConnectTimeout);
+                LoadCertificates(handler.SslOptions);
+            });
         var batch = otlp.BatchExportProcessorOptions;
         return Sdk.CreateTracerProviderBuilder()
             .AddSource(ServerTraces.SourceName)
@@ -29,6 +39,25 @@ internal static class TraceExport
                 new LoggingExporter(otlp, logger), batch.MaxQueueSize, batch.ScheduledDelayMilliseconds,
                 batch.ExporterTimeoutMilliseconds, batch.MaxExportBatchSize))
             .Build();
+    }
+
+    // The exporter applies these standard variables only to an HTTP client that it creates itself.
+    private static void LoadCertificates(SslClientAuthenticationOptions tls)
+    {
+        if (Read("OTEL_EXPORTER_OTLP_CERTIFICATE") is { } authorities)
+        {
+            tls.CertificateChainPolicy = ChainVerifier.OfflinePolicy();
+            tls.CertificateChainPolicy.CustomTrustStore.AddRange(CertificateFiles.LoadCertificates(authorities));
+        }
+
+        if (Read("OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE") is { } certificate)
+        {
+            tls.ClientCertificateContext =
+                CertificateFiles.LoadKeyPair(certificate, Read("OTEL_EXPORTER_OTLP_CLIENT_KEY") ?? certificate);
+        }
+
+        static TlsFile? Read(string variable) =>
+            Environment.GetEnvironmentVariable(variable) is { Length: > 0 } path ? TlsFile.Read(variable, path) : null;
     }
 
     // Logs failed batches, which the library would drop silently. Only the export thread calls this class.

@@ -1,11 +1,11 @@
 namespace Quorate.Server;
 
-/// <summary>A blocking stream that cannot seek. Override the span overload of either Read or Write.</summary>
+/// <summary>A stream that cannot seek. Override the span overload of Read, of Write or of both.</summary>
 internal abstract class SequentialStream(FileAccess access) : Stream
 {
-    public override bool CanRead => access == FileAccess.Read;
+    public override bool CanRead => access.HasFlag(FileAccess.Read);
 
-    public override bool CanWrite => access == FileAccess.Write;
+    public override bool CanWrite => access.HasFlag(FileAccess.Write);
 
     public override bool CanSeek => false;
 

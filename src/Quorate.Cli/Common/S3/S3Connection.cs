@@ -2,7 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using Amazon;
 using Amazon.Runtime;
+using Amazon.Runtime.Credentials;
 using Amazon.S3;
+using Quorate.Server;
 
 namespace Quorate.Cli.Common.S3;
 
@@ -17,6 +19,8 @@ internal sealed class S3Connection(Func<string, string?> environment) : IDisposa
 
     private readonly string? _endpoint = ReadEndpoint(environment);
     private AmazonS3Client? _client;
+    private HttpClient? _http;
+    private volatile Action? _onProgress;
 
     /// <summary>The custom endpoint; null for Amazon S3.</summary>
     /// <exception cref="CommandException">The variable is not a URL.</exception>
@@ -34,7 +38,7 @@ internal sealed class S3Connection(Func<string, string?> environment) : IDisposa
     /// <summary>Sends a request, and repeats it after a transient failure.</summary>
     /// <param name="action">What the request does, to follow "cannot" in an error.</param>
     /// <param name="send">Makes one attempt.</param>
-    /// <param name="timeout">The limit for each attempt.</param>
+    /// <param name="timeout">How long an attempt may go without sending or receiving data.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="IOException">The request failed.</exception>
     public T Call<T>(
@@ -45,6 +49,7 @@ internal sealed class S3Connection(Func<string, string?> environment) : IDisposa
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(timeout);
+            _onProgress = () => Extend(limit, timeout);
             try
             {
                 return send(_client ??= CreateClient(), limit.Token).GetAwaiter().GetResult();
@@ -63,7 +68,23 @@ internal sealed class S3Connection(Func<string, string?> environment) : IDisposa
         }
     }
 
-    public void Dispose() => _client?.Dispose();
+    public void Dispose()
+    {
+        _client?.Dispose();
+        _http?.Dispose();
+    }
+
+    private static void Extend(CancellationTokenSource limit, TimeSpan timeout)
+    {
+        try
+        {
+            limit.CancelAfter(timeout);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The data arrived after the attempt had finished.
+        }
+    }
 
     private static bool IsTransient(Exception? fault) => fault switch
     {
@@ -96,8 +117,12 @@ internal sealed class S3Connection(Func<string, string?> environment) : IDisposa
     // Settings that no environment variable supplies come from the AWS profile, or the container's or instance's role.
     private AmazonS3Client CreateClient()
     {
+        _http ??= new OutgoingHttp { OnProgress = () => _onProgress?.Invoke() }.CreateClient(
+            Timeout.InfiniteTimeSpan, static handler => handler.ConnectTimeout = TransferTimeout);
         var config = new AmazonS3Config
         {
+            HttpClientFactory = new SharedClientFactory(_http),
+
             // The SDK's own retries cover neither a stalled request nor a download that breaks halfway.
             MaxErrorRetry = 0,
 
@@ -121,9 +146,28 @@ internal sealed class S3Connection(Func<string, string?> environment) : IDisposa
         {
             ({ } id, { } secret, { } token) => new AmazonS3Client(id, secret, token, config),
             ({ } id, { } secret, null) => new AmazonS3Client(id, secret, config),
-            _ => new AmazonS3Client(config),
+            _ => new AmazonS3Client(new DefaultCredentials(config), config),
         };
     }
 
     private string? Variable(string name) => environment(name)?.Trim() is { Length: > 0 } value ? value : null;
+
+    private sealed class SharedClientFactory(HttpClient http) : HttpClientFactory
+    {
+        public override HttpClient CreateHttpClient(IClientConfig clientConfig) => http;
+
+        public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => false;
+
+        public override bool DisposeHttpClientsAfterUse(IClientConfig clientConfig) => false;
+    }
+
+    // The SDK's credential providers create HTTP clients that cannot be replaced, so their asynchronous methods would
+    // resume on an I/O thread, and sign the request there. Their blocking methods stay on the calling thread.
+    private sealed class DefaultCredentials(AmazonS3Config config) : AWSCredentials
+    {
+        public override ImmutableCredentials GetCredentials() =>
+            DefaultAWSCredentialsIdentityResolver.GetCredentials(config).GetCredentials();
+
+        public override Task<ImmutableCredentials> GetCredentialsAsync() => Task.FromResult(GetCredentials());
+    }
 }

@@ -97,8 +97,7 @@ internal sealed class S3Upload(S3Connection s3, S3Url url, CancellationToken can
         InputStream = new MemoryStream(_part, 0, _filled, writable: false),
         MD5Digest = Convert.ToBase64String(MD5.HashData(_part.AsSpan(0, _filled))),
 
-        // Disable S3's signed chunk encoding. Some servers lack it, and the signing would run on the node's I/O
-        // threads.
+        // Disable S3's signed chunk encoding, which some servers lack.
         UseChunkEncoding = false,
     };
 }

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
 using Grpc.Net.Client;
 using Quorate.Node;
 
@@ -21,14 +20,17 @@ internal sealed class NodeConnection : IDisposable
     public NodeConnection(NodeUrl target, string root, NodeTls? tls, TimeSpan timeout, int responseBytesMax)
     {
         (_target, _root, _tls) = (target, root, tls);
-        var handler = new SocketsHttpHandler
+        var outgoing = new OutgoingHttp
         {
-            AllowAutoRedirect = false,
-            UseProxy = false,
-            ConnectTimeout = target.IsTls ? ConnectTimeout + HandshakeAllowance : ConnectTimeout,
-            ConnectCallback = ConnectAsync,
+            SocketPath = target.IsUnix ? target.SocketPath : null,
+            Handshake = target.IsTls ? HandshakeAsync : null,
         };
-        _http = new HttpClient(handler) { Timeout = timeout, MaxResponseContentBufferSize = responseBytesMax };
+        _http = outgoing.CreateClient(timeout, handler =>
+        {
+            handler.UseProxy = false;
+            handler.ConnectTimeout = target.IsTls ? ConnectTimeout + HandshakeAllowance : ConnectTimeout;
+        });
+        _http.MaxResponseContentBufferSize = responseBytesMax;
     }
 
     /// <summary>The URI of a request to this node.</summary>
@@ -70,31 +72,12 @@ internal sealed class NodeConnection : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    // Connects, and performs the TLS handshake if needed. The HTTP handler skips its own handshake when it is given an
-    // SslStream.
-    private async ValueTask<Stream> ConnectAsync(
-        SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    private async Task<Stream> HandshakeAsync(
+        Stream stream, HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        var socket = _target.IsUnix
-            ? new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
-            : new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(
-                _target.IsUnix ? new UnixDomainSocketEndPoint(_target.SocketPath) : context.DnsEndPoint,
-                cancellationToken);
-            var stream = new NetworkStream(socket, ownsSocket: true);
-            var protocol = context.InitialRequestMessage.Version == HttpVersion.Version20
-                ? SslApplicationProtocol.Http2
-                : SslApplicationProtocol.Http11;
-            return _target.IsTls
-                ? await _tls!.ConnectToClientPortAsync(stream, _target.Host, [protocol], cancellationToken)
-                : stream;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
+        var protocol = request.Version == HttpVersion.Version20
+            ? SslApplicationProtocol.Http2
+            : SslApplicationProtocol.Http11;
+        return await _tls!.ConnectToClientPortAsync(stream, _target.Host, [protocol], cancellationToken);
     }
 }

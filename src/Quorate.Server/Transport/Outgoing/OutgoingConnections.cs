@@ -3,8 +3,7 @@ using Quorate.Node;
 namespace Quorate.Server;
 
 /// <summary>
-/// Opens this node's HTTP and gRPC connections to the client URLs of other nodes (http, https, unix or unixs). Nothing
-/// else in the server creates an HTTP client.
+/// Opens this node's HTTP and gRPC connections to the client URLs of other nodes (http, https, unix or unixs).
 /// </summary>
 /// <param name="tls">The node's certificates and trusted CAs; null if it can only use plaintext.</param>
 internal sealed class OutgoingConnections(NodeTls? tls)

@@ -1,0 +1,83 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Quorate.Server;
+
+/// <summary>
+/// Creates the HTTP clients of a node: for other members, S3 and the trace collector. Neither such a client nor the
+/// code that awaits it runs on an I/O thread; see docs/adr/0006-socket-completions-inline.md.
+/// </summary>
+internal sealed class OutgoingHttp
+{
+    /// <summary>The socket file to connect to instead of the request's host.</summary>
+    public string? SocketPath { get; init; }
+
+    /// <summary>Performs the TLS handshake instead of the HTTP handler.</summary>
+    public Func<Stream, HttpRequestMessage, CancellationToken, Task<Stream>>? Handshake { get; init; }
+
+    /// <summary>Called whenever data was sent or received. It must not block.</summary>
+    public Action? OnProgress { get; init; }
+
+    /// <summary>Creates a client that does not follow redirects.</summary>
+    /// <param name="timeout">The timeout of each request.</param>
+    /// <param name="configure">Changes the handler's other settings.</param>
+    public HttpClient CreateClient(TimeSpan timeout, Action<SocketsHttpHandler>? configure = null)
+    {
+        var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
+        configure?.Invoke(handler);
+        handler.ConnectCallback = ConnectAsync;
+        return new HttpClient(new ThreadPoolHandler(handler)) { Timeout = timeout };
+    }
+
+    private async ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    {
+        var socket = await DialAsync(context.DnsEndPoint, cancellationToken);
+        var stream = new ThreadPoolStream(new NetworkStream(socket, ownsSocket: true), OnProgress);
+        try
+        {
+            // The HTTP handler skips its own handshake when it is given an SslStream.
+            return Handshake is null
+                ? stream
+                : await Handshake(stream, context.InitialRequestMessage, cancellationToken);
+        }
+        catch
+        {
+            await stream.DisposeAsync();
+            throw;
+        }
+    }
+
+    private async Task<Socket> DialAsync(DnsEndPoint target, CancellationToken cancellationToken)
+    {
+        var socket = SocketPath is null
+            ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
+            : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(
+                SocketPath is null ? target : new UnixDomainSocketEndPoint(SocketPath), cancellationToken);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+        finally
+        {
+            await ThreadPoolStream.LeaveIoThreadAsync();
+        }
+    }
+
+    // Starts each request on the thread pool, because the caller may be on an I/O thread.
+    private sealed class ThreadPoolHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            await ThreadPoolStream.LeaveIoThreadAsync();
+            return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+    }
+}
