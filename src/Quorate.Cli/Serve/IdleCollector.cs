@@ -40,10 +40,10 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
     }
 
     /// <summary>Calls <c>Check</c> periodically for this process's heap, until the result is disposed.</summary>
-    public static IDisposable Start(Func<LogIndex> commitIndex)
+    public static IDisposable Start(Func<LogIndex> commitIndex, TimeProvider time)
     {
         var collector = new IdleCollector(commitIndex, new ProcessHeap());
-        return TimeProvider.System.CreateTimer(_ => collector.Check(), state: null, Interval, Interval);
+        return time.CreateTimer(_ => collector.Check(), state: null, Interval, Interval);
     }
 
     /// <summary>Runs a garbage collection if the node has been idle and the heap has grown.</summary>

@@ -33,8 +33,13 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
     public async Task<int> RunAsync(int? parentPid, CancellationToken cancellationToken)
     {
         InlineSockets.Prefer();
-        using var loggers = LoggerFactory.Create(
-            builder => builder.AddQuorateConsole(_settings, ShowsStacks));
+        using var console = LoggerFactory.Create(builder => builder.AddQuorateConsole(_settings, ShowsStacks));
+        using var loggers = new QueuedLoggers(console);
+        using var uncaught = new UncaughtExceptions(loggers.CreateLogger(Category), flushLog: () =>
+        {
+            loggers.Dispose();
+            console.Dispose();
+        });
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var signals = new StopSignals(stop.Cancel);
         var parentGone = parentPid is { } pid
@@ -47,7 +52,8 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
                 ? TraceExport.Start(to, _settings.Name, loggers.CreateLogger(Category))
                 : null;
             var server = await StartAsync(loggers, stop.Token);
-            using var collector = IdleCollector.Start(() => server.Member.Raft.Commit);
+            using var collector = IdleCollector.Start(
+                () => server.Member.Raft.Commit, server.Services.Supervisor.TimersFor("idle garbage collection"));
             var guest = Guest?.Invoke(server, stop.Token);
             await Task.WhenAny(server.Stopped, guest ?? parentGone);
             if (guest is not null)

@@ -39,7 +39,7 @@ public sealed class HostRunner : IAsyncDisposable
         _background = new PumpThread("quorate-background", host.PumpBackground, Fail);
         _steps = new PumpThread("quorate-host", host.PumpHost, Fail);
         _watches = new PumpThread("quorate-watch", PumpWatches, Fail);
-        _ticker = new Thread(Tick) { Name = "quorate-tick", IsBackground = true };
+        _ticker = new Thread(RunTicker) { Name = "quorate-tick", IsBackground = true };
     }
 
     /// <summary>
@@ -128,6 +128,18 @@ public sealed class HostRunner : IAsyncDisposable
         }
 
         return turns;
+    }
+
+    private void RunTicker()
+    {
+        try
+        {
+            Tick();
+        }
+        catch (Exception fault)
+        {
+            Fail(fault);
+        }
     }
 
     // Converts elapsed monotonic time to ticks. After a process pause, it delivers at most one election timeout's worth

@@ -16,7 +16,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
 
     private const int QueuedMax = 10_000, TextMax = 512;
 
-    private static readonly TimeSpan FlushInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FlushInterval = TimeSpan.FromSeconds(1), CloseTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Channel<byte[]> _lines = Channel.CreateBounded<byte[]>(QueuedMax);
     private readonly Lock _gate = new();
@@ -32,7 +32,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
 
     /// <summary>Creates the file if it is missing, and starts writing.</summary>
     /// <exception cref="IOException">The file cannot be opened.</exception>
-    public AuditLog(string path, TimeProvider time, ILogger logger)
+    public AuditLog(string path, TimeProvider time, ILogger logger, Supervisor? supervisor = null)
     {
         (_path, _time, _logger) = (Path.GetFullPath(path), time, logger);
         try
@@ -44,7 +44,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
             throw new IOException($"cannot open the audit log (--audit-log): {error.Message}", error);
         }
 
-        _writing = WriteAllAsync();
+        _writing = (supervisor ?? new(logger, time)).RunAsync("audit log", _ => WriteAllAsync(), default);
         _timer = time.CreateTimer(_ => FlushDropped(isFinal: false), null, FlushInterval, FlushInterval);
     }
 
@@ -67,13 +67,17 @@ internal sealed partial class AuditLog : IAsyncDisposable
         }
     }
 
-    /// <summary>Writes what is queued.</summary>
+    /// <summary>Writes what is queued. A file that hangs does not prevent the shutdown.</summary>
     public async ValueTask DisposeAsync()
     {
         _timer.Dispose();
         FlushDropped(isFinal: true);
         _lines.Writer.TryComplete();
-        await _writing;
+        await _writing.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_writing.IsCompleted)
+        {
+            LogWriteFailed(_logger, "the write timed out");
+        }
     }
 
     // Formats an event as one JSON line. The default encoder escapes control characters and non-ASCII text.

@@ -96,6 +96,31 @@ internal static partial class ServerLog
         + "cluster. Run `quorate status` against it for the next step.")]
     public static partial void GrpcClosed(this ILogger logger);
 
+    [LoggerMessage(
+        2050, LogLevel.Error,
+        "Background task \"{Name}\" failed unexpectedly; the node keeps running. Logged at most every 30 seconds. "
+        + "{Type}: {Cause}")]
+    public static partial void BackgroundTaskFailed(
+        this ILogger logger, Exception exception, string name, string type, string cause);
+
+    [LoggerMessage(
+        2051, LogLevel.Warning,
+        "An I/O thread has been blocked for {BlockedMs} ms, which delays clients and peers. Check for CPU starvation "
+        + "or swapping; otherwise report this as a bug.")]
+    public static partial void IoThreadBlocked(this ILogger logger, long blockedMs);
+
+    [LoggerMessage(2052, LogLevel.Information, "The I/O thread resumed after about {BlockedMs} ms.")]
+    public static partial void IoThreadResumed(this ILogger logger, long blockedMs);
+
+    [LoggerMessage(2053, LogLevel.Warning, "Dropped {Count} log messages because the log output blocked or failed.")]
+    public static partial void LogMessagesDropped(this ILogger logger, long count);
+
+    [LoggerMessage(2054, LogLevel.Error, "Closed a client connection after an internal error.")]
+    public static partial void ConnectionFailed(this ILogger logger, Exception exception);
+
+    [LoggerMessage(2055, LogLevel.Warning, "A task failed with an unobserved exception. {Type}: {Cause}")]
+    public static partial void TaskFailed(this ILogger logger, Exception exception, string type, string cause);
+
     [LoggerMessage(2006, LogLevel.Critical, "Fatal error; the node must stop.")]
     public static partial void MustStop(this ILogger logger, Exception exception);
 

@@ -21,6 +21,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     private readonly ServerOptions _options;
     private readonly MemberOptions _settings;
     private readonly ILogger _logger;
+    private readonly Supervisor _supervisor;
     private readonly ServerMetrics _metrics;
     private readonly ServiceLayer _services;
     private readonly Router _router;
@@ -40,13 +41,16 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     private Task _availability = Task.CompletedTask;
     private Task _backups = Task.CompletedTask;
     private volatile JoinClient? _asker;
+    private QueuedLoggers? _logQueue;
     private Task? _stop;
 
     private QuorateServer(
         ServerOptions options, MemberOptions settings, NodeProcess node, NodeTls tls, ServerListeners listeners,
         StartupProgress progress, JwtKeys? jwtKeys, AuditLog? audit, BackupCatalog? backups, ILoggerFactory loggers,
-        IMeterFactory? meters)
+        IMeterFactory? meters, Supervisor supervisor, IoThreadMonitor ioThreads)
     {
+        var time = supervisor.TimersFor("service timer");
+        _supervisor = supervisor;
         _options = options;
         _settings = settings;
         _logger = loggers.CreateLogger("Quorate.Server");
@@ -55,18 +59,21 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _tls = tls;
         _hostCertificates = new HostCertificates(tls);
         _services = new ServiceLayer(
-            node.Host, options, settings, TimeProvider.System, this, _logger, jwtKeys, backups, listeners.Connections)
+            node.Host, options, settings, time, this, _logger, jwtKeys, backups, listeners.Connections)
         {
             Audit = audit,
+            IoThreads = ioThreads,
         };
         _security = new SecurityStatus(options, tls, () => _services.Authorizer.Table.IsEnabled);
-        var tools = new HttpApiServices(TimeProvider.System, _metrics, _logger) { Security = _security };
+        var tools = new HttpApiServices(time, _metrics, _logger) { Security = _security };
         var api = new HttpApi(_services, options, settings, tools, MustStop);
-        _grpc = new GrpcApi(_services, options, TimeProvider.System, _metrics, MustStop, loggers);
+        _grpc = new GrpcApi(_services, options, time, _metrics, MustStop, loggers);
         _router = new Router(options.Web, api, _grpc);
         listeners.Attach(_router, _grpc);
         (_listener, _metricsListener, _progress) = (listeners.Client, listeners.Metrics, progress);
         progress.OnLoaded(_services.Health);
+        supervisor.IncludeSharedWork();
+        _ = Supervise("I/O thread monitor", ioThreads.RunAsync);
         Stopped = WatchAsync();
     }
 
@@ -130,7 +137,10 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             throw new ArgumentException(string.Join("; ", faults));
         }
 
-        var server = await OpenAsync(options, settings, loggers, meters);
+        // With inline completions the I/O threads log too, and must not run the host's log sinks.
+        var logQueue = SocketThreadQueue.IsInline && loggers is not QueuedLoggers ? new QueuedLoggers(loggers) : null;
+        var server = await OpenAsync(options, settings, logQueue ?? loggers, meters);
+        server._logQueue = logQueue;
         var started = false;
         try
         {
@@ -189,7 +199,12 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     OutgoingConnections INodeControl.Outgoing => new(_tls);
 
     /// <inheritdoc/>
-    void INodeControl.BeginStop(string askedBy) => _ = StopAsync(askedBy);
+    Supervisor INodeControl.Supervisor => _supervisor;
+
+    /// <inheritdoc/>
+    void INodeControl.BeginStop(string askedBy) => StopAsync(askedBy).ContinueWith(
+        stop => MustStop(stop.Exception!.GetBaseException()), CancellationToken.None,
+        TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 
     /// <summary>Returns a message for each invalid option.</summary>
     internal static string[] FindFaults(ServerOptions options, MemberOptions settings) =>
@@ -209,7 +224,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         NodeTls? tls = null;
         AuditLog? audit = null;
         ServerListeners? listeners = null;
-        var progress = new StartupProgress(loggers.CreateLogger("Quorate.Server"), TimeProvider.System);
+        var logger = loggers.CreateLogger("Quorate.Server");
+        var (supervisor, ioThreads) = (new Supervisor(logger, TimeProvider.System), IoThreadMonitor.OfProcess(logger));
+        var progress = new StartupProgress(logger, TimeProvider.System, supervisor);
         try
         {
             clientPorts = ClientPorts.Open(options.ListenClientUrls);
@@ -218,16 +235,17 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
                 static url => NodeUrl.TryParse(url, out var parsed) && parsed is { IsUnix: false, Port: 0 });
             settings.DeriveClientUrls(
                 AdvertisedUrls.ForListeners(hasPortZero ? clientPorts.Urls : options.ListenClientUrls, settings));
-            tls = NodeTls.Open(options, settings, loggers.CreateLogger("Quorate.Server"), TimeProvider.System);
+            tls = NodeTls.Open(options, settings, logger, supervisor.TimersFor("certificate check"));
             audit = options.AuditLogFile is { } path
-                ? new AuditLog(path, TimeProvider.System, loggers.CreateLogger("Quorate.Server"))
+                ? new AuditLog(path, supervisor.TimersFor("audit log"), logger, supervisor)
                 : null;
-            var backups = BackupCatalog.Open(options.Backup, settings, loggers.CreateLogger("Quorate.Server"));
-            listeners = new ServerListeners(options, settings, clientPorts, metricsPorts, tls, loggers);
+            var backups = BackupCatalog.Open(options.Backup, settings, logger);
+            listeners = new ServerListeners(options, settings, clientPorts, metricsPorts, tls, loggers, supervisor);
             var node = await listeners.WhileLoadingAsync(
                 progress, () => NodeProcess.StartAsync(options, settings, tls.Peer, progress, loggers, meters));
             return new QuorateServer(
-                options, settings, node, tls, listeners, progress, jwtKeys, audit, backups, loggers, meters);
+                options, settings, node, tls, listeners, progress, jwtKeys, audit, backups, loggers, meters, supervisor,
+                ioThreads);
         }
         catch
         {
@@ -255,8 +273,8 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
         if (_listener is not null)
         {
-            _availability = AvailabilityMonitor.RunAsync(
-                _node.Host, _listener, _logger, TimeProvider.System, _starting.Token);
+            _availability = Supervise("availability monitor", stopping => AvailabilityMonitor.RunAsync(
+                _node.Host, _listener, _logger, TimeProvider.System, stopping));
             await _listener.StartAsync(cancellationToken);
             _logger.ServingClients(string.Join(", ", ClientUrls));
         }
@@ -267,9 +285,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             _logger.ServingMetrics(string.Join(", ", MetricsUrls));
         }
 
-        _ready = Readiness.LogWhenReadyAsync(
-            _node.Host, _settings, _security, _logger, TimeProvider.System, _starting.Token);
-        _backups = _services.Backups?.RunAsync(_starting.Token) ?? _backups;
+        _ready = Supervise("readiness check", stopping => Readiness.LogWhenReadyAsync(
+            _node.Host, _settings, _security, _logger, TimeProvider.System, stopping));
+        _backups = _services.Backups is { } backups ? Supervise("backup scheduler", backups.RunAsync) : _backups;
 
         // Start the listeners before asking to join a cluster, because the member that handles the join request may
         // call this node before it responds.
@@ -277,9 +295,12 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         {
             _asker = new JoinClient(
                 _options.Join, _node.Host, _services.Outgoing, new CryptoRandom(), TimeProvider.System, _logger);
-            _join = _asker.RunAsync(_starting.Token);
+            _join = Supervise("join", _asker.RunAsync);
         }
     }
+
+    private Task Supervise(string name, Func<CancellationToken, Task> loop) =>
+        _supervisor.RunAsync(name, loop, _starting.Token);
 
     private async Task StopOnceAsync(string asker, bool isGraceful)
     {
@@ -319,9 +340,11 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _tls.Dispose();
         _services.Dispose();
         _metrics.Dispose();
+        _supervisor.Dispose();
         _starting.Dispose();
         _mustStop.TrySetResult();
         _logger.Stopped(asker);
+        _logQueue?.Dispose();
     }
 
     // Without a leadership transfer, the cluster would have no leader for an election timeout.
@@ -355,7 +378,12 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     // Completes on a graceful shutdown, or faults with a fatal error, whichever comes first.
     private async Task WatchAsync()
     {
-        var first = await Task.WhenAny(_mustStop.Task, _node.Failed, _node.TransportFailed);
+        var first = await Task.WhenAny(_mustStop.Task, _node.Failed, _node.TransportFailed, _supervisor.Failed);
+        if (first == _node.TransportFailed)
+        {
+            _logger.MustStop(first.Exception!.GetBaseException());
+        }
+
         lock (_gate)
         {
             // After a fatal error, the host application may keep the node's ports open. Fail the open streams and

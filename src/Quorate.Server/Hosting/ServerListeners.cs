@@ -20,7 +20,7 @@ internal sealed class ServerListeners : IDisposable
     /// <summary>Takes ownership of the ports.</summary>
     public ServerListeners(
         ServerOptions options, MemberOptions settings, ClientPorts clientPorts, ClientPorts metricsPorts, NodeTls tls,
-        ILoggerFactory loggers)
+        ILoggerFactory loggers, Supervisor supervisor)
     {
         var logger = loggers.CreateLogger("Quorate.Server");
         var strays = new StrayMembers(settings, TimeProvider.System, logger);
@@ -32,8 +32,9 @@ internal sealed class ServerListeners : IDisposable
             metricsPorts,
             ApiHandlers.For(http => _router!.HandleMonitoringAsync(http), findDirect: null, strays, logger));
 
-        ClientListener? Create(ClientPorts ports, ListenerHandlers handlers) =>
-            ports.Urls.Count > 0 ? new ClientListener(ports, handlers, options, loggers, Connections, tls) : null;
+        ClientListener? Create(ClientPorts ports, ListenerHandlers handlers) => ports.Urls.Count > 0
+            ? new ClientListener(ports, handlers, options, loggers, Connections, tls, supervisor)
+            : null;
     }
 
     /// <summary>The connection limit that the client and metrics listeners share.</summary>

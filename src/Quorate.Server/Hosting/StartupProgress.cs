@@ -12,10 +12,10 @@ internal sealed class StartupProgress : IDisposable
     private volatile int _percent;
 
     /// <summary>Logs progress periodically until log replay is complete or this object is disposed.</summary>
-    public StartupProgress(ILogger logger, TimeProvider time)
+    public StartupProgress(ILogger logger, TimeProvider time, Supervisor? supervisor = null)
     {
         _timer = new PeriodicTimer(LogInterval, time);
-        _ = LogAsync(logger);
+        _ = (supervisor ?? new(logger, time)).RunAsync("startup progress", _ => LogAsync(logger), default);
     }
 
     /// <summary>

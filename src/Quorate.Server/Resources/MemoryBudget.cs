@@ -102,6 +102,19 @@ internal sealed class MemoryBudget(long limit)
         return done.Task;
     }
 
+    private static bool IsDoneOrFailed(Func<bool> isDone)
+    {
+        try
+        {
+            return isDone();
+        }
+        catch (Exception fault)
+        {
+            Supervisor.ReportShared("memory budget", fault);
+            return true;
+        }
+    }
+
     private async Task PollAsync()
     {
         List<Func<bool>> remaining = [];
@@ -114,7 +127,7 @@ internal sealed class MemoryBudget(long limit)
                 _waiters = [];
             }
 
-            var done = remaining.RemoveAll(static isDone => isDone());
+            var done = remaining.RemoveAll(IsDoneOrFailed);
             lock (_gate)
             {
                 if ((_waiting -= done) == 0)

@@ -12,6 +12,9 @@ internal interface INodeControl
     /// <summary>Connects to the client URLs of other nodes.</summary>
     OutgoingConnections Outgoing => new(tls: null);
 
+    /// <summary>Supervises the node's background work; null if the services need their own supervisor.</summary>
+    Supervisor? Supervisor => null;
+
     /// <summary>Starts a graceful shutdown, as a stop signal does, without waiting for it.</summary>
     /// <param name="askedBy">What triggered the shutdown, for the log.</param>
     void BeginStop(string askedBy);

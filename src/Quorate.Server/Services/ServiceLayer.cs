@@ -31,12 +31,13 @@ internal sealed class ServiceLayer : IDisposable
         UsualTimeout = options.RequestTimeout ?? TimeSpan.FromSeconds(5) + 2 * settings.ElectionTimeout;
         Connections = connections
             ?? new ConnectionLimit(MemoryBudget.Of(options.Limits.MemoryBudgetBytes), options.ConnectionsMax);
+        Supervisor = node.Supervisor ?? new Supervisor(logger, time);
         Memory = Connections.Budget;
         var guard = new AdminGuard(member, options.InsecureAdmin, options.AllowsRemoteSetup);
         var passwords = new PasswordChecker(options.Auth.BcryptCost, UsualTimeout, time);
         var jwt = jwtKeys is null ? null : new JwtTokens(jwtKeys, options.Auth.Jwt!.Ttl, time);
         var simpleTokens = new SimpleTokenTracker(options.Auth.SimpleTokenTtl, time);
-        Tokens = new TokenRenewer(member, simpleTokens, options.Auth.SimpleTokenTtl, time);
+        Tokens = new TokenRenewer(member, simpleTokens, options.Auth.SimpleTokenTtl, time, Supervisor);
         var authenticator = new Authenticator(member, passwords, simpleTokens, jwt);
         Authorizer = new Authorizer(member, authenticator, guard);
         var attempts = new Attempts(member, time, _stopping.Token);
@@ -63,7 +64,7 @@ internal sealed class ServiceLayer : IDisposable
         Edits = new EditCalls(Kv, History);
         Watches = new WatchCalls(member, Authorizer, Limits, values, time, _stopping.Token);
         Transactions = new TransactionCalls(member, Authorizer, Kv, attempts, commands, time);
-        var locks = new LockQueue(Kv, UsualTimeout, time, _stopping.Token);
+        var locks = new LockQueue(Kv, UsualTimeout, time, Supervisor, _stopping.Token);
         Holders = new HolderCalls(Authorizer, Kv, locks, Leases, Watches, time);
         LongCalls = new LongCalls(new StreamMonitor(member, settings, UsualTimeout), time, _stopping.Token);
         Cluster = new ClusterCalls(member, Authorizer, attempts, outages, node.BeginStop);
@@ -75,11 +76,17 @@ internal sealed class ServiceLayer : IDisposable
         Outgoing = node.Outgoing;
         Setup = new SetupCalls(member, Authorizer, settings, Outgoing, time);
         Ends = new EndCalls(member, Authorizer, settings, Outgoing, node.BeginStop);
-        Health = new HealthCalls(member, outages, UsualTimeout);
+        Health = new HealthCalls(member, outages, Supervisor, UsualTimeout);
     }
 
     /// <summary>The memory that clients may make this process hold.</summary>
     public MemoryBudget Memory { get; }
+
+    /// <summary>Runs the work that no request waits for.</summary>
+    public Supervisor Supervisor { get; }
+
+    /// <summary>Counts the stalls of the I/O threads; null if the node has no real sockets.</summary>
+    public IoThreadMonitor? IoThreads { get; init; }
 
     /// <summary>Admits client connections.</summary>
     public ConnectionLimit Connections { get; }

@@ -58,7 +58,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     /// <summary>Sets Kestrel up on ports that are open already, and takes ownership of them.</summary>
     public ClientListener(
         ClientPorts ports, ListenerHandlers handlers, ServerOptions options, ILoggerFactory loggers,
-        ConnectionLimit? connections = null, NodeTls? tls = null)
+        ConnectionLimit? connections = null, NodeTls? tls = null, Supervisor? supervisor = null)
     {
         _connections = connections
             ?? new ConnectionLimit(MemoryBudget.Of(options.Limits.MemoryBudgetBytes), options.ConnectionsMax);
@@ -68,7 +68,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
             new SocketConnectionFactoryOptions { MaxReadBufferSize = ReadAheadBytes },
             loggers.CreateLogger<SocketConnectionContextFactory>());
         _kestrel = new KestrelServer(
-            Options.Create(_settings), new ClientSockets(ports, handlers.Http2.Logger), loggers);
+            Options.Create(_settings), new ClientSockets(ports, handlers.Http2.Logger, supervisor), loggers);
     }
 
     /// <summary>The listener's URLs, with port 0 replaced by the assigned port.</summary>
@@ -249,8 +249,6 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     {
         if (!client.Port!.HasTls)
         {
-            // Logging may block, so leave the I/O thread first.
-            await Task.Yield();
             _tls?.Client.Failures.Add(TlsOnPlainPort, client.RemoteEndPoint);
             var body = _handlers.ErrorBody(StatusCodes.Status400BadRequest);
             var head = "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: application/json\r\n"

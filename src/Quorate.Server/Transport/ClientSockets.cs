@@ -9,7 +9,8 @@ namespace Quorate.Server;
 /// Accepts connections for Kestrel, which tracks them and enforces timeouts. Unlike Kestrel's own transport it reads
 /// nothing, because a client's first bytes decide which protocol handler gets the socket.
 /// </summary>
-internal sealed class ClientSockets(ClientPorts ports, ILogger logger) : IConnectionListenerFactory
+internal sealed class ClientSockets(ClientPorts ports, ILogger logger, Supervisor? supervisor)
+    : IConnectionListenerFactory
 {
     private const int WarningPauseMilliseconds = 60_000;
 
@@ -18,9 +19,10 @@ internal sealed class ClientSockets(ClientPorts ports, ILogger logger) : IConnec
     /// <inheritdoc/>
     public ValueTask<IConnectionListener> BindAsync(
         EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new(new Listener(ports.At(endpoint), endpoint, logger));
+        new(new Listener(ports.At(endpoint), endpoint, logger, supervisor));
 
-    private sealed class Listener(ClientPort port, EndPoint endPoint, ILogger logger) : IConnectionListener
+    private sealed class Listener(ClientPort port, EndPoint endPoint, ILogger logger, Supervisor? supervisor)
+        : IConnectionListener
     {
         private long _silentUntil;
 
@@ -42,8 +44,14 @@ internal sealed class ClientSockets(ClientPorts ports, ILogger logger) : IConnec
                 {
                     // The client has disconnected, file descriptors have run out, or the listener is being unbound.
                     WarnOfFiles(fault);
-                    await Task.Delay(AcceptPause, cancellationToken);
                 }
+                catch (Exception fault) when (supervisor is not null && !cancellationToken.IsCancellationRequested)
+                {
+                    // Kestrel would stop accepting connections for good.
+                    supervisor.Report("client listener", fault);
+                }
+
+                await Task.Delay(AcceptPause, cancellationToken);
             }
         }
 

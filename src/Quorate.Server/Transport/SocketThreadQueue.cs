@@ -26,11 +26,11 @@ internal sealed class SocketThreadQueue : IDisposable
     /// <summary>
     /// The process-wide queue. It is null except on Linux with .NET's inline socket completions enabled.
     /// </summary>
-    public static SocketThreadQueue? Shared { get; } =
-        OperatingSystem.IsLinux()
-        && Environment.GetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS") == "1"
-            ? new()
-            : null;
+    public static SocketThreadQueue? Shared { get; } = OperatingSystem.IsLinux() && IsInline ? new() : null;
+
+    /// <summary>Whether the runtime runs socket completions on its I/O threads.</summary>
+    public static bool IsInline => !OperatingSystem.IsWindows()
+        && Environment.GetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS") == "1";
 
     /// <summary>Queues work for the I/O thread, which runs all queued items as one batch. Thread-safe.</summary>
     public void Enqueue(IThreadPoolWorkItem work)
@@ -59,10 +59,17 @@ internal sealed class SocketThreadQueue : IDisposable
         // Start waiting for the next signal before running the work, so that an exception cannot stop the queue.
         _ = WaitAsync();
         Interlocked.Exchange(ref _isSignalled, false);
-        using var burst = Burst.Begin();
-        while (_work.TryDequeue(out var work))
+        try
         {
-            Burst.Defer(work);
+            using var burst = Burst.Begin();
+            while (_work.TryDequeue(out var work))
+            {
+                Burst.Defer(work);
+            }
+        }
+        catch (Exception fault) when (this == Shared)
+        {
+            Supervisor.ReportShared("I/O thread queue", fault);
         }
     }
 }

@@ -59,7 +59,10 @@ internal sealed class OtherMembers
             if (peer.Polling.IsCompleted && (peer.Report is null || _time.GetElapsedTime(peer.PolledAt) >= ReuseTime))
             {
                 peer.PolledAt = _time.GetTimestamp();
-                peer.Polling = Task.Run(() => PollAsync(peer, caller, status.ClusterId), CancellationToken.None);
+                peer.Polling = _services.Supervisor.TryRunAsync(
+                    "member status poll",
+                    () => Task.Run(() => PollAsync(peer, caller, status.ClusterId), CancellationToken.None),
+                    CancellationToken.None);
             }
 
             return peer;

@@ -92,6 +92,7 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
         { Kind: IllnessKind.NoSpace } => "ALARM NOSPACE",
         { Kind: IllnessKind.Corrupt } => "ALARM CORRUPT",
         { Kind: IllnessKind.NoLeader } => "RAFT NO LEADER",
+        { Kind: IllnessKind.TaskFailed } => illness.Words,
         _ => $"RANGE ERROR:{illness.Words}",
     };
 

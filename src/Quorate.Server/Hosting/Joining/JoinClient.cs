@@ -35,7 +35,7 @@ internal sealed class JoinClient(
             // A restarted node is already a member, and sends join requests only if it finds no leader.
             await (IsSettled() ? FindLeaderAsync(call, stopping) : JoinAsync(call, stopping));
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             // The node is shutting down.
         }

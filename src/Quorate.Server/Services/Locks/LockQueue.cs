@@ -8,8 +8,10 @@ namespace Quorate.Server.Services;
 /// <param name="kv">The store.</param>
 /// <param name="timeout">The timeout of one cleanup attempt.</param>
 /// <param name="time">The clock.</param>
+/// <param name="supervisor">Reports a cleanup that throws.</param>
 /// <param name="stopping">Signals that the node is shutting down.</param>
-internal sealed class LockQueue(KvCalls kv, TimeSpan timeout, TimeProvider time, CancellationToken stopping)
+internal sealed class LockQueue(
+    KvCalls kv, TimeSpan timeout, TimeProvider time, Supervisor supervisor, CancellationToken stopping)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
@@ -74,7 +76,10 @@ internal sealed class LockQueue(KvCalls kv, TimeSpan timeout, TimeProvider time,
     /// stops.
     /// </summary>
     /// <remarks>The delete runs with the node's permissions, because the caller may have lost its own.</remarks>
-    public async Task AbandonAsync(LockTicket ticket)
+    public Task AbandonAsync(LockTicket ticket) =>
+        supervisor.TryRunAsync("lock cleanup", () => RemoveKeyAsync(ticket), stopping);
+
+    private async Task RemoveKeyAsync(LockTicket ticket)
     {
         while (true)
         {

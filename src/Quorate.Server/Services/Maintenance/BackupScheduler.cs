@@ -66,7 +66,6 @@ internal sealed partial class BackupScheduler(
     {
         Thread.CurrentThread.Name = "quorate-backup";
         SegmentFile.WaitForRepairsOnThisThread();
-        using var destination = Destination;
         var (next, wasStandby) = (TimeSpan.Zero, IsStandby);
         while (!stopping.IsCancellationRequested)
         {
@@ -92,6 +91,8 @@ internal sealed partial class BackupScheduler(
             Task.Delay(Tick, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing)
                 .GetAwaiter().GetResult();
         }
+
+        Destination.Dispose();
     }
 
     // Returns how long to wait until the next attempt.

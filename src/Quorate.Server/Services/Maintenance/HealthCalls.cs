@@ -5,7 +5,7 @@ using Quorate.Raft;
 namespace Quorate.Server.Services;
 
 /// <summary>Health checks for load balancers and supervisors.</summary>
-internal sealed class HealthCalls(IHostedMember member, Outages outages, TimeSpan timeout)
+internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervisor supervisor, TimeSpan timeout)
 {
     private static readonly Term BootstrapTerm = new(1);
 
@@ -45,7 +45,7 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, TimeSpa
 
         return await FindFailureAsync(HealthCheck.LinearizableRead) is { } failure
             ? new Illness(IllnessKind.ReadFails, failure)
-            : null;
+            : supervisor.Problem is { } problem ? new Illness(IllnessKind.TaskFailed, problem) : null;
     }
 
     /// <summary>Runs one check. Returns an error message, or null if it passes.</summary>
@@ -125,4 +125,7 @@ internal enum IllnessKind
 
     /// <summary>A read that needs a majority fails.</summary>
     ReadFails,
+
+    /// <summary>Background work has recently thrown an unexpected exception.</summary>
+    TaskFailed,
 }

@@ -19,11 +19,13 @@ internal sealed class TokenRenewer : IDisposable
     private int _isRunning;
 
     /// <summary>Starts the timer.</summary>
-    public TokenRenewer(IHostedMember member, SimpleTokenTracker tokens, TimeSpan ttl, TimeProvider time)
+    public TokenRenewer(
+        IHostedMember member, SimpleTokenTracker tokens, TimeSpan ttl, TimeProvider time, Supervisor supervisor)
     {
         (_member, _tokens) = (member, tokens);
         var interval = TimeSpan.FromSeconds(Math.Clamp(ttl.TotalSeconds / ChecksPerTtl, 0.1, 5));
-        _timer = time.CreateTimer(state => _ = RenewAsync(), null, interval, interval);
+        _timer = time.CreateTimer(
+            state => _ = supervisor.TryRunAsync("token renewal", RenewAsync, default), null, interval, interval);
     }
 
     /// <inheritdoc cref="SimpleTokenTracker.Hold"/>

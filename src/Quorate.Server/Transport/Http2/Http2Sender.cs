@@ -277,8 +277,13 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
 
             OnWritten(bytes.Length);
         }
-        catch (Exception fault) when (fault is IOException or ObjectDisposedException)
+        catch (Exception fault)
         {
+            if (fault is not (IOException or ObjectDisposedException))
+            {
+                _handlers.Logger.ConnectionFailed(fault);
+            }
+
             Close(Http2Error.None, "");
             _flushed.TrySetResult();
         }

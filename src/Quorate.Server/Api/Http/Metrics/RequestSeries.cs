@@ -43,6 +43,12 @@ internal static class RequestSeries
             "etcd_server_slow_read_indexes_total",
             "Number of linearizable reads that were slow to be confirmed.", reads.Slow);
         page.Counter("quorate_slow_requests_total", "Number of slow reads and writes.", monitor.SlowRequests);
+        page.Counter(
+            "quorate_io_thread_stalls_total", "Number of times that an I/O thread was blocked for over a second.",
+            services.IoThreads?.Stalls ?? 0);
+        page.Counter(
+            "quorate_background_task_failures_total", "Number of unexpected exceptions in background tasks.",
+            services.Supervisor.Failures);
         foreach (var (limit, count) in services.Rejections.Counts)
         {
             page.Counter(
