@@ -87,7 +87,7 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
         {
             if (trusted is null || IsAnchor(path[^1]))
             {
-                if (Build(path[0], [.. path[1..]], trusted is null ? null : [path[^1]]) is not { } found)
+                if (BuildPath(path) is not { } found)
                 {
                     return null;
                 }
@@ -113,8 +113,42 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
                 + "cannot be verified; reissue it with a subject of its own")
             : null;
 
+    private CertificateError? BuildPath(X509Certificate2[] path)
+    {
+        var error = Build(path[0], [.. path[1..]], trusted is null ? null : [path[^1]]);
+        if (trusted is null || error?.Problem != CertificateProblem.UnknownAuthority)
+        {
+            return error;
+        }
+
+        for (var at = 1; at < path.Length; at++)
+        {
+            if (RenewedAuthority.FindOtherSerial(path[at - 1], path[at]) is not { } serial)
+            {
+                continue;
+            }
+
+            if (at < path.Length - 1)
+            {
+                return new(CertificateProblem.Invalid, path[at - 1], "names its issuer by a serial number that the "
+                    + "intermediate CA does not have; if that CA was renewed, reissue the certificate");
+            }
+
+            var (copy, root) = RenewedAuthority.CrossSign(path[at], serial, now);
+            using (copy)
+            using (root)
+            {
+                return Build(path[0], [.. path[1..at], copy], [root], one => AreSame(one, copy) ? path[^1] : one);
+            }
+        }
+
+        return error;
+    }
+
+    // If the chain contains a copy of a trusted certificate, toOriginal maps it back for the checks of this class.
     private CertificateError? Build(
-        X509Certificate2 leaf, X509Certificate2Collection intermediates, X509Certificate2Collection? anchors)
+        X509Certificate2 leaf, X509Certificate2Collection intermediates, X509Certificate2Collection? anchors,
+        Func<X509Certificate2, X509Certificate2>? toOriginal = null)
     {
         var policy = OfflinePolicy();
         policy.CustomTrustStore.AddRange(anchors ?? []);
@@ -131,15 +165,16 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
         using var chain = new X509Chain { ChainPolicy = policy };
         var isValid = chain.Build(leaf);
         var elements = chain.ChainElements.ToList();
+        var path = elements.ConvertAll(element => toOriginal?.Invoke(element.Certificate) ?? element.Certificate);
         try
         {
             // Find the trust anchor in the chain. X509Chain trusts only self-signed anchors, but a configured one may
             // be an intermediate CA, so look for those ourselves. Rely on X509Chain only for the system's trust store.
-            var anchor = anchors is not null ? elements.FindIndex(element => IsAnchor(element.Certificate))
+            var anchor = anchors is not null ? path.FindIndex(IsAnchor)
                 : chain.ChainStatus.Any(static status => (status.Status & NoRoot) != 0) ? -1
                 : elements.Count - 1;
             return anchor < 0 ? UnknownAuthority(leaf)
-                : CheckPath(leaf, elements[..(anchor + 1)])
+                : CheckPath(leaf, path[..(anchor + 1)], elements[..(anchor + 1)])
                     ?? (anchors is null && !isValid ? UnknownAuthority(leaf) : null);
         }
         finally
@@ -148,9 +183,10 @@ internal sealed class ChainVerifier(X509Certificate2Collection? trusted, string[
         }
     }
 
-    private CertificateError? CheckPath(X509Certificate2 leaf, List<X509ChainElement> elements)
+    private CertificateError? CheckPath(
+        X509Certificate2 leaf, List<X509Certificate2> path, List<X509ChainElement> elements)
     {
-        var (path, last) = (elements.ConvertAll(static element => element.Certificate), elements.Count - 1);
+        var last = path.Count - 1;
         return path.Select(one => CheckDates(one, now))
             .Concat(path.Select((one, at) => CheckStrength(one, isAnchor: at == last)))
             .Concat(elements.Select((element, at) => CheckStatus(leaf, element, isAnchor: at == last)))

@@ -46,6 +46,33 @@ public sealed class ChainTests : IDisposable
         Assert.Null(Check([copy, _root], leaf, middle));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Certificate_that_names_the_old_serial_of_a_renewed_CA_is_verified_against_that_CA(bool isIntermediate)
+    {
+        var parent = isIntermediate ? _root : null;
+        var old = Create(_middle, parent, Ca);
+        var bySerial = X509AuthorityKeyIdentifierExtension.CreateFromCertificate(old.Certificate, false, true);
+        var (leaf, renewed) = (Create("CN=a", old, bySerial), Create(_middle, parent, Ca, old.Key));
+
+        Assert.Null(Check([renewed], leaf));
+        Assert.Equal(TlsFailure.UnknownCa, Check([Create(_middle, parent, Ca)], leaf)?.Reason);
+        Assert.Equal("expired", Check([Create(_middle, parent, Ca, old.Key, days: -1)], leaf)?.Reason);
+        Assert.NotNull(Check([Create(_middle, parent, extension: null, old.Key)], leaf));
+    }
+
+    [FactNeeding(Needs.Linux)]
+    public void Old_serial_of_a_renewed_intermediate_outside_the_bundle_is_named_as_the_cause()
+    {
+        var old = Create(_middle, _root, Ca);
+        var bySerial = X509AuthorityKeyIdentifierExtension.CreateFromCertificate(old.Certificate, false, true);
+
+        var failure = Check([_root], Create("CN=a", old, bySerial), Create(_middle, _root, Ca, old.Key));
+
+        Assert.Contains("if that CA was renewed, reissue", $"{failure}");
+    }
+
     [Fact]
     public void Chain_that_exceeds_the_path_length_constraint_is_rejected()
     {
