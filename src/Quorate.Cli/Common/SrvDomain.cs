@@ -1,6 +1,7 @@
 using System.Net;
 using DnsClient;
 using Quorate.Node;
+using Quorate.Server;
 
 namespace Quorate.Cli.Common;
 
@@ -52,11 +53,12 @@ internal sealed record SrvDomain(string Domain, string? Cluster)
         try
         {
             var resolver = Resolver ?? ResolvConf.OfThisMachine();
-            var dns = NameServer is not null ? new LookupClient(NameServer)
-                : resolver.NameServers.Count > 0 ? new LookupClient(resolver.NameServers.ToArray())
-                : new LookupClient();
+            NameServer[] servers = NameServer is not null ? [NameServer]
+                : resolver.NameServers.Count > 0 ? [.. resolver.NameServers]
+                : [.. DnsClient.NameServer.ResolveNameServers(fallbackToGooglePublicDns: false)];
             var records = resolver.Candidates(NameOf(service))
-                .Select(name => dns.Query(name, QueryType.SRV).Answers.SrvRecords().ToArray())
+                .Select(name => NameLookups.QueryAsync(servers, new(name, QueryType.SRV), CancellationToken.None))
+                .Select(static query => query.GetAwaiter().GetResult().Answers.SrvRecords().ToArray())
                 .FirstOrDefault(static found => found.Length > 0, []);
             return
             [

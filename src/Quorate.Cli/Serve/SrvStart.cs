@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Node;
@@ -40,8 +38,8 @@ internal static class SrvStart
             .. urls.Select(url =>
                 new StartMember(hasShortNames ? FirstLabelOf(url) : UrlList.Parsed(url).Authority, [url])),
         ];
-        var own = Array.FindAll(list, line => node.AdvertisePeerUrls.Any(url => Meet(url, line.PeerUrls[0])));
-        if (own is not [var self])
+        var own = Task.WhenAll(urls.Select(url => IsAmongAsync(url, node.AdvertisePeerUrls))).GetAwaiter().GetResult();
+        if (list.Where((_, at) => own[at]).ToArray() is not [var self])
         {
             throw new CommandException(
                 $"the SRV records of {domain.Domain} list {string.Join(", ", urls)}: --initial-advertise-peer-urls "
@@ -60,23 +58,9 @@ internal static class SrvStart
 
     private static string FirstLabelOf(string url) => UrlList.Parsed(url).Host.Split('.')[0];
 
-    private static bool Meet(string one, string other)
+    private static async Task<bool> IsAmongAsync(string url, IEnumerable<string> others)
     {
-        var (left, right) = (UrlList.Parsed(one), UrlList.Parsed(other));
-        return (left.Scheme, left.Port) == (right.Scheme, right.Port)
-            && (left.Host == right.Host || AddressesOf(left).Intersect(AddressesOf(right)).Any());
-    }
-
-    private static IPAddress[] AddressesOf(NodeUrl url)
-    {
-        try
-        {
-            return Dns.GetHostAddresses(url.Host);
-        }
-        catch (SocketException)
-        {
-            // The host name of a member that has not started yet may not resolve.
-            return [];
-        }
+        var same = others.Select(other => PeerAddress.AreSameAsync($"{UrlList.Parsed(other)}", url, default).AsTask());
+        return (await Task.WhenAll(same)).Contains(true);
     }
 }

@@ -16,8 +16,6 @@ namespace Quorate.Cli.Serve;
 /// </summary>
 internal static class TraceExport
 {
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromMinutes(1);
-
     /// <summary>Starts exporting; disposing sends what is left.</summary>
     public static IDisposable Start(TraceSettings traces, string member, ILogger logger)
     {
@@ -26,7 +24,7 @@ internal static class TraceExport
         otlp.HttpClientFactory = () => new OutgoingHttp().CreateClient(
             TimeSpan.FromMilliseconds(otlp.TimeoutMilliseconds), static handler =>
             {
-                (handler.AllowAutoRedirect, handler.ConnectTimeout) = (true, ConnectTimeout);
+                handler.AllowAutoRedirect = true;
                 LoadCertificates(handler.SslOptions);
             });
         var batch = otlp.BatchExportProcessorOptions;

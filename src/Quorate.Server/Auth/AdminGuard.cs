@@ -49,15 +49,13 @@ internal sealed class AdminGuard(IHostedMember member, bool isOpen, bool allowsR
     /// <summary>Whether a member's peer URL has this address.</summary>
     public async ValueTask<bool> IsMemberAsync(IPAddress source, CancellationToken cancellationToken)
     {
-        foreach (var info in member.Status.Members)
+        var lookups = member.Status.Members.SelectMany(static info => info.PeerUrls)
+            .Select(url => PeerAddress.ResolveAsync(url, cancellationToken));
+        await foreach (var lookup in Task.WhenEach(lookups))
         {
-            foreach (var url in info.PeerUrls)
+            if ((await lookup).Any(address => address.MapToIPv6().Equals(source.MapToIPv6())))
             {
-                var addresses = await PeerAddress.ResolveAsync(url, cancellationToken);
-                if (addresses.Any(address => address.MapToIPv6().Equals(source.MapToIPv6())))
-                {
-                    return true;
-                }
+                return true;
             }
         }
 

@@ -17,13 +17,16 @@ namespace Quorate.Server;
 internal sealed class Authenticator(
     IHostedMember member, PasswordChecker passwords, SimpleTokenTracker simple, JwtTokens? jwt)
 {
-    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(2);
 
     private static readonly Failure Behind = new(
         FailureCode.NoLeader, "this member cannot check the credentials until it has caught up; use another member");
 
     // The checksums of tokens and passwords seen while auth was off, used to recognize new credentials.
     private readonly int[] _ignored = new int[1024];
+
+    /// <summary>How long the read may take that brings this member's users and tokens up to date.</summary>
+    public TimeSpan CatchUpTimeout { get; init; } = LeaderWait;
 
     /// <summary>
     /// Identifies the caller. If the credentials are invalid, the result has its <see cref="Caller.Error"/> set.
@@ -200,6 +203,6 @@ internal sealed class Authenticator(
     // Waits until this member has applied all committed entries, using ReadIndex. A simple token contains the log index
     // of its creation, but waiting for that index instead would let a forged token cause a long wait.
     private async Task<bool> CatchUpAsync(CancellationToken cancellationToken) =>
-        (member.Raft.Leader != NodeId.None || await member.WaitForLeaderAsync(CatchUpTimeout, cancellationToken))
+        (member.Raft.Leader != NodeId.None || await member.WaitForLeaderAsync(LeaderWait, cancellationToken))
         && (await member.ReadIndexAsync(CatchUpTimeout)).Confirmed;
 }

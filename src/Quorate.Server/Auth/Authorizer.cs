@@ -11,7 +11,7 @@ namespace Quorate.Server;
 /// <param name="guard">Protects admin calls while auth is off.</param>
 internal sealed class Authorizer(IHostedMember member, Authenticator authenticator, AdminGuard guard)
 {
-    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1), ReplayTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReplayTimeout = TimeSpan.FromSeconds(5);
 
     private volatile AuthTable _last = AuthTable.Empty;
 
@@ -192,7 +192,7 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
     {
         if (member.Raft.Leader != NodeId.None && member.Raft.Role != RaftRole.Leader)
         {
-            await member.ReadIndexAsync(CatchUpTimeout);
+            await member.ReadIndexAsync(authenticator.CatchUpTimeout);
         }
 
         return Table is var now && (now.Revision != seen.Revision || now.IsEnabled != seen.IsEnabled);

@@ -18,7 +18,7 @@ internal static class AvailabilityMonitor
     public static async Task RunAsync(
         IHostedMember member, ClientListener listener, ILogger logger, TimeProvider time, CancellationToken stopping)
     {
-        var current = Availability.Serving;
+        var current = listener.Availability;
         while (!stopping.IsCancellationRequested)
         {
             if (Compute(member) is var next && next != current)

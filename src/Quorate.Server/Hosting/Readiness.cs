@@ -53,7 +53,10 @@ internal static class Readiness
             && status.Published.Find(status.Raft.Self.Value) is { } own
             && own.ClientUrls.SequenceEqual(settings.AdvertiseClientUrls);
 
-        async Task<bool> CanReadAsync() =>
-            Failures.Of(await member.ReadIndexAsync(settings.ElectionTimeout).AsTask().WaitAsync(stopping)) is null;
+        async Task<bool> CanReadAsync()
+        {
+            var read = member.ReadIndexAsync(Deadline.ForInternalRead(settings.ElectionTimeout));
+            return Failures.Of(await read.AsTask().WaitAsync(stopping)) is null;
+        }
     }
 }

@@ -38,4 +38,11 @@ internal readonly struct Deadline
 
     /// <summary>Creates a deadline that is <paramref name="total"/> from now.</summary>
     public static Deadline After(TimeProvider time, TimeSpan total) => new(time, total);
+
+    /// <summary>
+    /// The time limit for a linearizable read that the node makes for itself. At a follower the read takes two round
+    /// trips and may wait for an earlier one, and a round trip is shorter than the election timeout.
+    /// </summary>
+    public static TimeSpan ForInternalRead(TimeSpan electionTimeout) =>
+        TimeSpan.FromSeconds(Math.Clamp(4 * electionTimeout.TotalSeconds, 2, 10));
 }

@@ -38,7 +38,10 @@ internal sealed class ServiceLayer : IDisposable
         var jwt = jwtKeys is null ? null : new JwtTokens(jwtKeys, options.Auth.Jwt!.Ttl, time);
         var simpleTokens = new SimpleTokenTracker(options.Auth.SimpleTokenTtl, time);
         Tokens = new TokenRenewer(member, simpleTokens, options.Auth.SimpleTokenTtl, time, Supervisor);
-        var authenticator = new Authenticator(member, passwords, simpleTokens, jwt);
+        var authenticator = new Authenticator(member, passwords, simpleTokens, jwt)
+        {
+            CatchUpTimeout = Deadline.ForInternalRead(settings.ElectionTimeout),
+        };
         Authorizer = new Authorizer(member, authenticator, guard);
         var attempts = new Attempts(member, time, _stopping.Token);
         var commands = new CommandBounds(options.Limits.RequestBytes, options.Limits.TxnOperations);

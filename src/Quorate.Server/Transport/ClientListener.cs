@@ -74,6 +74,9 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     /// <summary>The listener's URLs, with port 0 replaced by the assigned port.</summary>
     public IReadOnlyList<string> Urls => _ports.Urls;
 
+    /// <summary>The value last passed to <see cref="SetAvailability"/>.</summary>
+    public Availability Availability => _availability;
+
     /// <summary>Starts serving all requests, including those that <c>StartEarlyAsync</c> has kept waiting.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {

@@ -123,7 +123,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
     /// </summary>
     public async Task WaitForClientCloseAsync()
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMilliseconds(250));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMilliseconds(250) + MeasureRoundTrip());
         try
         {
             var unwanted = new byte[Frame.PayloadBytesMax];
@@ -144,7 +144,8 @@ internal sealed class ClientSocket : DefaultConnectionContext
     /// </summary>
     public async Task CloseAsync()
     {
-        using var atLast = new CancellationTokenSource(10 * Moment);
+        var roundTrip = MeasureRoundTrip();
+        using var atLast = new CancellationTokenSource((10 * Moment) + (4 * roundTrip));
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(atLast.Token);
         try
         {
@@ -156,7 +157,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
             {
                 // Keep the socket open while the client is sending, because it may not have read the whole response
                 // yet. Each read therefore restarts the timeout.
-                limit.CancelAfter(Moment);
+                limit.CancelAfter(Moment + roundTrip);
                 count = await Socket.ReceiveAsync(unwanted, limit.Token);
             }
         }
@@ -178,6 +179,10 @@ internal sealed class ClientSocket : DefaultConnectionContext
         Tls?.Dispose();
         return base.DisposeAsync();
     }
+
+    // A distant client needs a round trip to react to the end of a response.
+    private TimeSpan MeasureRoundTrip() =>
+        TcpRoundTrip.Of(Socket) is { TotalSeconds: < 1 } measured ? measured : TimeSpan.Zero;
 
     // Sends TLS close_notify. On some platforms ShutdownAsync may throw instead of returning a failed task. This async
     // wrapper turns both cases into a failed task.

@@ -35,20 +35,20 @@ internal static class PeerAddress
             return false;
         }
 
-        var addresses = await ResolveAsync(left, cancellationToken);
-        return one.IsUnix || (await ResolveAsync(right, cancellationToken)).Intersect(addresses).Any();
+        var both = await Task.WhenAll(ResolveAsync(left, cancellationToken), ResolveAsync(right, cancellationToken));
+        return one.IsUnix || both[0].Intersect(both[1]).Any();
     }
 
     /// <summary>The addresses of a URL's host; none for an invalid URL, an unknown name or a socket file.</summary>
-    public static async ValueTask<IPAddress[]> ResolveAsync(string text, CancellationToken cancellationToken)
+    public static async Task<IPAddress[]> ResolveAsync(string text, CancellationToken cancellationToken)
     {
         try
         {
-            return !NodeUrl.TryParse(text, out var url) || url.IsUnix ? []
-                : IPAddress.TryParse(url.Host, out var address) ? [address]
-                : await Dns.GetHostAddressesAsync(url.Host, cancellationToken);
+            return !NodeUrl.TryParse(text, out var url) || url.IsUnix
+                ? []
+                : await NameLookups.Dialer.ResolveAsync(url.Host, cancellationToken);
         }
-        catch (Exception exception) when (exception is SocketException or ArgumentException)
+        catch (DialException)
         {
             return [];
         }

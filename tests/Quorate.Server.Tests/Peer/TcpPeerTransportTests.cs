@@ -31,15 +31,45 @@ public sealed class TcpPeerTransportTests
         var options = new TcpPeerOptions
         {
             ListenUrls = [],
-            Resolve = static (host, _) => throw new InvalidOperationException(host),
+            Resolve = static (_, _) => throw new InvalidOperationException("broken"),
         };
         await using var transport = TcpPeerTransport.Bind(options, NullLogger.Instance);
         var handler = new Recorder();
 
         transport.Dial("http://bücher.invalid:2380", handler);
 
-        Assert.Equal((false, "xn--bcher-kva.invalid"), await handler.WhenClosed);
+        Assert.Equal((false, "DNS lookup of xn--bcher-kva.invalid failed: broken"), await handler.WhenClosed);
         Assert.False(transport.Failed.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Lookup_that_outlasts_a_dial_serves_later_dials_while_DNS_is_down()
+    {
+        TaskCompletionSource<IPAddress[]> slow = new(), never = new();
+        var lookups = 0;
+        var options = new TcpPeerOptions
+        {
+            ListenUrls = ["http://127.0.0.1:0"],
+            DialTimeout = TimeSpan.FromSeconds(1),
+            Resolve = (_, token) => (Interlocked.Increment(ref lookups) == 1 ? slow : never).Task.WaitAsync(token),
+        };
+        await using var transport = TcpPeerTransport.Bind(options, NullLogger.Instance);
+        var (url, first, accepted) = ($"http://peer.invalid:{transport.BoundTo[0].Port}", new Recorder(), 0);
+        transport.Listen(_ =>
+        {
+            Interlocked.Increment(ref accepted);
+            return new Recorder();
+        });
+
+        transport.Dial(url, first);
+        Assert.Equal((false, "DNS lookup of peer.invalid timed out"), await first.WhenClosed);
+        slow.SetResult([IPAddress.Loopback]);
+
+        for (var dials = 1; dials <= 2; dials++)
+        {
+            transport.Dial(url, new Recorder());
+            await Nodes.Eventually.HoldsAsync(() => Task.FromResult(Volatile.Read(ref accepted) == dials));
+        }
     }
 
     [Fact]

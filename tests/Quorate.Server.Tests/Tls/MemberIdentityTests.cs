@@ -84,7 +84,10 @@ public sealed class MemberIdentityTests : IDisposable
     public async Task Wildcard_certificate_name_may_match_any_PTR_record_of_the_peer_address()
     {
         using var dns = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
-        var asking = PeerNames.QueryAsync([new((IPEndPoint)dns.Client.LocalEndPoint!)], IPAddress.Loopback, default);
+        using var dead = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        var asking = PeerNames.QueryAsync(
+            [(IPEndPoint)dead.Client.LocalEndPoint!, (IPEndPoint)dns.Client.LocalEndPoint!], IPAddress.Loopback,
+            default);
         var query = await dns.ReceiveAsync();
         var question = query.Buffer[12..(Array.IndexOf(query.Buffer, (byte)0, 12) + 5)];
         byte[] header = [.. query.Buffer[..2], 0x81, 0x80, 0, 1, 0, 2, 0, 0, 0, 0];
@@ -104,6 +107,32 @@ public sealed class MemberIdentityTests : IDisposable
             0xc0, 12, 0, 12, 0, 1, 0, 0, 0, 1, 0, (byte)(name.Length + 1),
             .. name.Split('.').SelectMany(static label => Encoding.ASCII.GetBytes(label).Prepend((byte)label.Length)),
         ];
+    }
+
+    [Fact]
+    public async Task Reverse_lookup_starts_while_the_forward_lookup_is_pending()
+    {
+        var forward = new TaskCompletionSource<IPAddress[]>();
+        var names = new PeerNames((_, _) => forward.Task, (_, _) =>
+        {
+            forward.SetResult([IPAddress.Loopback]);
+            return Task.FromResult<string[]>([]);
+        });
+
+        Assert.True(await names.MatchAsync(["slow.test"], IPAddress.Loopback, default));
+    }
+
+    [Theory]
+    [InlineData(SocketError.TryAgain, true)]
+    [InlineData(SocketError.HostNotFound, false)]
+    public async Task Rejection_of_a_peer_names_a_DNS_outage(SocketError error, bool isOutage)
+    {
+        _peer.Context.Verifier.Names = new PeerNames((_, _) => throw new SocketException((int)error));
+
+        var failure = await _peer.Context.Verifier.CheckClientAsync(
+            new(_ca.Node("n2", "n2.test").Certificate, []), new IPEndPoint(IPAddress.Loopback, 1), [], default);
+
+        Assert.Equal(isOutage, failure!.Message.Contains("DNS lookup of \"n2.test\" failed"));
     }
 
     private static ValueTask<Failure?> JoinAsync(Credentials credentials) =>

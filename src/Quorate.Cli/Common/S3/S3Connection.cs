@@ -5,6 +5,7 @@ using Amazon.Runtime;
 using Amazon.Runtime.Credentials;
 using Amazon.S3;
 using Quorate.Server;
+using Shared;
 
 namespace Quorate.Cli.Common.S3;
 
@@ -101,6 +102,7 @@ internal sealed class S3Connection(Func<string, string?> environment) : IDisposa
     private string Explain(Exception fault) => fault switch
     {
         OperationCanceledException or TimeoutException => $"{_endpoint ?? "S3"} did not respond in time",
+        HttpRequestException { InnerException: DialException dial } => $"{_endpoint ?? "S3"}: {dial.Message}",
         HttpRequestException => $"{_endpoint ?? "S3"}: {fault.GetBaseException().Message}",
         AmazonS3Exception { ErrorCode: "NoSuchBucket" } => "the bucket does not exist; create it first",
         AmazonS3Exception { ErrorCode: "NoSuchKey" } => "it does not exist; `quorate snapshot list` shows the backups",
@@ -117,8 +119,7 @@ internal sealed class S3Connection(Func<string, string?> environment) : IDisposa
     // Settings that no environment variable supplies come from the AWS profile, or the container's or instance's role.
     private AmazonS3Client CreateClient()
     {
-        _http ??= new OutgoingHttp { OnProgress = () => _onProgress?.Invoke() }.CreateClient(
-            Timeout.InfiniteTimeSpan, static handler => handler.ConnectTimeout = TransferTimeout);
+        _http ??= new OutgoingHttp { OnProgress = () => _onProgress?.Invoke() }.CreateClient(Timeout.InfiniteTimeSpan);
         var config = new AmazonS3Config
         {
             HttpClientFactory = new SharedClientFactory(_http),

@@ -17,7 +17,8 @@ internal sealed class OtherMembers
 {
     private const int ResponseBytesMax = 256 << 10;
 
-    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(2);
+    // A first call takes up to six round trips: DNS, TCP, two for TLS, the identity check and the request.
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan ReuseTime = TimeSpan.FromMilliseconds(900);
     private static readonly TimeSpan WaitTime = TimeSpan.FromMilliseconds(250);
 

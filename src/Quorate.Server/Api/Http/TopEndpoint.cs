@@ -15,7 +15,7 @@ internal sealed class TopEndpoint(
 
     private const int RowsMax = 100;
 
-    private static readonly TimeSpan UsualTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan UsualTimeout = TimeSpan.FromSeconds(4);
 
     private static readonly (LoadGroup Group, string Field)[] Groups =
         [(LoadGroup.Users, "users"), (LoadGroup.Addresses, "addresses"), (LoadGroup.Prefixes, "prefixes")];

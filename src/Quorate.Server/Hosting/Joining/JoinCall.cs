@@ -76,6 +76,7 @@ internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options
             : null;
         try
         {
+            await connection.ResolveAsync(stopping);
             using var response = await connection.SendAsync(request, stopping);
             var answer = Judge(response.StatusCode, await response.Content.ReadAsByteArrayAsync(stopping));
             return response.StatusCode switch

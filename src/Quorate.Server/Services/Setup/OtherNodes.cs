@@ -117,6 +117,7 @@ internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials calle
                 request.Headers.TryAddWithoutValidation(name, value);
             }
 
+            await connection.ResolveAsync(CancellationToken.None);
             using var response = await connection.SendAsync(request, CancellationToken.None);
             var body = await response.Content.ReadAsByteArrayAsync();
             return response.StatusCode == HttpStatusCode.OK

@@ -8,8 +8,7 @@ namespace Quorate.Server;
 /// <summary>The pooled connections to one client URL of another node, without proxies or redirects.</summary>
 internal sealed class NodeConnection : IDisposable
 {
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan HandshakeAllowance = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(2);
 
     private readonly NodeUrl _target;
     private readonly string _root;
@@ -22,20 +21,33 @@ internal sealed class NodeConnection : IDisposable
         (_target, _root, _tls) = (target, root, tls);
         var outgoing = new OutgoingHttp
         {
+            DialTimeout = DialTimeout,
             SocketPath = target.IsUnix ? target.SocketPath : null,
             Handshake = target.IsTls ? HandshakeAsync : null,
         };
-        _http = outgoing.CreateClient(timeout, handler =>
-        {
-            handler.UseProxy = false;
-            handler.ConnectTimeout = target.IsTls ? ConnectTimeout + HandshakeAllowance : ConnectTimeout;
-        });
+        _http = outgoing.CreateClient(timeout, static handler => handler.UseProxy = false);
         _http.MaxResponseContentBufferSize = responseBytesMax;
     }
 
     /// <summary>The URI of a request to this node.</summary>
     /// <param name="path">Starts with a slash, or is empty.</param>
     public Uri UriOf(string path) => new(_root + path);
+
+    /// <summary>Looks up the host name now, so that slow DNS does not use up the timeout of a request.</summary>
+    /// <exception cref="HttpRequestException">The lookup failed.</exception>
+    public async Task ResolveAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await (_target.IsUnix
+                ? Task.CompletedTask
+                : NameLookups.Dialer.ResolveAsync(_target.Host, cancellationToken));
+        }
+        catch (DialException fault)
+        {
+            throw new HttpRequestException(HttpRequestError.NameResolutionError, fault.Message, fault);
+        }
+    }
 
     /// <summary>Sends an HTTP/1.1 request to a URI from <see cref="UriOf"/>, and buffers the response.</summary>
     /// <exception cref="HttpRequestException">There is no response; see <see cref="Explain"/>.</exception>

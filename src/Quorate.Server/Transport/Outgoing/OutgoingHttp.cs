@@ -9,8 +9,14 @@ namespace Quorate.Server;
 /// </summary>
 internal sealed class OutgoingHttp
 {
+    // Bounds the steps that have no time limit of their own: a proxy's tunnel and the HTTP handler's TLS handshake.
+    private static readonly TimeSpan SetupTimeout = TimeSpan.FromMinutes(1);
+
     /// <summary>The socket file to connect to instead of the request's host.</summary>
     public string? SocketPath { get; init; }
+
+    /// <summary>The connect timeout for each address. It includes neither DNS nor the TLS handshake.</summary>
+    public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Performs the TLS handshake instead of the HTTP handler.</summary>
     public Func<Stream, HttpRequestMessage, CancellationToken, Task<Stream>>? Handshake { get; init; }
@@ -23,7 +29,7 @@ internal sealed class OutgoingHttp
     /// <param name="configure">Changes the handler's other settings.</param>
     public HttpClient CreateClient(TimeSpan timeout, Action<SocketsHttpHandler>? configure = null)
     {
-        var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
+        var handler = new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = SetupTimeout };
         configure?.Invoke(handler);
         handler.ConnectCallback = ConnectAsync;
         return new HttpClient(new ThreadPoolHandler(handler)) { Timeout = timeout };
@@ -50,19 +56,11 @@ internal sealed class OutgoingHttp
 
     private async Task<Socket> DialAsync(DnsEndPoint target, CancellationToken cancellationToken)
     {
-        var socket = SocketPath is null
-            ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
-            : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(
-                SocketPath is null ? target : new UnixDomainSocketEndPoint(SocketPath), cancellationToken);
-            return socket;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
+            return SocketPath is null
+                ? await NameLookups.Dialer.ConnectAsync(target.Host, target.Port, DialTimeout, cancellationToken)
+                : await NameLookups.Dialer.ConnectUnixAsync(SocketPath, DialTimeout, cancellationToken);
         }
         finally
         {

@@ -24,7 +24,10 @@ public sealed class TcpPeerOptions
     /// <summary>Gets the maximum number of inbound connections; further ones are closed. The default is 256.</summary>
     public int AcceptedMax { get; init; } = 256;
 
-    /// <summary>Gets the connect timeout, including name resolution. The default is 2 seconds.</summary>
+    /// <summary>
+    /// Gets the connect timeout for each address. The default is 2 seconds. An attempt waits just as long for a DNS
+    /// lookup; a slower lookup continues, and a later attempt uses its result.
+    /// </summary>
     public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Gets how long a closing connection waits for the peer to close. The default is 1 second.</summary>
@@ -40,7 +43,7 @@ public sealed class TcpPeerOptions
     internal PeerTls? Tls { get; init; }
 
     /// <summary>Looks up the addresses of a peer's name.</summary>
-    internal Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;
+    internal Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dialer.LookUpAsync;
 
     /// <summary>Returns a message for each invalid option, or an empty list if all are valid.</summary>
     public IReadOnlyList<string> Validate()

@@ -15,6 +15,7 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
     private const int Backlog = 128;
     private readonly TcpPeerOptions _options;
     private readonly ILogger _logger;
+    private readonly Dialer _dialer;
     private readonly List<Listener> _listeners;
     private readonly CancellationTokenSource _stopping = new();
     private readonly RunningTasks _running = new();
@@ -26,6 +27,7 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
         _options = options;
         _logger = logger;
         _listeners = listeners;
+        _dialer = new Dialer(options.Resolve, options.Time) { LookupWait = options.DialTimeout };
     }
 
     /// <summary>Gets the bound TCP addresses, with the port that the system chose for port 0.</summary>
@@ -208,14 +210,8 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
             return;
         }
 
-        var dial = await TcpDial.ConnectAsync(url, _options, _stopping.Token);
-        if (dial.Socket is null)
-        {
-            handler.Closed(dial.Refused, dial.Why);
-            return;
-        }
-
-        if (await TryConnectAsync(dial.Socket, url, handler) is not { } connection)
+        if (await TryDialAsync(url, handler) is not { } socket
+            || await TryConnectAsync(socket, url, handler) is not { } connection)
         {
             return;
         }
@@ -229,6 +225,23 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
         else
         {
             handler.Closed(refused: false, why);
+        }
+    }
+
+    // Never throws, even for a bad URL. Peer URLs are stored in the Raft log, so an exception would stop every member
+    // that dials that URL, again after each restart.
+    private async Task<Socket?> TryDialAsync(NodeUrl url, IPeerConnectionHandler handler)
+    {
+        try
+        {
+            return url.IsUnix
+                ? await _dialer.ConnectUnixAsync(url.SocketPath, _options.DialTimeout, _stopping.Token)
+                : await _dialer.ConnectAsync(url.Host, url.Port, _options.DialTimeout, _stopping.Token);
+        }
+        catch (Exception exception)
+        {
+            handler.Closed(refused: exception is DialException { IsRefused: true }, exception.Message);
+            return null;
         }
     }
 

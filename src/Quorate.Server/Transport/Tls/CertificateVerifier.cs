@@ -64,11 +64,11 @@ internal sealed class CertificateVerifier
         PresentedCertificate? certificate, EndPoint? remote, string[] usages, CancellationToken cancellationToken) =>
         CheckClient(certificate, usages)
         ?? (FindUnlistedAddress(certificate!, remote) is { } from
-            && !await Names.MatchAsync(certificate!.DnsNames, from, cancellationToken)
+            && await Names.CheckAsync(certificate!.DnsNames, from, cancellationToken) is (false, var error)
                 ? new(
                     TlsFailure.NameMismatch,
                     $"{Name(certificate.Leaf)} has no SAN for the address {from} ({certificate.SansText}); add one, or "
-                    + "use --peer-skip-client-san-verification")
+                    + "use --peer-skip-client-san-verification" + (error is null ? "" : $", or repair DNS ({error})"))
                 : null);
 
     /// <summary>

@@ -14,7 +14,11 @@ internal sealed class PeerNames(
     Func<string, CancellationToken, Task<IPAddress[]>> resolve,
     params Func<IPAddress, CancellationToken, Task<string[]>>[] reverse)
 {
-    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(3);
+    // Longer than the 5 s that a resolver waits for a dead name server, and shorter than the handshake's timeout.
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(8);
+
+    // How long the forward lookups may take before the reverse lookups start as well.
+    private static readonly TimeSpan ReverseDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
     /// The instance that uses the system's resolver, which also reads the hosts file. For reverse lookups it queries
@@ -22,7 +26,7 @@ internal sealed class PeerNames(
     /// such record for each of its services.
     /// </summary>
     public static PeerNames OfSystem { get; } = new(
-        Dns.GetHostAddressesAsync, AskResolverAsync,
+        NameLookups.Dialer.ResolveAsync, NameLookups.ReverseAsync,
         static (address, token) => QueryAsync([.. NameServer.ResolveNameServersNative()], address, token));
 
     /// <summary>Returns the names in all PTR records of an address.</summary>
@@ -34,63 +38,79 @@ internal sealed class PeerNames(
             return [];
         }
 
-        var dns = new LookupClient(new LookupClientOptions(servers) { UseCache = false, UseRandomNameServer = false });
-        var response = await dns.QueryReverseAsync(address, cancellationToken);
+        var question = new DnsQuestion(address.GetArpaName(), QueryType.PTR);
+        var response = await NameLookups.QueryAsync(servers, question, cancellationToken);
         return [.. response.Answers.PtrRecords().Select(static record => record.PtrDomainName.Value)];
     }
 
     /// <summary>Whether the address belongs to one of the names, which may be wildcards.</summary>
     public async Task<bool> MatchAsync(string[] names, IPAddress address, CancellationToken cancellationToken) =>
-        names.Length > 0
-        && (await AnyAsync(
-                names.Where(static name => !name.StartsWith('*')),
-                async (name, token) =>
-                    (await resolve(name, token)).Select(PresentedCertificate.Normalize).Contains(address),
-                cancellationToken)
-            || await AnyAsync(
-                reverse,
-                async (lookUp, token) =>
-                    (await lookUp(address, token)).Any(found => names.Any(name => Covers(name, found.TrimEnd('.')))),
-                cancellationToken));
+        (await CheckAsync(names, address, cancellationToken)).IsMatch;
 
-    private static async Task<string[]> AskResolverAsync(IPAddress address, CancellationToken cancellationToken)
+    /// <summary>Like <see cref="MatchAsync"/>, but also returns the error of a lookup that failed, if any.</summary>
+    public async Task<(bool IsMatch, string? Error)> CheckAsync(
+        string[] names, IPAddress address, CancellationToken cancellationToken)
     {
-        var entry = await Dns.GetHostEntryAsync(address.ToString(), cancellationToken);
-        return [entry.HostName, .. entry.Aliases];
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(LookupTimeout);
+        var token = limit.Token;
+        var lookups = AnyAsync(names.Where(static name => !name.StartsWith('*')).Select(name => TryAsync(
+            $"DNS lookup of {TlsText.Quote(name)}",
+            async () => (await resolve(name, token)).Select(PresentedCertificate.Normalize).Contains(address), token)));
+        if (await Task.WhenAny(lookups, Task.Delay(ReverseDelay, token)) != lookups
+            || (!(await lookups).IsMatch && names.Length > 0))
+        {
+            lookups = AnyAsync(reverse.Select(lookUp => TryAsync(
+                $"reverse DNS lookup of {address}", async () => (await lookUp(address, token)).Any(IsListed), token))
+                .Prepend(lookups));
+        }
+
+        var result = await lookups;
+        await limit.CancelAsync();
+        cancellationToken.ThrowIfCancellationRequested();
+        return result;
+
+        bool IsListed(string found) => names.Any(name => Covers(name, found.TrimEnd('.')));
     }
 
     private static bool Covers(string san, string name) => san.StartsWith("*.", StringComparison.Ordinal)
         ? name.EndsWith(san[1..], StringComparison.OrdinalIgnoreCase)
         : name.Equals(san, StringComparison.OrdinalIgnoreCase);
 
-    // Runs the lookups in parallel. One that fails or times out does not match.
-    private static async Task<bool> AnyAsync<T>(
-        IEnumerable<T> items, Func<T, CancellationToken, Task<bool>> matches, CancellationToken cancellationToken)
+    private static async Task<(bool IsMatch, string? Error)> AnyAsync(
+        IEnumerable<Task<(bool IsMatch, string? Error)>> lookups)
     {
-        await foreach (var lookup in Task.WhenEach(items.Select(TryAsync)))
+        string? error = null;
+        await foreach (var lookup in Task.WhenEach(lookups))
         {
-            if (await lookup)
+            var result = await lookup;
+            if (result.IsMatch)
             {
-                return true;
+                return result;
             }
+
+            error ??= result.Error;
         }
 
-        cancellationToken.ThrowIfCancellationRequested();
-        return false;
+        return (false, error);
+    }
 
-        async Task<bool> TryAsync(T item)
+    private static async Task<(bool IsMatch, string? Error)> TryAsync(
+        string step, Func<Task<bool>> matches, CancellationToken cancellationToken)
+    {
+        try
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            limit.CancelAfter(LookupTimeout);
-            try
+            return (await matches().WaitAsync(cancellationToken), null);
+        }
+        catch (Exception fault) when (fault is SocketException or ArgumentException or OperationCanceledException
+            or DnsResponseException or IOException or UnauthorizedAccessException)
+        {
+            return (false, fault.GetBaseException() switch
             {
-                return await matches(item, limit.Token).WaitAsync(limit.Token);
-            }
-            catch (Exception fault) when (fault is SocketException or ArgumentException or OperationCanceledException
-                or DnsResponseException or IOException or UnauthorizedAccessException)
-            {
-                return false;
-            }
+                SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData } => null,
+                OperationCanceledException => $"{step} timed out",
+                var cause => $"{step} failed: {TlsText.Quote(cause.Message)}",
+            });
         }
     }
 }

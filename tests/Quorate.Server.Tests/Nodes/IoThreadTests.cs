@@ -1,0 +1,96 @@
+using System.IO.Pipelines;
+using Microsoft.Extensions.Logging;
+using Quorate.Server.Tests.Users;
+
+namespace Quorate.Server.Tests.Nodes;
+
+/// <summary>Other code stays off the I/O threads, and a blocked I/O thread is reported.</summary>
+public sealed class IoThreadTests
+{
+    private readonly LineLog _log = new();
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Outgoing_stream_resumes_its_caller_on_the_thread_pool(bool writes, bool fails)
+    {
+        var pipe = new Pipe(new PipeOptions(
+            readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.Inline, pauseWriterThreshold: 1,
+            resumeWriterThreshold: 1, useSynchronizationContext: false));
+        await using var stream = new ThreadPoolStream(writes ? pipe.Writer.AsStream() : pipe.Reader.AsStream(), null);
+        var pending = writes ? stream.WriteAsync(new byte[2]).AsTask() : stream.ReadAsync(new byte[2]).AsTask();
+        var resumed = pending.ContinueWith(
+            static done => (done.IsFaulted, Thread.CurrentThread.IsThreadPoolThread), CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        Action<Exception?> complete = writes ? pipe.Reader.Complete : pipe.Writer.Complete;
+
+        new Thread(() => complete(fails ? new IOException() : null)).Start();
+
+        Assert.Equal((fails, true), await resumed);
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(5, 0)]
+    public void Blocked_thread_is_reported_once_unless_the_process_was_paused(int secondsPerCheck, int stalls)
+    {
+        var (clock, blocked) = (new ManualClock(), new List<IThreadPoolWorkItem>());
+        var monitor = new IoThreadMonitor([static probe => probe.Execute(), blocked.Add], _log, clock);
+
+        for (var check = 0; check < 6; check++)
+        {
+            clock.Seconds += secondsPerCheck;
+            monitor.Check();
+        }
+
+        Assert.Single(blocked).Execute();
+        monitor.Check();
+
+        Assert.Equal(stalls, monitor.Stalls);
+        Assert.Equal(stalls, _log.Lines.Count(static line => line.Contains("blocked for 2000 ms")));
+        Assert.Equal(stalls, _log.Lines.Count(static line => line.Contains("resumed")));
+    }
+
+    [Fact]
+    public async Task Blocked_log_sink_loses_messages_but_does_not_block_the_caller()
+    {
+        var sink = new BlockedSink(_log);
+        using var sinks = new LoggerFactory([sink]);
+        using var loggers = new QueuedLoggers(sinks);
+        var logger = loggers.CreateLogger("test");
+
+        await Task.Run(() => Enumerable.Range(1, QueuedLoggers.QueuedMax + 7).ToList()
+            .ForEach(number => logger.Joined($"{number}"))).WaitAsync(TimeSpan.FromMinutes(1));
+        sink.Released.SetResult();
+
+        await _log.AwaitAsync($"\"{QueuedLoggers.QueuedMax}\"");
+        await _log.AwaitAsync("Dropped 7 log messages");
+        Assert.Equal(QueuedLoggers.QueuedMax + 1, _log.Lines.Count);
+    }
+
+    private sealed class BlockedSink(ILogger inner) : ILoggerProvider, ILogger
+    {
+        public TaskCompletionSource Released { get; } = new();
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+            Func<TState, Exception?, string> formatter)
+        {
+            Released.Task.Wait();
+            inner.Log(logLevel, eventId, state, exception, formatter);
+        }
+
+        public void Dispose()
+        {
+        }
+    }
+}
