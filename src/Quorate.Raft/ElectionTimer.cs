@@ -44,9 +44,12 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
     /// </summary>
     /// <param name="place">This member's rank among the possible candidates.</param>
     /// <param name="places">The number of possible candidates.</param>
-    public void Hasten(int place, int places)
+    /// <param name="roundTripTicks">
+    /// The round-trip time, or 0 if unknown. Candidates start at least this far apart, even if that takes longer.
+    /// </param>
+    public void Hasten(int place, int places, int roundTripTicks)
     {
-        var part = 2 * options.HeartbeatTicks / places;
+        var part = Math.Max(2 * options.HeartbeatTicks / places, 2 * roundTripTicks);
         _ticksLeft = options.HeartbeatTicks + (place * part) + Draw((part / 2) + 1);
     }
 

@@ -6,6 +6,7 @@ internal enum Measure : byte
     Match,
     HeardAt,
     EchoedRound,
+    IsNear,
 }
 
 /// <summary>
@@ -168,6 +169,7 @@ internal sealed class ProgressTracker
         {
             Measure.Match => peer.Match.Value,
             Measure.HeardAt => peer.HeardAt,
+            Measure.IsNear => peer.IsFar ? 0UL : 1,
             _ => peer.EchoedRound,
         };
     }

@@ -46,7 +46,7 @@ public sealed partial class RaftCore
         }
 
         var (place, places) = PlaceAmongVoters(without: _gone);
-        _timer.Hasten(place, places);
+        _timer.Hasten(place, places, _lostElectionTicks);
     }
 
     private void RestartTimerUnderLeader()
@@ -210,6 +210,7 @@ public sealed partial class RaftCore
                 break;
             case VoteResult.Lost:
                 Tell(new RaftFact.ElectionLost(_hard.Term, RaftRole.Candidate));
+                _lostElectionTicks = (int)Math.Min(_tick - _termSince, (ulong)_options.ElectionTicks / 2);
                 BecomeFollower(_hard.Term, NodeId.None, "a quorum refused its vote");
                 break;
         }

@@ -7,6 +7,9 @@ public sealed partial class RaftCore
 {
     private const int GiveWayBeats = 3;
 
+    // A write counts as stalled after one election timeout, plus another for each block of this many bytes.
+    private const long WriteBytesPerTimeout = 16 * 1024 * 1024;
+
     /// <summary>
     /// Reports that the entries of an append to this peer could not be read, because the log no longer holds them.
     /// </summary>
@@ -29,14 +32,19 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Reports whether the link to a peer has high latency. If so, appends to it are pipelined instead of batched. A
-    /// new leader assumes low latency until this is called.
+    /// Reports whether the link to a peer has high latency. If so, appends and read rounds are pipelined instead of
+    /// batched. After a change of role, the core assumes low latency until this is called.
     /// </summary>
     public void LineMeasured(NodeId peer, bool isLong)
     {
         if (_role is RoleState.Leader leader && leader.Peers.Find(peer) is { } progress)
         {
             progress.IsFar = isLong;
+            leader.Reads.IsFar = leader.Peers.Agreed(Measure.IsNear, own: 1) == 0;
+        }
+        else if (_role is RoleState.Follower follower && follower.Following == peer)
+        {
+            follower.Reads.IsFar = isLong;
         }
     }
 
@@ -68,6 +76,7 @@ public sealed partial class RaftCore
     private void BecomeLeader()
     {
         _haste = null;
+        _lostElectionTicks = 0;
         _gone = NodeId.None;
         var noop = new EntryId(_hard.Term, _log.LastIndex.Next);
         var peers = new ProgressTracker(_options, _log.Config, _log.LastIndex, _commit, _tick);
@@ -114,8 +123,8 @@ public sealed partial class RaftCore
     // would do better.
     private void CheckOwnDisk(RoleState.Leader leader)
     {
-        if (!_writes.TryOldestTick(out var since)
-            || _tick - since < (ulong)_options.ElectionTicks
+        if (!_writes.TryOldest(out var since, out var bytes)
+            || _tick - since < (ulong)(_options.ElectionTicks * (1 + (bytes / WriteBytesPerTimeout)))
             || leader.Peers.Agreed(Measure.Match, own: 0) <= _writes.Persisted.Value)
         {
             leader.GaveWayAt = 0;
@@ -257,13 +266,13 @@ public sealed partial class RaftCore
             return;
         }
 
-        if (peer.State == ProgressState.Probe)
+        if (peer.State == ProgressState.Probe && sent == peer.Next.Previous)
         {
             peer.AllowProbe();
         }
         else if (peer.State == ProgressState.Replicate && peer.Inflights.Count > 0)
         {
-            if (received < sent)
+            if (received < sent && sent > peer.Match)
             {
                 StartProbe(peer, peer.Match.Next, $"it received {received} of {sent}");
             }

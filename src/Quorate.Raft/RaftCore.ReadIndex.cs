@@ -13,7 +13,7 @@ public sealed partial class RaftCore
             RoleState.Leader leader =>
                 leader.Reads.TryAdd(new WaitingRead(id, NodeId.None, 0)) ? null : RefusalReason.Overloaded,
             RoleState.Follower follower when follower.Following != NodeId.None =>
-                follower.Reads.TryAdd(id) ? null : RefusalReason.Overloaded,
+                follower.Reads.TryAdd(new WaitingRead(id, NodeId.None, 0)) ? null : RefusalReason.Overloaded,
             _ => WhyNoLeader,
         };
 
@@ -72,50 +72,54 @@ public sealed partial class RaftCore
 
     private void OnReadIndexResponse(Message.ReadIndexResponse response)
     {
-        // A response must match its request's leader, term and request number. Comparing with the current leader is
-        // enough, because pending requests are dropped when the leader changes.
-        if (_role is RoleState.Follower follower
-            && follower.Following == response.From
-            && response.Term == _hard.Term)
-        {
-            follower.Reads.TryAnswer(response.Number, response.Index, response.Refused, _next.ReadList);
-        }
-    }
-
-    // Reads wait until an entry of our own term commits. Before that, we do not know what earlier leaders committed.
-    private bool CanStartRound(RoleState.Leader leader) => leader.Reads.CanStart && _commit >= leader.Noop;
-
-    /// <summary>
-    /// Completes the current read round if a quorum has confirmed it, and then starts the next round at once.
-    /// </summary>
-    private void TurnReadRounds(RoleState.Leader leader)
-    {
-        leader.HasNewEchoes = false;
-        var reads = leader.Reads;
-        ConfirmRound(leader);
-        if (CanStartRound(leader))
-        {
-            reads.Start(_commit);
-            leader.IsBeatDue = true;
-            ConfirmRound(leader);
-        }
-    }
-
-    private void ConfirmRound(RoleState.Leader leader)
-    {
-        var reads = leader.Reads;
-        if (!reads.IsRoundOut || leader.Peers.Agreed(Measure.EchoedRound, own: reads.Round) < reads.Round)
+        // Comparing with the current leader is enough, because pending requests are dropped when the leader changes. A
+        // number above our latest belongs to an earlier process.
+        if (_role is not RoleState.Follower follower || follower.Following != response.From
+            || response.Term != _hard.Term || response.Number > follower.Reads.Round)
         {
             return;
         }
 
-        Tell(new RaftFact.ReadRoundConfirmed(reads.Round, reads.Index, reads.Out.Count));
-        foreach (var read in reads.Out)
+        while (follower.Reads.TryEndRound(response.Number, out var round))
         {
-            AnswerRead(read, reads.Index, refused: null);
+            AnswerRound(follower.Reads, round, response.Index, response.Refused);
         }
+    }
 
-        reads.EndRound();
+    // Reads wait until an entry of our own term commits. Before that, we do not know what earlier leaders committed.
+    private bool CanStartRound(RoleState.Leader leader) => leader.Reads.CanStart(_tick) && _commit >= leader.Noop;
+
+    /// <summary>Completes the read rounds that a quorum has confirmed, and starts the next one if it is due.</summary>
+    private void TurnReadRounds(RoleState.Leader leader)
+    {
+        leader.HasNewEchoes = false;
+        var reads = leader.Reads;
+        ConfirmRounds(leader);
+        if (CanStartRound(leader))
+        {
+            reads.Start(reads.Round + 1, _commit, _tick);
+            leader.IsBeatDue = true;
+            ConfirmRounds(leader);
+        }
+    }
+
+    private void ConfirmRounds(RoleState.Leader leader)
+    {
+        var reads = leader.Reads;
+        var confirmed = reads.IsRoundOut ? leader.Peers.Agreed(Measure.EchoedRound, own: reads.Round) : 0;
+        while (reads.TryEndRound(confirmed, out var round))
+        {
+            Tell(new RaftFact.ReadRoundConfirmed(round.Number, round.Commit, round.Reads));
+            AnswerRound(reads, round, round.Commit, refused: null);
+        }
+    }
+
+    private void AnswerRound(ReadQueue reads, ReadRound round, LogIndex index, RefusalReason? refused)
+    {
+        for (var i = 0; i < round.Reads; i++)
+        {
+            AnswerRead(reads.Take(), index, refused);
+        }
     }
 
     private void AnswerRead(WaitingRead read, LogIndex index, RefusalReason? refused)
@@ -130,12 +134,16 @@ public sealed partial class RaftCore
         }
     }
 
+    // A retry does not cancel the earlier requests, so a slow response still counts.
+    private bool CanAskLeader(RoleState.Follower follower) =>
+        follower.Reads.CanStart(_tick) || follower.Reads.IsOverdue(_tick, _options.HeartbeatTicks * ReadRetryBeats);
+
     private void AskLeader(RoleState.Follower follower)
     {
-        if (follower.Following != NodeId.None && follower.Reads.CanAsk)
+        if (follower.Following != NodeId.None && CanAskLeader(follower))
         {
             _readNumber++;
-            follower.Reads.Ask(_readNumber, _tick);
+            follower.Reads.Start(_readNumber, _commit, _tick);
             SendNow(new Message.ReadIndexRequest(_self, follower.Following, _hard.Term, _readNumber));
         }
     }
@@ -143,18 +151,10 @@ public sealed partial class RaftCore
     /// <summary>Rejects the pending reads, because the role is changing.</summary>
     private void EndReads(RefusalReason why)
     {
-        switch (_role)
+        var reads = (_role as RoleState.Leader)?.Reads ?? (_role as RoleState.Follower)?.Reads;
+        foreach (var read in reads?.Abandon() ?? [])
         {
-            case RoleState.Leader leader:
-                foreach (var read in leader.Reads.Abandon())
-                {
-                    AnswerRead(read, LogIndex.Zero, read.Asker == NodeId.None ? why : RefusalReason.NotLeader);
-                }
-
-                break;
-            case RoleState.Follower follower:
-                follower.Reads.RefuseAll(why, _next.ReadList);
-                break;
+            AnswerRead(read, LogIndex.Zero, read.Asker == NodeId.None ? why : RefusalReason.NotLeader);
         }
     }
 }

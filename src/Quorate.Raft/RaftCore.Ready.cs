@@ -40,7 +40,7 @@ public sealed partial class RaftCore
         RoleState.Leader leader => HasLeaderWork(leader),
         RoleState.Follower follower =>
             follower.Following != NodeId.None
-            && (follower.Reads.CanAsk || follower.IsAnswerDue || AnswerableIndex(follower) > follower.Answered),
+            && (CanAskLeader(follower) || follower.IsAnswerDue || AnswerableIndex(follower) > follower.Answered),
         _ => false,
     };
 

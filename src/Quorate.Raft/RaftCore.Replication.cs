@@ -55,9 +55,10 @@ public sealed partial class RaftCore
 
     private void SendHeartbeat(RoleState.Leader leader, Progress peer)
     {
-        peer.CommitTold = CommitToTell(peer);
+        var commit = CommitToTell(peer);
+        peer.CommitTold = peer.IsFar ? LogIndex.Max(peer.CommitTold, commit) : commit;
         SendNow(new Message.HeartbeatRequest(
-            _self, peer.Id, _hard.Term, peer.CommitTold, leader.Reads.Round, peer.Next.Previous));
+            _self, peer.Id, _hard.Term, commit, leader.Reads.Round, peer.Next.Previous));
     }
 
     private void SendAppends(Progress peer)
@@ -73,7 +74,7 @@ public sealed partial class RaftCore
             SendAppend(peer, new EntryId(term, peer.Next.Previous));
         }
 
-        if (peer.IsNudgeDue)
+        if (peer.IsNudgeDue || IsCommitAheadOfMatch(peer))
         {
             SendEmptyAppend(peer);
         }
@@ -113,9 +114,10 @@ public sealed partial class RaftCore
 
     private void SendAppend(Progress peer, EntryId previous)
     {
-        var last = peer.Next > _log.LastIndex
-            ? previous.Index
-            : _log.LastWithin(peer.Next, _options.AppendBytes, _log.LastIndex);
+        // A probe may be repeated or rejected, so it never carries an oversized entry.
+        var isEmpty = peer.Next > _log.LastIndex || (peer.State == ProgressState.Probe
+            && _log.BytesBetween(previous.Index, peer.Next) > _options.AppendBytes);
+        var last = isEmpty ? previous.Index : _log.LastWithin(peer.Next, _options.AppendBytes, _log.LastIndex);
         Send(peer, previous, last);
         if (peer.State == ProgressState.Probe)
         {
@@ -127,7 +129,13 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>Sends an empty append to get a new acknowledgement, because the last one seems to be lost.</summary>
+    // Whether nearer members have committed entries that are still in flight to this distant peer. CommitNews would
+    // have to wait a round trip for the peer's acknowledgement. An append need not, because the peer checks its log.
+    private bool IsCommitAheadOfMatch(Progress peer) =>
+        peer is { IsFar: true, State: ProgressState.Replicate } && peer.Next > _log.Before.Index
+        && LogIndex.Min(_commit, peer.Next.Previous) > LogIndex.Max(peer.CommitTold, peer.Match);
+
+    /// <summary>Sends an empty append, which carries the commit index and prompts a new acknowledgement.</summary>
     private void SendEmptyAppend(Progress peer)
     {
         peer.IsNudgeDue = false;

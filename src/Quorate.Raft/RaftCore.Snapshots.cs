@@ -161,7 +161,11 @@ public sealed partial class RaftCore
         }
 
         Hear(peer);
-        if (peer.State != ProgressState.Snapshot || peer.IsStreaming || response.Last != peer.PendingSnapshot)
+
+        // A peer that accepts an earlier offer gets the current snapshot. Otherwise no transfer would start while
+        // snapshots are taken more often than once per round trip.
+        if (peer.State != ProgressState.Snapshot || peer.IsStreaming
+            || (response.Wanted ? response.Last.Index <= peer.Match : response.Last != peer.PendingSnapshot))
         {
             return;
         }

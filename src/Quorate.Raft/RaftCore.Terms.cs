@@ -207,6 +207,7 @@ public sealed partial class RaftCore
         _contactAt = _tick;
         _isTimeoutTold = false;
         _haste = null;
+        _lostElectionTicks = 0;
         _gone = NodeId.None;
         RestartTimerUnderLeader();
     }

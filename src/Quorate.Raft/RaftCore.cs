@@ -36,6 +36,9 @@ public sealed partial class RaftCore
     // exited. Null if the normal timeout applies.
     private ElectionCause? _haste;
 
+    // How long this member's last lost election took, which is about one round trip; 0 once there is a leader.
+    private int _lostElectionTicks;
+
     // The former leader whose process was reported gone. Elections do not wait for its vote.
     private NodeId _gone;
     private bool _isToldRemoved;
@@ -130,11 +133,6 @@ public sealed partial class RaftCore
             // A candidate's election timer does not run while its vote requests wait for an fsync. Otherwise, a slow
             // disk could make it time out and start a second election.
             case RoleState.Candidate { IsReleased: false }:
-                break;
-
-            case RoleState.Follower follower:
-                follower.Reads.GiveUpAfter(_options.HeartbeatTicks * ReadRetryBeats, _tick);
-                TickElection();
                 break;
 
             default:

@@ -1,62 +1,86 @@
 namespace Quorate.Raft;
 
 /// <summary>
-/// The leader's pending ReadIndex requests (thesis 6.4), which are confirmed in numbered rounds. A round is confirmed
-/// when a quorum has echoed its number. A read that arrives during a round must wait for the next one; see
-/// docs/raft/read-index.md.
+/// Reads that wait for a read index (thesis 6.4), grouped into numbered rounds. A round is a heartbeat on a leader, and
+/// a request to the leader on a follower; see docs/raft/read-index.md.
 /// </summary>
+/// <remarks>Invariant: a round confirms only reads that arrived before it started.</remarks>
 internal sealed class ReadQueue(int readsMax)
 {
-    private List<WaitingRead> _waiting = [];
-    private List<WaitingRead> _out = [];
+    private const int FarRounds = 16;
 
-    /// <summary>The number of the latest read confirmation round in this term; 0 if none has started.</summary>
+    private readonly Queue<WaitingRead> _reads = new();
+    private readonly Queue<ReadRound> _rounds = new();
+
+    // How many reads at the end of the queue belong to no round yet.
+    private int _waiting;
+    private ulong _startedAt;
+
+    /// <summary>The number of the latest round; 0 if none has started.</summary>
     public ulong Round { get; private set; }
 
-    /// <summary>The read index of the round in progress: the commit index at the time the round started.</summary>
-    public LogIndex Index { get; private set; }
+    /// <summary>Whether a round needs a response over a high-latency link.</summary>
+    public bool IsFar { get; set; }
 
-    public bool IsRoundOut => _out.Count > 0;
+    public bool IsRoundOut => _rounds.Count > 0;
 
-    public bool CanStart => !IsRoundOut && _waiting.Count > 0;
+    /// <summary>
+    /// Whether to start a round now. Reads wait for a round in flight, which batches them, but only until the next
+    /// tick. Over a high-latency link, several rounds start without waiting.
+    /// </summary>
+    public bool CanStart(ulong tick) => _waiting > 0 && (_rounds.Count < (IsFar ? FarRounds : 1) || tick > _startedAt);
 
-    /// <summary>The reads for which the leader is currently confirming its leadership with a quorum.</summary>
-    public IReadOnlyList<WaitingRead> Out => _out;
+    /// <summary>Whether the latest round has been in flight for this many ticks.</summary>
+    public bool IsOverdue(ulong tick, int ticks) => IsRoundOut && tick - _startedAt >= (ulong)ticks;
 
     public bool TryAdd(WaitingRead read)
     {
-        if (_waiting.Count + _out.Count >= readsMax)
+        if (_reads.Count >= readsMax)
         {
             return false;
         }
 
-        _waiting.Add(read);
+        _reads.Enqueue(read);
+        _waiting++;
         return true;
     }
 
-    /// <summary>
-    /// Starts the next round with all waiting reads. The given commit index becomes their read index.
-    /// </summary>
-    public void Start(LogIndex commit)
+    /// <summary>Starts a round with all waiting reads. Without any, it is a retry for the earlier rounds.</summary>
+    public void Start(ulong number, LogIndex commit, ulong tick)
     {
-        Invariant.Holds(CanStart, "one round is out at a time");
-        (_waiting, _out) = (_out, _waiting);
-        Round++;
-        Index = commit;
+        if (_waiting > 0)
+        {
+            _rounds.Enqueue(new ReadRound(number, commit, _waiting));
+        }
+
+        (Round, _startedAt, _waiting) = (number, tick, 0);
     }
 
-    /// <summary>Ends the current round after its reads have been answered.</summary>
-    public void EndRound() => _out.Clear();
+    /// <summary>
+    /// Removes the oldest round if a response to round <paramref name="confirmed"/> covers it. The caller must then
+    /// <see cref="Take"/> each of its reads.
+    /// </summary>
+    public bool TryEndRound(ulong confirmed, out ReadRound round) =>
+        _rounds.TryPeek(out round) && round.Number <= confirmed && _rounds.TryDequeue(out _);
 
-    /// <summary>Removes and returns all pending reads, when the leader steps down.</summary>
-    public IReadOnlyList<WaitingRead> Abandon()
+    public WaitingRead Take() => _reads.Dequeue();
+
+    /// <summary>Removes and returns all pending reads, when the role changes.</summary>
+    public WaitingRead[] Abandon()
     {
-        List<WaitingRead> all = [.. _out, .. _waiting];
-        _out.Clear();
-        _waiting.Clear();
+        var all = _reads.ToArray();
+        _reads.Clear();
+        _rounds.Clear();
+        _waiting = 0;
         return all;
     }
 }
+
+/// <summary>A round in flight.</summary>
+/// <param name="Number">The round's number.</param>
+/// <param name="Commit">The commit index when it started. On a leader, this is the read index.</param>
+/// <param name="Reads">How many reads it has.</param>
+internal readonly record struct ReadRound(ulong Number, LogIndex Commit, int Reads);
 
 /// <summary>A local read, or another member's read index request.</summary>
 /// <param name="Local">The id of a local read. Valid only if <paramref name="Asker"/> is none.</param>

@@ -29,7 +29,7 @@ internal abstract class RoleState
         /// <summary>The log write that must be durable before the latest append response is sent.</summary>
         public WriteId AnsweredWith { get; set; }
 
-        public ReadRequests Reads { get; } = new(readsMax);
+        public ReadQueue Reads { get; } = new(readsMax);
     }
 
     /// <summary>The state of a member that is running a pre-vote (thesis 9.6).</summary>

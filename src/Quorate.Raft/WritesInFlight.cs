@@ -50,11 +50,11 @@ internal sealed class WritesInFlight(HardState hardState, LogIndex persisted)
         Persisted = LogIndex.Min(Persisted, pending.DurableUpTo ?? Persisted);
     }
 
-    /// <summary>Gets the tick at which the oldest unacknowledged write was issued; false if there is none.</summary>
-    public bool TryOldestTick(out ulong tick)
+    /// <summary>Gets the issue tick and the size of the oldest unacknowledged write; false if there is none.</summary>
+    public bool TryOldest(out ulong tick, out long bytes)
     {
         var any = _unacknowledged.TryPeek(out var oldest);
-        tick = oldest.Tick;
+        (tick, bytes) = (oldest.Tick, oldest.Bytes);
         return any;
     }
 
