@@ -135,6 +135,8 @@ internal sealed class MemberProcess : IDisposable
         HeartbeatInterval = Options.HeartbeatInterval,
         ElectionTimeout = Options.ElectionTimeout,
         RedialTicksMax = Options.ElectionTicks,
+        HandshakeTicksMax = Math.Max(PeerHubOptions.UsualHandshakeTicks, 3 * Options.ElectionTicks),
+        SilenceTicksMax = Math.Max(PeerHubOptions.UsualSilenceTicks, 2 * Options.ElectionTicks),
         PatienceTicks = 10 * Options.ElectionTicks,
         FarewellTicks = 10 * Options.ElectionTicks,
     };

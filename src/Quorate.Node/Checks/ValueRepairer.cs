@@ -23,6 +23,9 @@ internal sealed class ValueRepairer(
 
     // The timeout for a peer's response is one election timeout, plus another for each block of this many bytes.
     private const int BytesPerTimeout = 1024 * 1024;
+
+    // While data from the peer keeps arriving, the timeout is extended up to this factor.
+    private const int ExtensionMax = 30;
     private const int LoggedPerPassMax = 100;
     private const int RetryDoublingsMax = 5;
 
@@ -66,13 +69,16 @@ internal sealed class ValueRepairer(
         return hasResponded || _pass is { Current: true };
     }
 
-    private static IEnumerable<DamagedValue[]> SplitIntoRequests(IEnumerable<DamagedValue> values)
+    private IEnumerable<DamagedValue[]> SplitIntoRequests(IEnumerable<DamagedValue> values)
     {
+        var (valuesMax, bytesMax) = ListPeers().Where(link.IsUp).All(link.AcceptsLargeRepairs)
+            ? (ValueMessage.ValuesMax, ValueMessage.BytesMax)
+            : (ValueMessage.SmallValuesMax, ValueMessage.SmallBytesMax);
         var (batch, bytes) = (new List<DamagedValue>(), 0L);
         foreach (var value in values)
         {
             bytes += value.Id.Length;
-            if (batch.Count == ValueMessage.ValuesMax || (batch.Count > 0 && bytes > ValueMessage.BytesMax))
+            if (batch.Count == valuesMax || (batch.Count > 0 && bytes > bytesMax))
             {
                 yield return [.. batch];
                 (batch, bytes) = ([], value.Id.Length);
@@ -240,11 +246,12 @@ internal sealed class ValueRepairer(
     {
         var searches = Array.FindAll(all, static search => search.Value.IsMissing);
         var ids = Array.ConvertAll(searches, static search => search.Value.Id);
-        var timeouts = 1 + (ids.Sum(static id => id.Length) / BytesPerTimeout);
-        var deadline = context.Clock.Now + (timeouts * context.Options.ElectionTicks);
+        var timeout = (1L + (ids.Sum(static id => id.Length) / BytesPerTimeout)) * context.Options.ElectionTicks;
+        var (deadline, latest) = (context.Clock.Now + timeout, context.Clock.Now + (ExtensionMax * timeout));
         var isSent = ids.Length > 0 && exchange.Request(peer, ids);
         while (isSent && exchange.Response is null && context.Clock.Now < deadline && link.IsUp(peer))
         {
+            deadline = link.IsReceivingFrom(peer) ? Math.Min(context.Clock.Now + timeout, latest) : deadline;
             yield return false;
         }
 

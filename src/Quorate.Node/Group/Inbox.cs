@@ -14,6 +14,8 @@ internal readonly record struct InboxBounds(int RequestsMax, long RequestBytesMa
 /// </summary>
 internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatcher = null)
 {
+    private const int CountedBytesMax = 20 * 1024 * 1024;
+
     private readonly Lock _gate = new();
     private readonly Queue<NodeInput> _inputs = new();
     private readonly Queue<ArrivedFrame> _frames = new();
@@ -256,8 +258,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
     {
         lock (_gate)
         {
-            var waiting = bytes.GetValueOrDefault(frame.From) + frame.Length;
-            if (waiting > bytesMax && waiting != frame.Length)
+            var waiting = bytes.GetValueOrDefault(frame.From) + CountedBytes(frame);
+            if (waiting > bytesMax && waiting != CountedBytes(frame))
             {
                 frame.Return();
                 return false;
@@ -270,6 +272,10 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         Wake();
         return true;
     }
+
+    // The largest entries exceed a peer's whole limit. If they counted in full, a waiting heartbeat would get such an
+    // entry dropped, and a waiting entry all heartbeats.
+    private static int CountedBytes(in ArrivedFrame frame) => Math.Min(frame.Length, CountedBytesMax);
 
     private static void Move<T>(Queue<T> source, Queue<T> target, int max)
     {
@@ -288,7 +294,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
     {
         while (taken.Count < InboxTurn.FramesMax && lane.TryDequeue(out var frame))
         {
-            bytes[frame.From] -= frame.Length;
+            bytes[frame.From] -= CountedBytes(frame);
             taken.Add(frame);
         }
     }

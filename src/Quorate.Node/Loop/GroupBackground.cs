@@ -81,16 +81,21 @@ internal sealed class GroupBackground(
     private NodeInput Read(AppendToSend append)
     {
         var records = new List<ReadOnlyMemory<byte>>();
+        var rest = append.Range;
         try
         {
-            return log.TryRead(append.Range, RangeBytesMax, records)
-                ? new NodeInput.RangeRead(append, records)
-                : new NodeInput.RangeGone(append.To);
+            // Padding in the WAL can make one read fall short. The gap would get the following appends rejected.
+            while (!rest.IsEmpty && log.TryRead(rest, RangeBytesMax, records))
+            {
+                rest = new EntryRange(append.Range.First + records.Count, rest.Last);
+            }
         }
         catch (DamageException damage)
         {
             snapshots.Want();
             return new NodeInput.RangeDamaged(append.Range, damage);
         }
+
+        return records.Count > 0 ? new NodeInput.RangeRead(append, records) : new NodeInput.RangeGone(append.To);
     }
 }

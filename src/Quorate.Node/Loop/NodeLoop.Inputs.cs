@@ -35,15 +35,18 @@ internal sealed partial class NodeLoop
                 break;
             case NodeInput.RangeGone gone:
                 _core.RangeGone(gone.To);
+                _ready.Appends.OnReadEnded();
                 break;
             case NodeInput.RangeDamaged damaged:
                 OnRangeDamaged(damaged);
+                _ready.Appends.OnReadEnded();
                 break;
             case NodeInput.SnapshotWanted:
                 _ready.TakeSnapshot();
                 break;
             case NodeInput.RangeRead read:
                 OnRangeRead(read);
+                _ready.Appends.OnReadEnded();
                 break;
             case NodeInput.LinkUp up:
                 _context.Facts.Met(up.Peer, up.Name);
@@ -176,7 +179,7 @@ internal sealed partial class NodeLoop
 
     private void OnRangeRead(NodeInput.RangeRead read)
     {
-        if (!_ready.TrySendRange(read))
+        if (!_ready.Appends.TrySendRange(read))
         {
             _core.RangeGone(read.Append.To);
         }

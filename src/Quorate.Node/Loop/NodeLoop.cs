@@ -162,12 +162,19 @@ internal sealed partial class NodeLoop
     {
         if (_core.Leader != _context.Self)
         {
+            MeasureLines([_core.Leader]);
             return;
         }
 
-        foreach (var voter in _core.Config.Config.Voters)
+        MeasureLines(_core.Config.Config.Voters);
+        MeasureLines(_core.Config.Config.Learners);
+    }
+
+    private void MeasureLines(ReadOnlySpan<NodeId> peers)
+    {
+        foreach (var peer in peers)
         {
-            _core.LineMeasured(voter, _link.IsFar(voter));
+            _core.LineMeasured(peer, _link.IsFar(peer));
         }
     }
 

@@ -1,5 +1,4 @@
 using Quorate.Raft;
-using Quorate.Storage;
 
 namespace Quorate.Node;
 
@@ -22,8 +21,6 @@ internal sealed class ReadyExecutor
     private readonly GroupLink _link;
     private readonly ApplyLoop _apply;
     private readonly SnapshotCoordinator _snapshots;
-    private readonly GroupBackground _background;
-    private readonly List<ReadOnlyMemory<byte>> _records = [];
     private WriteId _persisted;
     private ulong _lastApplyBatch;
     private (WriteId Write, SnapshotMetadata Snapshot)? _install;
@@ -41,8 +38,10 @@ internal sealed class ReadyExecutor
         _link = link;
         _apply = apply;
         _snapshots = snapshots;
-        _background = background;
+        Appends = new AppendSender(context.Self, core, entries, link, background);
     }
+
+    public AppendSender Appends { get; }
 
     /// <summary>Receives every event of the Raft core, in order; for the simulator's checkers.</summary>
     public Action<RaftFact>? FactHappened { get; set; }
@@ -51,10 +50,14 @@ internal sealed class ReadyExecutor
     {
         Tell(ready.Facts);
         _entries.MakeCoreEntries();
-        SendAppends(ready.Appends);
+        foreach (var append in ready.Appends)
+        {
+            Appends.Send(append);
+        }
+
         foreach (var message in ready.Messages)
         {
-            _link.Send(message);
+            _link.Send(Appends.WithoutUnsent(message));
         }
 
         if (ready.Write is { } write)
@@ -98,36 +101,6 @@ internal sealed class ReadyExecutor
         InstallIfDurable();
     }
 
-    /// <summary>
-    /// Sends a follower the log entries that were read from disk for it. Sends nothing if this member no longer leads
-    /// the term in which the read began, because the log may have changed. Returns false only if a snapshot has
-    /// replaced the entries meanwhile.
-    /// </summary>
-    public bool TrySendRange(NodeInput.RangeRead read)
-    {
-        var append = read.Append;
-        if (_core.Term != append.Term || _core.Leader != _context.Self)
-        {
-            return true;
-        }
-
-        Invariant.Holds(
-            read.Records.Count > 0 && read.Records.Count <= append.Range.Count, "a start of the range was read back");
-        var end = append.Range.First + (read.Records.Count - 1);
-        if (end < _core.First)
-        {
-            return false;
-        }
-
-        var last = _core.HeaderAt(end).Id;
-        Invariant.Holds(
-            EntryRecord.TryRead(read.Records[^1].Span, out var header, out _) && header.Id == last,
-            "the disk holds the entries that our log names");
-        var commit = LogIndex.Min(append.Commit, last.Index);
-        _link.SendAppend(append with { Last = last, Commit = commit }, read.Records);
-        return true;
-    }
-
     /// <inheritdoc/>
     public override string ToString() =>
         $"persisted {_persisted}, {_lastApplyBatch} batches to apply, installs {_install?.Snapshot.ToString() ?? "-"}";
@@ -141,21 +114,6 @@ internal sealed class ReadyExecutor
             if (_context.Facts.Tell(fact))
             {
                 _membership.PublishStatus();
-            }
-        }
-    }
-
-    private void SendAppends(IReadOnlyList<AppendToSend> appends)
-    {
-        foreach (var append in appends)
-        {
-            if (_entries.TryResolve(append.Range, _records))
-            {
-                _link.SendAppend(append, _records);
-            }
-            else
-            {
-                _background.ReadRange(append);
             }
         }
     }

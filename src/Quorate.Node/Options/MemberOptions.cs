@@ -10,6 +10,9 @@ public sealed class MemberOptions
     /// <summary>The default of <see cref="DiskReserveBytes"/>.</summary>
     public const long UsualDiskReserveBytes = 1024 * 1024 * 1024;
 
+    // A distant peer gets one append per node loop iteration, so this must cover the iterations of a round trip.
+    private const int AppendsInFlightMax = 4096;
+
     private volatile IReadOnlyList<string> _clientUrls = [];
     private readonly bool _hasQuota;
     private readonly bool _hasHistory;
@@ -156,7 +159,7 @@ public sealed class MemberOptions
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
 
     /// <summary>The maximum number of unacknowledged snapshot chunks.</summary>
-    public int SnapshotWindow { get; init; } = 8;
+    public int SnapshotWindow { get; init; } = 64;
 
     /// <summary>Bytes of the store that one step of compaction may rewrite.</summary>
     public int CompactStepBytes { get; init; } = 256 * 1024;
@@ -380,6 +383,7 @@ public sealed class MemberOptions
         HastensFirstElection = HastensFirstElection,
         StaggersElections = StaggersElections,
         HeartbeatTicks = HeartbeatTicks,
+        InflightMessagesMax = AppendsInFlightMax,
         UnpersistedBytesMax = UnpersistedBytesMax,
         UnappliedBytesMax = UnappliedBytesMax,
         NoopBytes = EntryRecord.SizeOf(payloadLength: 0),

@@ -76,7 +76,7 @@ public sealed class GroupLink
     public bool SendForward(Message.ForwardedProposals forward, IReadOnlyList<ReadOnlyMemory<byte>> payloads) =>
         Observe(forward, _hub.OutputOf(forward.To) is { } output && output.SendForward(_group, forward, payloads));
 
-    /// <summary>Sends the buffered messages, with one write per peer, in member id order.</summary>
+    /// <summary>Sends the buffered messages, with one write per connection, in member id order.</summary>
     public void FlushTurn() => _hub.Flush();
 
     /// <summary>Sends a message at once.</summary>
@@ -119,6 +119,12 @@ public sealed class GroupLink
 
     /// <inheritdoc cref="PeerHub.FeatureLevelOf"/>
     internal uint FeatureLevelOf(NodeId peer) => _hub.FeatureLevelOf(peer);
+
+    /// <inheritdoc cref="PeerHub.IsReceivingFrom"/>
+    internal bool IsReceivingFrom(NodeId peer) => _hub.IsReceivingFrom(peer);
+
+    /// <inheritdoc cref="PeerHello.AcceptsLargeRepairs"/>
+    internal bool AcceptsLargeRepairs(NodeId peer) => _hub.HelloOf(peer) is { AcceptsLargeRepairs: true };
 
     private bool Observe(Message message, bool isSent)
     {

@@ -21,6 +21,15 @@ public static partial class PeerCodec
         return PeerFrame.End(target, start);
     }
 
+    /// <summary>Writes a heartbeat that names as sent only entries that the receiver has acknowledged.</summary>
+    internal static bool TryWriteOvertaking(PeerBuffer target, Message.HeartbeatRequest heartbeat)
+    {
+        var start = PeerFrame.Begin(target, PeerFrameKind.HeartbeatRequest);
+        WriteHead(target, heartbeat.From, heartbeat.To, heartbeat.Term);
+        WriteHeartbeat(target, heartbeat, sent: heartbeat.Commit);
+        return PeerFrame.End(target, start);
+    }
+
     /// <summary>
     /// Encodes an append request and its log records. Returns false, and writes nothing, if the frame would be too
     /// long.
@@ -123,9 +132,7 @@ public static partial class PeerCodec
                 target.Id(append.Conflict);
                 break;
             case Message.HeartbeatRequest heartbeat:
-                target.U64(heartbeat.Commit.Value);
-                target.U64(heartbeat.ReadRound);
-                target.U64(heartbeat.Sent.Value);
+                WriteHeartbeat(target, heartbeat, heartbeat.Sent);
                 break;
             case Message.HeartbeatResponse heartbeat:
                 target.U64(heartbeat.ReadRound);
@@ -160,6 +167,13 @@ public static partial class PeerCodec
                     "only messages that say all by their head have nothing behind it");
                 break;
         }
+    }
+
+    private static void WriteHeartbeat(PeerBuffer target, Message.HeartbeatRequest heartbeat, LogIndex sent)
+    {
+        target.U64(heartbeat.Commit.Value);
+        target.U64(heartbeat.ReadRound);
+        target.U64(sent.Value);
     }
 
     private static void WriteRefused(PeerBuffer target, Message.ProposalsRefused refused)

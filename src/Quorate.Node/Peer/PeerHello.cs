@@ -35,6 +35,7 @@ public sealed record PeerHello(
     private const byte InquiryFlag = 2;
     private const byte InvitationFlag = 4;
     private const byte LargeFramesFlag = 8;
+    private const byte LargeRepairsFlag = 16;
     private static readonly byte[] Magic = "QUORATE\n"u8.ToArray();
 
     /// <summary>Whether this is a probe: the sender only wants the receiver's identity, and then disconnects.</summary>
@@ -49,6 +50,9 @@ public sealed record PeerHello(
 
     /// <summary>Whether the sender accepts frames above 8 MiB, and snapshot rows above 16 MiB.</summary>
     internal bool AcceptsLargeFrames { get; init; }
+
+    /// <summary>Whether the peer accepts value requests up to the full limits of <see cref="ValueMessage"/>.</summary>
+    internal bool AcceptsLargeRepairs { get; init; }
 
     /// <summary>The sender's membership state.</summary>
     public NodeState State { get; init; }
@@ -112,6 +116,7 @@ public sealed record PeerHello(
             IsInquiry = (flags & InquiryFlag) != 0,
             IsInvitation = (flags & InvitationFlag) != 0,
             AcceptsLargeFrames = (flags & LargeFramesFlag) != 0,
+            AcceptsLargeRepairs = (flags & LargeRepairsFlag) != 0,
             State = (NodeState)reader.U8(),
             ExpectedDirectory = reader.U128(),
             ExpectedName = reader.String(0, NameBytesMax),
@@ -129,7 +134,7 @@ public sealed record PeerHello(
 
     private byte Flags => (byte)(
         (Damaged ? DamagedFlag : 0) | (IsInquiry ? InquiryFlag : 0) | (IsInvitation ? InvitationFlag : 0)
-        | (AcceptsLargeFrames ? LargeFramesFlag : 0));
+        | (AcceptsLargeFrames ? LargeFramesFlag : 0) | (AcceptsLargeRepairs ? LargeRepairsFlag : 0));
 
     private static bool ReadFlags(ref PeerReader reader, out byte flags)
     {

@@ -5,8 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Handles all peer communication. It dials peers, validates handshakes, and keeps one connection (link) per peer for
-/// sending. Incoming messages go to a registered receiver (sink). All I/O goes through <c>IPeerTransport</c>, so the
+/// Handles all peer communication. It dials peers, validates handshakes, and keeps one link, of up to two connections,
+/// per peer. Incoming messages go to a registered receiver (sink). All I/O goes through <c>IPeerTransport</c>, so the
 /// simulator can run this class unchanged.
 /// </summary>
 /// <remarks>
@@ -137,10 +137,22 @@ public sealed partial class PeerHub
         PeerSession? session;
         lock (_gate)
         {
-            session = Find(peer)?.Current;
+            session = Find(peer) is { } link ? link.Control ?? link.Current : null;
         }
 
-        return !(session?.RoundTrip <= _options.NearLine);
+        return session?.IsFar ?? true;
+    }
+
+    /// <summary>Whether a frame from this peer has partly arrived, so that a response may still follow.</summary>
+    internal bool IsReceivingFrom(NodeId peer) => SessionsWith(peer).Any(static session => session.IsMidFrame);
+
+    /// <summary>The handshake of a connected peer, or null.</summary>
+    internal PeerHello? HelloOf(NodeId peer)
+    {
+        lock (_gate)
+        {
+            return Find(peer)?.Current?.Hello;
+        }
     }
 
     /// <summary>The statistics of each other member.</summary>
@@ -420,7 +432,7 @@ public sealed partial class PeerHub
         return output;
     }
 
-    /// <summary>Sends the buffered messages, with one write per peer, in member id order.</summary>
+    /// <summary>Sends the buffered messages, with one write per connection, in member id order.</summary>
     internal void Flush()
     {
         foreach (var link in Volatile.Read(ref _links))

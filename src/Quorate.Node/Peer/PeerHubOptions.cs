@@ -7,6 +7,8 @@ namespace Quorate.Node;
 /// <summary>This member's identity for handshakes, and the limits and timeouts (in ticks) of peer links.</summary>
 public sealed class PeerHubOptions
 {
+    internal const int UsualHandshakeTicks = 300, UsualSilenceTicks = 200;
+
     /// <summary>This member.</summary>
     public required NodeId Self { get; init; }
 
@@ -83,13 +85,13 @@ public sealed class PeerHubOptions
     public int PatienceTicks { get; init; } = 1000;
 
     /// <summary>The timeout for connecting and completing the handshake. Default 300.</summary>
-    public int HandshakeTicksMax { get; init; } = 300;
+    public int HandshakeTicksMax { get; init; } = UsualHandshakeTicks;
 
     /// <summary>A keep-alive is sent after this long without other outgoing data. Default 50.</summary>
     public int KeepAliveTicks { get; init; } = 50;
 
     /// <summary>A peer connection is closed after this many ticks without incoming data. Default 200.</summary>
-    public int SilenceTicksMax { get; init; } = 200;
+    public int SilenceTicksMax { get; init; } = UsualSilenceTicks;
 
     /// <summary>How many ticks the connection to a removed member stays open. Default 1000.</summary>
     public int FarewellTicks { get; init; } = 1000;
@@ -162,6 +164,7 @@ public sealed class PeerHubOptions
         (uint)HeartbeatInterval.TotalMilliseconds, (uint)ElectionTimeout.TotalMilliseconds, Name, AdvertisedPeerUrls)
     {
         AcceptsLargeFrames = true,
+        AcceptsLargeRepairs = true,
         State = State(),
         LevelInForce = LevelInForce(),
         BootNonce = BootNonce,

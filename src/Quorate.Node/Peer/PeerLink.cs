@@ -7,8 +7,8 @@ namespace Quorate.Node;
 /// except for <see cref="Output"/>.
 /// </summary>
 /// <remarks>
-/// Two members have up to two connections, one dialed by each. Both are read, but we send only on the first that came
-/// up, until it closes. So frames stay in order, and unsent ones are dropped with their connection.
+/// Two members have up to two connections, one dialed by each. Both are read. Data is sent on the first that came up,
+/// until it closes, so it stays in order. Heartbeats, votes and read confirmations are sent on the other.
 /// </remarks>
 internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial, DialFailures trouble)
 {
@@ -97,8 +97,11 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
 
     public bool IsUp => _current is not null;
 
-    /// <summary>The connection that we send on; null if the peer is not connected.</summary>
+    /// <summary>The connection that we send data on; null if the peer is not connected.</summary>
     public PeerSession? Current => _current;
+
+    /// <summary>The connection that we keep free of bulk data; null unless two are up.</summary>
+    public PeerSession? Control { get; private set; }
 
     /// <summary>The lowest feature level that the peer reports on its open connections; 0 if it has none.</summary>
     public uint FeatureLevel => (LevelOf(Dialed), LevelOf(Accepted)) switch
@@ -206,11 +209,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
             Accepted = session;
         }
 
-        if (_current is null)
-        {
-            SendOn(session);
-        }
-
+        SendOn(_current ?? session);
         return older == session ? null : older;
     }
 
@@ -221,10 +220,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     {
         Dialed = Dialed == session ? null : Dialed;
         Accepted = Accepted == session ? null : Accepted;
-        if (_current == session)
-        {
-            SendOn(Dialed is { IsUp: true } ? Dialed : Accepted);
-        }
+        SendOn(_current != session ? _current : Dialed is { IsUp: true } ? Dialed : Accepted);
     }
 
     /// <summary>
@@ -253,6 +249,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     private void SendOn(PeerSession? session)
     {
         _current = session;
-        Output.Attach(session);
+        Control = session is not null && (session.IsDialed ? Accepted : Dialed) is { IsUp: true } other ? other : null;
+        session?.HasControlSession = Control is not null;
+        Output.Attach(session, Control);
     }
 }

@@ -8,25 +8,28 @@ namespace Quorate.Node;
 /// sent immediately. Thread-safe and bounded: if the link is down or full, a frame is dropped and counted, and Raft
 /// resends it.
 /// </summary>
+/// <remarks>
+/// Frames that must not wait behind bulk data use the peer's second connection, if it has one; see docs/format/peer.md.
+/// </remarks>
 internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
 {
     private readonly Lock _gate = new();
-    private readonly PeerBuffer _turn = new();
+    private readonly Lane _data = new(turnBytesMax, metrics);
+    private readonly Lane _control = new(turnBytesMax, metrics);
     private readonly PeerBuffer _now = new();
-    private PeerSession? _session;
-    private int _turnFrames;
+    private (GroupId Group, int Tick)? _orderedHeartbeat;
 
     public PeerFigures Figures => metrics;
 
-    /// <summary>
-    /// Switches to another session, or to none. Frames buffered for the previous session are dropped.
-    /// </summary>
-    public void Attach(PeerSession? session)
+    private Lane Control => _control.Session is null ? _data : _control;
+
+    /// <summary>Sets the sessions to send on. Frames buffered for a session that is replaced are dropped.</summary>
+    public void Attach(PeerSession? data, PeerSession? control)
     {
         lock (_gate)
         {
-            DropTurn();
-            _session = session;
+            _data.Attach(data);
+            _control.Attach(control);
         }
     }
 
@@ -34,7 +37,10 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return HasRoom() && Gathered(PeerCodec.TryWrite(TurnOf(group), message));
+            var lane = LaneOf(message);
+            return lane == _control && message is Message.HeartbeatRequest beat && beat.Sent > beat.Commit
+                ? AddOvertaking(group, beat)
+                : lane.HasRoom() && lane.Added(PeerCodec.TryWrite(lane.BufferOf(group), message));
         }
     }
 
@@ -43,7 +49,8 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return HasRoom() && Gathered(PeerCodec.TryWriteAppend(TurnOf(group), from, append, records));
+            return _data.HasRoom()
+                && _data.Added(PeerCodec.TryWriteAppend(_data.BufferOf(group), from, append, records));
         }
     }
 
@@ -56,7 +63,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            FlushTurn();
+            _data.Flush();
             return SendNow(PeerCodec.TryWriteForward(NowOf(group), forward, payloads), isRequest: true);
         }
     }
@@ -68,7 +75,8 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return HasRoom() && Gathered(PeerCodec.TryWriteChange(TurnOf(group), from, to, request)) && FlushTurn();
+            return _data.HasRoom() && _data.Added(PeerCodec.TryWriteChange(_data.BufferOf(group), from, to, request))
+                && _data.Flush();
         }
     }
 
@@ -84,7 +92,8 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return _session is not null && HasRoom() && Gathered(PeerCodec.TryWriteVitals(TurnOf(group), to, vitals));
+            return Control.Session is not null && Control.HasRoom()
+                && Control.Added(PeerCodec.TryWriteVitals(Control.BufferOf(group), to, vitals));
         }
     }
 
@@ -92,7 +101,8 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            FlushTurn();
+            _control.Flush();
+            _data.Flush();
         }
     }
 
@@ -100,7 +110,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return SendNow(PeerCodec.TryWrite(NowOf(group), message));
+            return SendNow(PeerCodec.TryWrite(NowOf(group), message), LaneOf(message));
         }
     }
 
@@ -137,10 +147,26 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         }
     }
 
-    private PeerBuffer TurnOf(GroupId group)
+    // Append responses stay with the appends, where they also carry TCP's acknowledgements.
+    private Lane LaneOf(Message message) => message
+        is Message.HeartbeatRequest or Message.HeartbeatResponse or Message.ReadIndexRequest
+        or Message.ReadIndexResponse or Message.PreVoteRequest or Message.PreVoteResponse or Message.VoteRequest
+        or Message.VoteResponse or Message.TransferRequest
+        ? Control
+        : _data;
+
+    // A heartbeat that overtakes appends must not name them as sent, or the leader would conclude that they were lost.
+    // To detect real losses, one unchanged copy per tick follows the appends.
+    private bool AddOvertaking(GroupId group, Message.HeartbeatRequest beat)
     {
-        _turn.Group = group;
-        return _turn;
+        var now = (group, _data.Session!.UpTicks);
+        if (_orderedHeartbeat != now && _data.HasRoom())
+        {
+            _orderedHeartbeat = now;
+            _data.Added(PeerCodec.TryWrite(_data.BufferOf(group), beat));
+        }
+
+        return _control.HasRoom() && _control.Added(PeerCodec.TryWriteOvertaking(_control.BufferOf(group), beat));
     }
 
     private PeerBuffer NowOf(GroupId group)
@@ -149,18 +175,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         return _now;
     }
 
-    private bool HasRoom()
-    {
-        if (_session is not null && _turn.Length < turnBytesMax)
-        {
-            return true;
-        }
-
-        metrics.OutboundDropped(1);
-        return false;
-    }
-
-    private bool Gathered(bool written)
+    private bool SendNow(bool written, Lane? lane = null, bool isRequest = false)
     {
         if (!written)
         {
@@ -168,53 +183,69 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
             return false;
         }
 
-        _turnFrames++;
-        return true;
+        return (lane ?? _data).SendAndClear(_now, frames: 1, isRequest);
     }
 
-    private bool FlushTurn()
+    /// <summary>One connection, and the frames that this node loop iteration has buffered for it.</summary>
+    private sealed class Lane(int bytesMax, PeerFigures metrics)
     {
-        if (_turnFrames == 0)
+        private readonly PeerBuffer _buffer = new();
+        private int _frames;
+
+        public PeerSession? Session { get; private set; }
+
+        public void Attach(PeerSession? session)
         {
-            return true;
+            if (session != Session)
+            {
+                metrics.OutboundDropped(_frames);
+                _buffer.Clear();
+                (_frames, Session) = (0, session);
+            }
         }
 
-        var sent = TrySend(_turn, _turnFrames);
-        _turn.Clear();
-        _turnFrames = 0;
-        return sent;
-    }
-
-    private void DropTurn()
-    {
-        metrics.OutboundDropped(_turnFrames);
-        _turn.Clear();
-        _turnFrames = 0;
-    }
-
-    private bool SendNow(bool written, bool isRequest = false)
-    {
-        if (!written)
+        public PeerBuffer BufferOf(GroupId group)
         {
-            metrics.OutboundDropped(1);
-            return false;
+            _buffer.Group = group;
+            return _buffer;
         }
 
-        var sent = TrySend(_now, frames: 1, isRequest);
-        _now.Clear();
-        return sent;
-    }
+        public bool HasRoom() => CountDropUnless(Session is not null && _buffer.Length < bytesMax, frames: 1);
 
-    private bool TrySend(PeerBuffer buffer, int frames, bool isRequest = false)
-    {
-        if (_session is null
-            || !(isRequest ? _session.TrySendRequest(buffer.Written) : _session.TrySend(buffer.Written)))
+        public bool Added(bool written)
         {
-            metrics.OutboundDropped(frames);
-            return false;
+            _frames += written ? 1 : 0;
+            return CountDropUnless(written, frames: 1);
         }
 
-        metrics.FramesSent(frames, buffer.Length);
-        return true;
+        public bool Flush()
+        {
+            var isSent = _frames == 0 || SendAndClear(_buffer, _frames, isRequest: false);
+            _frames = 0;
+            return isSent;
+        }
+
+        public bool SendAndClear(PeerBuffer buffer, int frames, bool isRequest)
+        {
+            var isSent = Session is not null
+                && (isRequest ? Session.TrySendRequest(buffer.Written) : Session.TrySend(buffer.Written));
+            if (isSent)
+            {
+                metrics.FramesSent(frames, buffer.Length);
+            }
+
+            buffer.Clear();
+            return CountDropUnless(isSent, frames);
+        }
+
+        private bool CountDropUnless(bool isAccepted, int frames)
+        {
+            if (!isAccepted)
+            {
+                metrics.OutboundDropped(frames);
+            }
+
+            return isAccepted;
+        }
     }
 }

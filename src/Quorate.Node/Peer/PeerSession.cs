@@ -13,6 +13,9 @@ namespace Quorate.Node;
 /// </remarks>
 internal sealed class PeerSession : IPeerConnectionHandler
 {
+    // A busy process delays probes too, so only a run of very slow ones indicates distance.
+    private const int SlowProbeMs = 15, SlowProbesMin = 4;
+
     private readonly PeerHub _hub;
     private readonly PeerHubOptions _options;
     private readonly Lock _gate = new();
@@ -21,6 +24,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private volatile bool _heard;
     private volatile bool _spoke;
     private volatile bool _hasEchoed;
+    private volatile bool _isMidFrame;
+    private volatile int _slowProbes;
     private int _silentTicks;
     private int _quietTicks;
 
@@ -93,6 +98,18 @@ internal sealed class PeerSession : IPeerConnectionHandler
     /// <inheritdoc cref="IPeerConnection.RoundTrip"/>
     public TimeSpan? RoundTrip => _connection?.RoundTrip;
 
+    /// <summary>
+    /// Whether the link has high latency. Probes reveal what TCP's minimum does not: distance beyond a proxy, and a
+    /// route that has become longer.
+    /// </summary>
+    public bool IsFar => _slowProbes >= SlowProbesMin || !(RoundTrip <= _options.NearLine);
+
+    /// <summary>Whether a frame has partly arrived.</summary>
+    public bool IsMidFrame => _isMidFrame;
+
+    /// <summary>Whether another session to this peer carries the frames that must not wait behind data.</summary>
+    public bool HasControlSession { get; set; }
+
     /// <summary>A connection that we are about to dial.</summary>
     public static PeerSession ForDial(PeerHub hub, PeerHubOptions options, NodeId peer, string url) =>
         new(hub, options, peer, url);
@@ -141,6 +158,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
             if (used == 0)
             {
+                _isMidFrame = done < bytes.Length;
                 return done;
             }
 
@@ -239,7 +257,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
     private void SendClock()
     {
-        if (_options.ClusterClock?.CreateReport() is { } report)
+        if (!HasControlSession && _options.ClusterClock?.CreateReport() is { } report)
         {
             TrySend(report.ToFrame());
         }
@@ -388,6 +406,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         else if (probe.IsEcho && _options.Stopwatch?.GetElapsedTime(probe.Timestamp) is { Ticks: >= 0 } elapsed)
         {
             Figures?.RoundTrips.Add(elapsed);
+            _slowProbes = elapsed.TotalMilliseconds < SlowProbeMs ? 0 : Math.Min(_slowProbes + 1, SlowProbesMin);
         }
     }
 

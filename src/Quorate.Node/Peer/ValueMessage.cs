@@ -11,10 +11,13 @@ internal sealed record ValueMessage(ValueId[] Ids, ValueCopy[]? Copies = null)
     public const uint Level = 6;
 
     /// <summary>The most values in one message.</summary>
-    public const int ValuesMax = 256;
+    public const int ValuesMax = 2048;
 
     /// <summary>The most bytes of values in one message, unless it has only one value.</summary>
-    public const int BytesMax = 128 * 1024;
+    public const int BytesMax = 2 * 1024 * 1024;
+
+    /// <summary>The limits for a peer without <see cref="PeerHello.AcceptsLargeRepairs"/>.</summary>
+    public const int SmallValuesMax = 256, SmallBytesMax = 128 * 1024;
 }
 
 /// <summary>A member's copy of one value. The bytes are empty unless it is intact.</summary>

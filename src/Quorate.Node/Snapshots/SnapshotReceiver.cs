@@ -21,7 +21,7 @@ internal sealed class SnapshotReceiver(
     GroupLogger facts,
     Action<long>? freeSpace = null) : IDisposable
 {
-    private const int WaitingMax = 64;
+    private const int WaitingMax = 128;
     private const int GiveUpElections = 10;
     private readonly Queue<ReceivedChunk> _waiting = new();
     private SnapshotMetadata? _metadata;

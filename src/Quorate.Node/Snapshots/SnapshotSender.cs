@@ -55,16 +55,19 @@ internal sealed class SnapshotSender(
         for (var i = _transfers.Count - 1; i >= 0; i--)
         {
             var transfer = _transfers[i];
+
+            // Time spent waiting for the rate limit does not count toward the peer's timeout.
+            transfer.QuietTicks += transfer.Blocked || transfer.Sent > transfer.Acknowledged ? 1 : 0;
             transfer.Blocked = false;
-            transfer.QuietTicks++;
             if (transfer.QuietTicks >= TransferPatience.Ticks(options, GiveUpElections, transfer.Acknowledged))
             {
                 End(transfer, succeeded: false);
             }
-            else if (transfer.QuietTicks % options.ElectionTicks == 0)
+            else if (transfer.Sent > transfer.Acknowledged && transfer.QuietTicks % options.ElectionTicks == 0)
             {
-                // Chunks or acknowledgements were lost, so resume from the last acknowledged offset.
-                transfer.Sent = transfer.Acknowledged;
+                // The chunks may be lost or only slow. An empty chunk follows them, and its acknowledgement tells which.
+                var total = (ulong)transfer.Source!.Length;
+                transfer.IsProbing |= link.TrySend(transfer.To, new SnapshotChunk(transfer.Id, total, total, null, []));
             }
         }
     }
@@ -76,6 +79,9 @@ internal sealed class SnapshotSender(
             return;
         }
 
+        // Transfers take turns, so that they share the rate limit.
+        _transfers.Remove(transfer);
+        _transfers.Add(transfer);
         try
         {
             SendNext(transfer);
@@ -197,6 +203,9 @@ internal sealed class SnapshotSender(
 
         public bool Blocked { get; set; }
 
+        /// <summary>Whether an empty chunk has asked for the peer's offset, and there was no progress since.</summary>
+        public bool IsProbing { get; set; }
+
         public bool MaySend(long window) =>
             Source is null || (Sent < Source.Length && Sent - Acknowledged < window);
 
@@ -208,6 +217,12 @@ internal sealed class SnapshotSender(
                 Sent = Math.Max(Sent, offset);
                 QuietTicks = 0;
             }
+            else if (IsProbing)
+            {
+                Sent = Acknowledged;
+            }
+
+            IsProbing = false;
         }
     }
 }

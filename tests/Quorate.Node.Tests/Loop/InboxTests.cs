@@ -32,6 +32,15 @@ public sealed class InboxTests
     }
 
     [Fact]
+    public void Entry_above_the_limit_of_a_peer_is_queued_between_its_heartbeats()
+    {
+        var inbox = new Inbox(new InboxBounds(10, 100, PeerBytesMax: 32 << 20));
+
+        Assert.All([64, 32 << 20, 64], bytes => Assert.True(inbox.TryPostFrame(new NodeId(2), new byte[bytes])));
+        Assert.False(inbox.TryPostFrame(new NodeId(2), new byte[16 << 20]));
+    }
+
+    [Fact]
     public void Under_load_a_tick_wakes_the_loop_immediately_but_a_request_does_not()
     {
         var (later, signals) = (new Later(), 0);

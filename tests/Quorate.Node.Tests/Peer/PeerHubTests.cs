@@ -28,6 +28,22 @@ public sealed class PeerHubTests
     }
 
     [Fact]
+    public void Heartbeats_that_overtake_appends_do_not_name_them_and_one_copy_follows_in_order()
+    {
+        var (one, two) = Pair();
+        _network.Tick(3, one, two);
+        var beat = (Message.HeartbeatRequest)Beat(1, 2, round: 1) with { Commit = new(4), Sent = new(9) };
+
+        one.Link.Send(beat);
+        one.Link.Send(beat);
+        one.Link.FlushTurn();
+        _network.Run();
+
+        var overtaking = beat with { Sent = beat.Commit };
+        Assert.Equal([overtaking, overtaking, beat], two.Messages.Select(message => message.Message));
+    }
+
+    [Fact]
     public void Flush_sends_all_buffered_messages_for_a_peer_in_one_write()
     {
         var (one, two) = Pair();

@@ -7,7 +7,7 @@ namespace Quorate.Node.Tests.Snapshots;
 /// <summary>Tests the limits on a snapshot transfer's rate and on its unacknowledged bytes.</summary>
 public sealed class SnapshotSenderTests : ISnapshotLink, IDisposable
 {
-    private const int SnapshotBytes = 50_000, BytesPerTick = 1000, ChunkBytes = 100, WindowBytes = 8 * ChunkBytes;
+    private const int SnapshotBytes = 50_000, BytesPerTick = 1000, ChunkBytes = 100, WindowBytes = 64 * ChunkBytes;
     private static readonly EntryId Last = new(new Term(2), new LogIndex(2));
     private static readonly SnapshotToSend Request = new(new NodeId(2), new Term(2), Last);
 
@@ -60,6 +60,36 @@ public sealed class SnapshotSenderTests : ISnapshotLink, IDisposable
         sender.Begin(Request);
 
         Assert.Equal(WindowBytes, SendAfter(sender, ticks: 30, acknowledges: false));
+    }
+
+    [Theory]
+    [InlineData(false, WindowBytes)]
+    [InlineData(true, 0)]
+    public void After_a_timeout_chunks_are_resent_only_if_they_were_lost(bool areLost, int nextOffset)
+    {
+        using var sender = NewSender();
+        sender.Begin(Request);
+        SendAfter(sender, ticks: 30, acknowledges: false);
+        Assert.Equal(0, SendAfter(sender, ticks: 100, acknowledges: false));
+        var (from, ack) = _acks.Peek();
+        _acks.Clear();
+
+        sender.Arrived(from, areLost ? ack with { Offset = 0 } : ack);
+        sender.Step();
+
+        Assert.Equal(nextOffset + ChunkBytes, (int)_acks.Single().Ack.Offset);
+    }
+
+    [Fact]
+    public void Concurrent_transfers_take_turns()
+    {
+        using var sender = NewSender();
+        sender.Begin(Request);
+        sender.Begin(Request with { To = new NodeId(3) });
+
+        SendAfter(sender, ticks: 0, acknowledges: false);
+
+        Assert.Equal([5, 5], _acks.CountBy(ack => ack.From).Select(peer => peer.Value));
     }
 
     [Fact]
