@@ -96,6 +96,20 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         Low = "k", High = "l",
     };
 
+    /// <summary>Generates a lease grant, for the check that the cluster still makes progress.</summary>
+    public Operation DrawGrant(int clientNumber, int node, long now, int seconds) => new()
+    {
+        Id = ++_last, Client = clientNumber, Node = node, Kind = OperationKind.LeaseGrant, InvokedUs = now,
+        Lease = _last, TimeToLive = seconds,
+    };
+
+    /// <summary>Generates a lease renewal, for the check that the cluster still makes progress.</summary>
+    public Operation DrawRenewal(int clientNumber, int node, long now, long lease) => new()
+    {
+        Id = ++_last, Client = clientNumber, Node = node, Kind = OperationKind.LeaseRenew, InvokedUs = now,
+        Lease = lease,
+    };
+
     /// <summary>Encodes a write operation as a command.</summary>
     public byte[] Encode(Operation operation)
     {

@@ -60,6 +60,13 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
         Think();
     }
 
+    /// <summary>Sends one given request after the faults have ended, and nothing more.</summary>
+    public void AskOnce(SimNode node, Operation operation)
+    {
+        (_core, _isResting) = ([node], true);
+        Begin(node, operation);
+    }
+
     /// <summary>Checks after each tick that the outstanding request has not missed its deadline.</summary>
     public void DemandAnswer(SimNode node)
     {
@@ -103,7 +110,11 @@ internal sealed class SimClient(SimCluster cluster, int number, SimRandom random
             return;
         }
 
-        var operation = Draw(node);
+        Begin(node, Draw(node));
+    }
+
+    private void Begin(SimNode node, Operation operation)
+    {
         var call = _call = new Call(this, node, operation, isOfTheLast: _core is not null);
         cluster.History.Invoked(operation);
         node.Enter(node.Process!, () => Send(call));

@@ -26,6 +26,7 @@ internal sealed class SimCluster : IDisposable
     private readonly RebuildChecker _rebuilds;
     private readonly SegmentChecker _segments;
     private readonly SpreadDamage _damage;
+    private readonly Regions _regions;
     private readonly AwakeClock _awake;
     private readonly List<SimClient> _clients = [];
     private ulong _hash = 14695981039346656037UL;
@@ -73,6 +74,7 @@ internal sealed class SimCluster : IDisposable
         Corrupter = new Corrupter(this, _random.Fork("corrupter"));
         _abandonedLeases = new AbandonedLeases(this, _random.Fork("abandoned leases"));
         _rebuilds = new RebuildChecker(this, _random.Fork("rebuilds"));
+        _regions = new Regions(this, _random.Fork("regions"));
         _segments = new SegmentChecker(this);
         _damage = new SpreadDamage(this, _random.Fork("spread damage"));
         Traps = new StoreTraps(this, _random.Fork("store traps"), options.Workload);
@@ -158,6 +160,7 @@ internal sealed class SimCluster : IDisposable
     /// <exception cref="CheckerException">An invariant was violated.</exception>
     public void Run()
     {
+        _regions.Begin();
         foreach (var node in Nodes)
         {
             node.Start();
@@ -199,6 +202,7 @@ internal sealed class SimCluster : IDisposable
             _clients.ForEach(client => client.Resume());
             RunFor(Plan.FaultUs / _options.Workload.Rounds);
             IsFaulty = false;
+            _regions.End();
             _restorer.End();
             _logLoss.End();
             Corrupter.RequireEnd();
@@ -207,6 +211,7 @@ internal sealed class SimCluster : IDisposable
             Transactions.RequireEnd(core);
             _locks.RequireProgress(core);
             RequireLiveness(core);
+            _regions.RequireProgress(MembersAmong(core));
             Services?.RequireService(MembersAmong(core));
             HistoryClients?.RequireRecovery(core);
             if (round == _options.Workload.Rounds - 1)

@@ -22,6 +22,7 @@ internal sealed class SeedPlan
         SnapshotChunkBytes = workload.SnapshotChunkBytes ?? random.Pick([256, 4096, 128 * 1024]);
         SnapshotStepBytes = random.Pick([512, 4096, 256 * 1024]);
         EntryCacheBytes = random.Pick([1, 16 * 1024, 16 * 1024 * 1024]);
+        IsDistant = random.Fork("distant").Chance(workload.DistantChance) && Voters > 1;
         Bounds = new SeedBounds(random.Fork("bounds"));
         Keys = random.Between(2, 200);
         ThinkUs = random.Between(5, 150) * 1000L;
@@ -48,6 +49,12 @@ internal sealed class SeedPlan
         HistorySeconds = Has(FaultKind.OwnCompaction) ? random.Fork("history").Between(1, 20) : 0;
         Spares = workload.Spares ?? (Has(FaultKind.MemberAdded) && Has(FaultKind.MemberRemoved) ? Spares : 0);
 
+        // Distant machines run with the default timeouts and snapshot chunks, which must work unchanged.
+        if (IsDistant)
+        {
+            (ElectionTicks, HeartbeatTicks, SnapshotChunkBytes) = (100, 10, 64 * 1024);
+        }
+
         // Repairing a damaged value needs a peer's copy, so inject bit rot only with three or more voters and fixed
         // membership, unless the workload forces it.
         if (Voters < 3 || Spares > 0 || !random.Fork("rot").Chance(workload.RotChance))
@@ -62,6 +69,9 @@ internal sealed class SeedPlan
     public int Spares { get; }
 
     public int Machines => Voters + Spares;
+
+    /// <summary>Whether the machines are far apart; see <see cref="Regions"/>.</summary>
+    public bool IsDistant { get; }
 
     public int Clients { get; }
 
@@ -143,7 +153,7 @@ internal sealed class SeedPlan
 
     public override string ToString() =>
         $"voters={Voters} spares={Spares} clients={Clients}+{WatchClients} "
-        + $"election={ElectionTicks} heartbeat={HeartbeatTicks} "
+        + $"election={ElectionTicks} heartbeat={HeartbeatTicks} distant={IsDistant} "
         + $"snapshot={SnapshotCount} keep={KeepEntries} segment={SegmentBytes} keys={Keys} {Bounds} "
         + $"store=[{StoreSegmentBytes} {ValueCacheBytes} {SnapshotSendBytesPerSecond} {UnloadsBeforeInstall}] "
         + $"links={LinksAllValues} faults=[{string.Join(' ', FaultKinds.Order().Select(FaultTable.NameOf))}]";

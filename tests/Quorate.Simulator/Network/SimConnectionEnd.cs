@@ -12,10 +12,12 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
 {
     private const int EnvelopeBytes = 8;
     private const byte LastHandshakeKind = 3;
+    private const int PacketBytes = 16 * 1024;
     private readonly Queue<Parcel> _stalled = new();
     private byte[] _received = [];
     private int _receivedCount;
     private long _lastArrivalUs;
+    private long _transmittedUs;
     private int _bytesOnTheWay;
     private bool _isClosing;
 
@@ -27,8 +29,9 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
 
     public string Remote => $"host {Other!.Transport.Host}";
 
-    public TimeSpan? RoundTrip =>
-        TimeSpan.FromMicroseconds(2 * (network.Faults.DelayMinUs + network.Faults.DelayMeanUs));
+    public TimeSpan? RoundTrip => TimeSpan.FromMicroseconds(
+        network.RoundTripUs(transport.Host, Other!.Transport.Host)
+        + (2 * (network.Faults.DelayMinUs + network.Faults.DelayMeanUs)));
 
     /// <summary>Whether the handler was notified of the close, or its process is dead.</summary>
     public bool IsOver => IsEnded || !transport.Process.IsAlive;
@@ -89,7 +92,7 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
     }
 
     /// <summary>Closes this end after the data in flight is delivered.</summary>
-    public void QueueEnd(string why) => Schedule(new Parcel([], why), inOrder: true);
+    public void QueueEnd(string why) => Schedule(new Parcel([], why));
 
     /// <summary>Resumes delivery after the link or the process was blocked.</summary>
     public void Resume()
@@ -132,7 +135,7 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
 
             if (isOvertaken || (!isLost && Strikes(faults.DuplicateChance, FaultKind.MessageDuplicated)))
             {
-                Other!.Schedule(new Parcel(frame.ToArray(), null), inOrder: false);
+                Other!.Schedule(new Parcel(frame.ToArray(), null, InOrder: false));
             }
         }
 
@@ -151,13 +154,14 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
 
     private void SendPlain(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length > 0)
+        var step = network.LinkOf(transport.Host, Other!.Transport.Host).Megabits == 0 ? bytes.Length : PacketBytes;
+        for (var at = 0; at < bytes.Length; at += step)
         {
-            Other!.Schedule(new Parcel(bytes.ToArray(), null), inOrder: true);
+            Other.Schedule(new Parcel(bytes[at..Math.Min(at + step, bytes.Length)].ToArray(), null));
         }
     }
 
-    private void Schedule(Parcel parcel, bool inOrder)
+    private void Schedule(Parcel parcel)
     {
         if (IsEnded)
         {
@@ -165,13 +169,15 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
         }
 
         var sentAt = Math.Max(network.Events.Now, network.HostAt(Other!.Transport.Host).SentAtUs);
-        var arrival = sentAt + network.DrawDelay();
+        var link = network.LinkOf(Other.Transport.Host, transport.Host);
+        _transmittedUs = Math.Max(sentAt, _transmittedUs) + link.TransmitUs(parcel.Bytes.Length);
+        var arrival = _transmittedUs + link.DelayUs + network.DrawDelay();
         if (network.Faults.DelayMeanUs > 1000)
         {
             network.Count(FaultKind.MessageDelayed);
         }
 
-        if (inOrder)
+        if (parcel.InOrder)
         {
             arrival = _lastArrivalUs = Math.Max(arrival, _lastArrivalUs);
         }
@@ -208,6 +214,12 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
         if (parcel.End is { } why)
         {
             EndSoon(why);
+            return;
+        }
+
+        if (!parcel.InOrder && _receivedCount > 0)
+        {
+            // A frame cannot arrive in the middle of another, so it is lost.
             return;
         }
 
@@ -257,5 +269,5 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
     }
 
     // Data in flight. If End is not null, delivery closes the connection, with End as the reason.
-    private readonly record struct Parcel(byte[] Bytes, string? End);
+    private readonly record struct Parcel(byte[] Bytes, string? End, bool InOrder = true);
 }

@@ -27,6 +27,9 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
     /// </summary>
     public bool RefusesAtEmptyAddresses { get; set; }
 
+    /// <summary>Returns the path from one machine to another; null while all machines are in one rack.</summary>
+    public Func<int, int, SimLink>? Links { get; set; }
+
     public EventQueue Events => events;
 
     public SimRandom Random => random;
@@ -132,8 +135,13 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
     public void Dial(SimTransport dialer, string url, IPeerConnectionHandler handler)
     {
         var target = _hostOf.GetValueOrDefault(url, -1);
-        events.After(DrawDelay() + DrawDelay(), () => Connect(dialer, target, handler));
+        var distanceUs = target < 0 ? 0 : RoundTripUs(dialer.Host, target);
+        events.After(distanceUs + DrawDelay() + DrawDelay(), () => Connect(dialer, target, handler));
     }
+
+    public SimLink LinkOf(int from, int to) => Links?.Invoke(from, to) ?? default;
+
+    public long RoundTripUs(int from, int to) => LinkOf(from, to).DelayUs + LinkOf(to, from).DelayUs;
 
     public long DrawDelay() => Faults.DelayMinUs + random.Exponential(Faults.DelayMeanUs);
 

@@ -5,8 +5,8 @@ using Quorate.Storage;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// A simulated machine without faults that runs the real node code with default settings. Disk syncs, network sends and
-/// applying entries take as long as its <see cref="Site"/> specifies. Everything else takes no time.
+/// A simulated machine without faults that runs the real node code. Disk syncs, network sends and applying entries
+/// take as long as its <see cref="Site"/> specifies. Everything else takes no time.
 /// </summary>
 internal sealed class TimedMachine : ISimHost, ILogDisk
 {
@@ -16,9 +16,10 @@ internal sealed class TimedMachine : ISimHost, ILogDisk
     private ILogDiskListener? _log;
     private double _sentAtUs;
 
-    public TimedMachine(Site site, SimNetwork network, StartMember[] members, StartMember self)
+    public TimedMachine(Site site, SimNetwork network, MemberOptions options)
     {
         (_site, _events) = (site, network.Events);
+        var self = options.InitialCluster.Single(member => member.Name == options.Name);
         var (random, table) = (network.Random.Fork(self.Name), new FaultTable());
         var seams = new MemberSeams
         {
@@ -31,10 +32,6 @@ internal sealed class TimedMachine : ISimHost, ILogDisk
             Transport = new SimTransport(network, network.Join(this, self.PeerUrls[0]), Process),
             Random = random,
             Loggers = NullLoggerFactory.Instance,
-        };
-        var options = new MemberOptions
-        {
-            Name = self.Name, DataDirectory = "/data", InitialCluster = members, SegmentBytes = 1 << 20,
         };
         Host = NodeHost.Start(options, seams, new SimTime(_events, rate: 1));
         var node = StartThread(Host.PumpNode);
