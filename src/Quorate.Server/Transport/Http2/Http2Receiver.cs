@@ -10,6 +10,10 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
     // little from that path.
     private const int DirectBytesMax = 64 << 10;
 
+    // During a slow upload, a client's pings queue behind its data. Window updates show it that the server is alive.
+    private const int ProgressBytesMin = 16 << 10;
+    private const int ProgressIntervalMs = 250;
+
     private readonly Http2Sender _sender = client.Sender;
     private readonly HeaderDecoder _decoder = new();
     private readonly List<HeaderField> _fields = [];
@@ -18,6 +22,7 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
     private UnfinishedBlock? _block;
     private bool _hasSettings;
     private int _received;
+    private long _grantedAtMs = Environment.TickCount64;
 
     /// <summary>The highest stream id that the client has opened.</summary>
     public int LastStreamId { get; private set; }
@@ -166,10 +171,11 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
     {
         // Always replenish the connection window, so that one unread request body cannot block the others.
         _received += frame.Payload.Length;
-        if (_received >= RequestPipe.WideBytes / 2)
+        if (_received >= RequestPipe.WideBytes / 2
+            || (_received >= ProgressBytesMin && Environment.TickCount64 - _grantedAtMs >= ProgressIntervalMs))
         {
             _sender.Grant(null, _received);
-            _received = 0;
+            (_received, _grantedAtMs) = (0, Environment.TickCount64);
         }
 
         var content = frame.ReadContent();
