@@ -1,4 +1,6 @@
 using Aspire.Hosting.ApplicationModel;
+using Microsoft.Extensions.Logging;
+using Quorate.Client;
 
 namespace Quorate.Aspire.Hosting;
 
@@ -6,13 +8,27 @@ namespace Quorate.Aspire.Hosting;
 /// Derives the state and dashboard URL of an Aspire cluster resource from its nodes, because the cluster has no process
 /// of its own.
 /// </summary>
-internal static class ClusterState
+internal sealed class ClusterState
 {
-    public static async Task FollowNodesAsync(
+    private ILogger? _logger;
+    private bool _hasStarted;
+
+    public ClusterState() =>
+        Supervisor = new((task, error) => _logger?.BackgroundTaskFailed(task, error), static _ => false);
+
+    public Supervisor Supervisor { get; }
+
+    public Task RunAsync(QuorateResource cluster, InitializeResourceEvent context, CancellationToken cancellationToken)
+    {
+        _logger = new SafeLogger(context.Logger);
+        return Supervisor.RunAsync(
+            "cluster state", () => FollowNodesAsync(cluster, context, cancellationToken), cancellationToken);
+    }
+
+    private async Task FollowNodesAsync(
         QuorateResource cluster, InitializeResourceEvent context, CancellationToken cancellationToken)
     {
         var states = cluster.Nodes.ToDictionary(static IResource (node) => node, static string? (_) => null);
-        var hasStarted = false;
         await foreach (var change in context.Notifications.WatchAsync(cancellationToken).ConfigureAwait(false))
         {
             if (!states.ContainsKey(change.Resource))
@@ -22,9 +38,9 @@ internal static class ClusterState
 
             states[change.Resource] = change.Snapshot.State?.Text;
             var running = cluster.Nodes.FirstOrDefault(node => states[node] == KnownResourceStates.Running);
-            if (running is not null && !hasStarted)
+            if (running is not null && !_hasStarted)
             {
-                hasStarted = true;
+                _hasStarted = true;
                 await context.Eventing
                     .PublishAsync(new ConnectionStringAvailableEvent(cluster, context.Services), cancellationToken)
                     .ConfigureAwait(false);
@@ -34,7 +50,7 @@ internal static class ClusterState
             {
                 State = running is not null ? KnownResourceStates.Running
                     : !states.Values.All(KnownResourceStates.TerminalStates.Contains) ? KnownResourceStates.Starting
-                    : hasStarted ? KnownResourceStates.Exited
+                    : _hasStarted ? KnownResourceStates.Exited
                     : KnownResourceStates.FailedToStart,
                 Urls = running is null ? [] : [DashboardOf(running)],
             }).ConfigureAwait(false);

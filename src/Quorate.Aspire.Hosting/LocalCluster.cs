@@ -1,6 +1,7 @@
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.DependencyInjection;
+using Quorate.Client;
 using static Quorate.Aspire.Hosting.QuorateResource;
 
 namespace Quorate.Aspire.Hosting;
@@ -32,11 +33,12 @@ internal static class LocalCluster
                 .WithArgs(context => BuildArguments(cluster, index, data!).ForEach(context.Args.Add));
         }
 
+        var state = new ClusterState();
         return builder.AddResource(cluster)
             .WithInitialState(new() { ResourceType = "Quorate", State = KnownResourceStates.Starting, Properties = [] })
             .WithIconName("Database")
-            .WithReadinessCheck(nodes)
-            .OnInitializeResource(ClusterState.FollowNodesAsync);
+            .WithReadinessCheck(nodes, state.Supervisor)
+            .OnInitializeResource(state.RunAsync);
     }
 
     /// <summary>The URL that a node listens on. Aspire must have allocated the port.</summary>
@@ -54,11 +56,11 @@ internal static class LocalCluster
         .Resource;
 
     private static IResourceBuilder<T> WithReadinessCheck<T>(
-        this IResourceBuilder<T> builder, ExecutableResource[] nodes)
+        this IResourceBuilder<T> builder, ExecutableResource[] nodes, Supervisor? supervisor = null)
         where T : IResource
     {
         var key = $"{builder.Resource.Name}_ready";
-        builder.ApplicationBuilder.Services.AddHealthChecks().AddCheck(key, new ReadinessCheck(nodes));
+        builder.ApplicationBuilder.Services.AddHealthChecks().AddCheck(key, new ReadinessCheck(nodes, supervisor));
         return builder.WithHealthCheck(key);
     }
 

@@ -1,10 +1,11 @@
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Quorate.Client;
 
 namespace Quorate.Aspire.Hosting;
 
 /// <summary>Healthy if at least one of the nodes serves linearizable reads, which requires a quorum.</summary>
-internal sealed class ReadinessCheck(ExecutableResource[] nodes) : IHealthCheck
+internal sealed class ReadinessCheck(ExecutableResource[] nodes, Supervisor? supervisor) : IHealthCheck
 {
     private static readonly HttpClient Http =
         new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(5) };
@@ -14,9 +15,12 @@ internal sealed class ReadinessCheck(ExecutableResource[] nodes) : IHealthCheck
     {
         var results = await Task.WhenAll(nodes.Select(node => FindProblemAsync(node, cancellationToken)))
             .ConfigureAwait(false);
-        return new HealthCheckResult(
-            results.Contains(null) ? HealthStatus.Healthy : HealthStatus.Unhealthy,
-            string.Join('\n', nodes.Zip(results, static (node, problem) => $"{node.Name}: {problem ?? "ready"}")));
+        string[] failures = [.. supervisor?.Failures ?? []];
+        var lines = nodes.Zip(results, static (node, problem) => $"{node.Name}: {problem ?? "ready"}");
+        var status = !results.Contains(null) ? HealthStatus.Unhealthy
+            : failures.Length > 0 ? HealthStatus.Degraded
+            : HealthStatus.Healthy;
+        return new HealthCheckResult(status, string.Join('\n', lines.Concat(failures)));
     }
 
     private static async Task<string?> FindProblemAsync(ExecutableResource node, CancellationToken cancellationToken)

@@ -158,6 +158,17 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
     public Task ConnectAsync(CancellationToken cancellationToken = default) =>
         Cluster.GetMembersAsync(isStaleAllowed: false, cancellationToken);
 
+    /// <summary>
+    /// Looks up the endpoints' host names in advance, so that slow DNS does not use up the timeout of the first call.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>
+    /// A task that completes when one endpoint has an address, all lookups have failed, or the call timeout has passed.
+    /// A failed lookup is reported by the next call.
+    /// </returns>
+    public Task ResolveEndpointsAsync(CancellationToken cancellationToken = default) =>
+        _endpoints.ResolveAsync(cancellationToken);
+
     /// <inheritdoc/>
     public ITransaction BeginTransaction(TransactionOptions? options = null) => _transactions.Begin(options);
 
@@ -174,6 +185,7 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
         }
 
         await CloseAsync(_candidates).ConfigureAwait(false);
+        _endpoints.OnClosing();
         await CloseAsync(_stream, _keyStream, _keeper, _leader).ConfigureAwait(false);
         _endpoints.Dispose();
     }

@@ -41,7 +41,10 @@ public sealed partial record QuorateClientOptions
     [ConfigurationKeyName(NotBound)]
     public ClientCredentials? Credentials { get => _credentials; init => _credentials = value; }
 
-    /// <summary>Gets how long to wait for a connection before trying the next endpoint.</summary>
+    /// <summary>
+    /// Gets how long to wait for a TCP connection, and then for its TLS handshake, before trying the next endpoint. It
+    /// does not include the DNS lookup.
+    /// </summary>
     /// <value>The default is 2 seconds.</value>
     public TimeSpan ConnectTimeout { get => _connectTimeout; init => _connectTimeout = value; }
 
@@ -140,6 +143,9 @@ public sealed partial record QuorateClientOptions
     /// <summary>Gets the factory for the client's meter, which is named <c>Quorate.Client</c>.</summary>
     /// <value>By default, a client from a service container uses the container's, and others share one meter.</value>
     public IMeterFactory? MeterFactory { get; init; }
+
+    /// <summary>Gets the dialer. Tests replace it to control DNS.</summary>
+    internal Dialer Dialer { get; init; } = Calls.Connections.Dialer;
 
     /// <summary>Returns every reason why a client cannot be created with these options.</summary>
     internal List<string> FindErrors()

@@ -65,7 +65,7 @@ public enum QuorateErrorReason
     /// <summary>The cluster's data is corrupt, and writes are rejected.</summary>
     DataLoss,
 
-    /// <summary>An internal server error occurred.</summary>
+    /// <summary>An internal error occurred in the server or the client.</summary>
     Internal,
 
     /// <summary>Data that a transaction, revert, copy or move depends on has changed.</summary>

@@ -50,7 +50,7 @@ internal sealed class UpgradeableHandle(Hold hold)
     private async Task<bool> UpgradeAsync(WaitLimit limit, CancellationToken cancellationToken)
     {
         using var timeout = limit.Start(cancellationToken);
-        using var firstAttempt = limit.StartFirstAttempt(cancellationToken);
+        using var firstAttempt = limit.StartFirstAttempt(Hold.Leases, cancellationToken);
         var isHeld = false;
         try
         {
@@ -86,16 +86,27 @@ internal sealed class UpgradeableHandle(Hold hold)
     private async Task UndoAsync(Task previous)
     {
         await previous.ConfigureAwait(false);
-        while (!Hold.Ended.IsCancellationRequested)
+        var ended = Hold.Ended;
+        await Hold.Supervisor.RunAsync("lock downgrade", () => DowngradeAsync(ended), ended).ConfigureAwait(false);
+    }
+
+    private async Task DowngradeAsync(CancellationToken ended)
+    {
+        while (!ended.IsCancellationRequested)
         {
-            var rewrite = Hold.Ticket.RewriteAsync(LockMode.Upgradeable, Hold.Ended);
-            await rewrite.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (rewrite.Exception?.InnerException is not QuorateException { Reason: not QuorateErrorReason.NotHeld })
+            try
+            {
+                await Hold.Ticket.RewriteAsync(LockMode.Upgradeable, ended).ConfigureAwait(false);
+                return;
+            }
+            catch (QuorateException error) when (error.Reason == QuorateErrorReason.NotHeld)
             {
                 return;
             }
-
-            await Task.Delay(Outage.RetryDelay).ConfigureAwait(false);
+            catch (QuorateException)
+            {
+                await Task.Delay(Outage.RetryDelay, ended).ConfigureAwait(false);
+            }
         }
     }
 }

@@ -11,13 +11,16 @@ namespace Quorate.Cli.Ctl;
 /// <summary>The client, options and output settings of one running client command.</summary>
 internal sealed class ClientCall : IAsyncDisposable
 {
+    private readonly QuorateClient _client;
+    private bool _hasResolved;
+
     public ClientCall(ConnectionOptions options, CliContext context)
     {
         (Options, Context) = (options, context);
-        Client = new QuorateClient(options.ToClientOptions() with { OnReleaseFailed = WarnOfFailedRelease });
+        _client = new QuorateClient(options.ToClientOptions() with { OnReleaseFailed = WarnOfFailedRelease });
     }
 
-    public IQuorateClient Client { get; }
+    public IQuorateClient Client => _client;
 
     public ConnectionOptions Options { get; }
 
@@ -169,6 +172,13 @@ internal sealed class ClientCall : IAsyncDisposable
     {
         try
         {
+            // A dead name server delays a lookup by as much as the default timeout, so the lookup gets its own.
+            if (!_hasResolved)
+            {
+                await _client.ResolveEndpointsAsync(cancellationToken);
+                _hasResolved = true;
+            }
+
             return await ask();
         }
         catch (QuorateException e) when (e.Reason == QuorateErrorReason.Unauthenticated && Options.WithholdsCredentials)

@@ -77,8 +77,19 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
                 ? options.CallTimeout / caller.Endpoints.Count
                 : left;
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            deadline.CancelAfter(TimeSpan.FromTicks(Math.Max(0, Math.Min(left.Ticks, share.Ticks))));
-            return read(await FollowAsync(to, what, deadline.Token, cancellationToken).ConfigureAwait(false));
+            deadline.CancelAfter(left > TimeSpan.Zero ? left : TimeSpan.Zero);
+            var following = FollowAsync(to, what, deadline.Token, cancellationToken);
+            if (share < left)
+            {
+                // A distant node gets more than its share, up to half of the remaining time. Its distance is known only
+                // once the request has connected.
+                await ((Task)following).WaitAsync(share, cancellationToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                var allowed = Math.Min(to.AllowForDistance(share).Ticks, left.Ticks / 2);
+                deadline.CancelAfter(TimeSpan.FromTicks(Math.Max(0, allowed - share.Ticks)));
+            }
+
+            return read(await following.ConfigureAwait(false));
         }
     }
 
@@ -199,7 +210,10 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
         catch (RpcException cause)
         {
             return CallFault.Of(cause) is { Reason: QuorateErrorReason.Unauthenticated } fault
-                ? throw new HttpFault(fault.Reason, fault.Message, new ErrorDetails("unauthenticated"))
+                ? throw new HttpFault(fault.Reason, fault.Message, new("unauthenticated"), cause)
+                {
+                    MayPass = fault.MayPass,
+                }
                 : session.Basic ?? throw HttpFault.NotConnected("the credentials callback timed out", cause);
         }
         catch (OperationCanceledException cause) when (!cancellationToken.IsCancellationRequested)
@@ -244,7 +258,7 @@ internal sealed class HttpCalls(Caller caller, QuorateClientOptions options)
         {
             throw HttpFault.TimedOut(endpoint.Name);
         }
-        catch (HttpRequestException cause)
+        catch (Exception cause) when (CallFault.IsTransportError(cause))
         {
             throw HttpFault.Of(endpoint.Name, cause, isWrite: !request.IsRead);
         }

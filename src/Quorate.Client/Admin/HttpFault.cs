@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Quorate.Client.Calls;
 using Quorate.Client.Calls.Tls;
 
@@ -46,9 +45,9 @@ internal sealed class HttpFault(
     public static HttpFault NotQuorate(string endpoint) => new(
         QuorateErrorReason.Unsupported, $"{endpoint} responded, but it is not a Quorate node", new(BadResponse));
 
-    public static HttpFault Of(string endpoint, HttpRequestException cause, bool isWrite)
+    public static HttpFault Of(string endpoint, Exception cause, bool isWrite)
     {
-        if (cause.HttpRequestError is not (HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError))
+        if (cause is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError })
         {
             return new(QuorateErrorReason.Unreachable, $"lost the connection to {endpoint}", new(Unreachable), cause)
             {
@@ -58,13 +57,7 @@ internal sealed class HttpFault(
             };
         }
 
-        var why = (cause.InnerException as SocketException)?.SocketErrorCode switch
-        {
-            SocketError.ConnectionRefused => "connection refused",
-            SocketError.HostNotFound or SocketError.NoData => "unknown host",
-            _ when cause.InnerException is TlsFailure failure => failure.Message,
-            _ => cause.GetBaseException().Message,
-        };
+        var why = cause.InnerException is TlsFailure failure ? failure.Message : CallFault.Describe(cause);
         return NotConnected($"cannot reach {endpoint}: {why}", cause);
     }
 

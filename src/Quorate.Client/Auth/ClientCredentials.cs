@@ -44,7 +44,8 @@ public sealed class ClientCredentials
     /// <param name="callback">
     /// Returns the current password or token credentials. The client calls it on first use and whenever its token is
     /// rejected, possibly concurrently. Its cancellation token is canceled after the call timeout. If it throws, the
-    /// calls that wait for it fail with <see cref="QuorateErrorReason.Unauthenticated"/>.
+    /// client calls it again: calls fail with <see cref="QuorateErrorReason.Unauthenticated"/> after a few seconds,
+    /// while established watches keep retrying, and so do leases and locks until their TTL expires.
     /// </param>
     /// <returns>The credentials.</returns>
     public static ClientCredentials FromCallback(Func<CancellationToken, ValueTask<ClientCredentials>> callback)

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text;
 using Grpc.Core;
 
@@ -80,7 +81,40 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     /// <summary>Creates the exception that gRPC throws when a deadline is exceeded.</summary>
     public static RpcException DeadlineExceeded() => new(new Status(StatusCode.DeadlineExceeded, ""));
 
-    /// <summary>Wraps an exception from the credentials callback so that it is handled like a rejected login.</summary>
+    /// <summary>Whether an exception comes from the network.</summary>
+    public static bool IsTransportError(Exception error) =>
+        error is IOException or SocketException or HttpRequestException;
+
+    /// <summary>
+    /// Whether an exception from reading or writing a stream means that the stream has ended, without giving an error
+    /// status. gRPC reports a write to a finished call in several ways.
+    /// </summary>
+    public static bool IsBrokenStream(Exception error) => IsTransportError(error)
+        || error is InvalidOperationException or OperationCanceledException
+            or RpcException { StatusCode: StatusCode.OK };
+
+    /// <summary>Creates the exception for a call whose connection broke.</summary>
+    public static RpcException ConnectionLost(Exception error) =>
+        new(new Status(StatusCode.Unavailable, error.Message, error));
+
+    /// <summary>Whether this is an error that <see cref="CallbackFailed"/> created.</summary>
+    public static bool IsCallbackFailure(Exception? error) =>
+        error is RpcException { StatusCode: StatusCode.Unauthenticated } cause && !IsByServer(cause);
+
+    /// <summary>Finds an exception of a given type in a chain of inner exceptions.</summary>
+    public static T? Find<T>(Exception? error)
+        where T : Exception => error is null or T ? (T?)error : Find<T>(error.InnerException);
+
+    /// <summary>Describes a network error. If no connection was made, the text names the step that failed.</summary>
+    public static string Describe(Exception error) => Find<DialException>(error) switch
+    {
+        { IsRefused: true, InnerException: SocketException { SocketErrorCode: SocketError.ConnectionRefused } } =>
+            "connection refused",
+        { } dial => dial.Message,
+        null => error.GetBaseException().Message,
+    };
+
+    /// <summary>Wraps an exception from the credentials callback as a login failure that can be retried.</summary>
     public static RpcException CallbackFailed(Exception error) => new(
         new Status(StatusCode.Unauthenticated, "", error),
         [new(SentenceTrailer, Encoding.UTF8.GetBytes($"the credentials callback failed: {error.Message}"))]);
@@ -167,6 +201,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     {
         StatusCode.InvalidArgument or StatusCode.OutOfRange => Refused(QuorateErrorReason.InvalidArgument, cause),
         StatusCode.PermissionDenied => Refused(QuorateErrorReason.PermissionDenied, cause),
+        _ when IsCallbackFailure(cause) => Passing(QuorateErrorReason.Unauthenticated, cause),
         StatusCode.Unauthenticated => Refused(QuorateErrorReason.Unauthenticated, cause),
         StatusCode.Unimplemented => Refused(QuorateErrorReason.Unsupported, cause),
         StatusCode.Aborted when IsByServer(cause) => Refused(QuorateErrorReason.Conflict, cause),
@@ -224,5 +259,5 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         cause.Trailers.GetValueBytes(SentenceTrailer) is { } sentence ? Encoding.UTF8.GetString(sentence) : null;
 
     private static string InnermostOf(RpcException cause) =>
-        cause.Status.DebugException?.GetBaseException().Message ?? cause.Status.Detail;
+        cause.Status.DebugException is { } error ? Describe(error) : cause.Status.Detail;
 }

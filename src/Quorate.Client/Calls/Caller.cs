@@ -106,10 +106,14 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
                 isSent = true;
                 var response = await attempt(endpoint, what, limits).ConfigureAwait(false);
                 endpoints.Monitor.OnCallSucceeded();
+
+                // A scan's next chunk may already be buffered, so its duration is no measure of the round trip.
+                (what is RangeScan ? null : endpoint.Traffic)?.OnResponse(startedAt);
                 return new Answered<T>(response, endpoint);
             }
-            catch (RpcException cause)
+            catch (Exception error) when (error is RpcException || CallFault.IsTransportError(error))
             {
+                var cause = error as RpcException ?? CallFault.ConnectionLost(error);
                 ThrowIfCancelled(cause, cancellationToken);
                 var failed = isSent ? CallFault.Of(cause) : CallFault.OfLogin(cause);
                 if (TryRefresh(failed, session, login, isInDoubt ? null : write, refreshes)
@@ -166,22 +170,26 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
         var limits = new CallOptions(
             observed?.BeginAttempt(endpoint, Metadata.Empty), DateTime.UtcNow + options.CallTimeout, cancellationToken);
         ICallFault fault;
-        try
+        do
         {
-            var calling = logsIn && endpoint.Session is { } session
-                ? AskLoggedInAsync(endpoint, session, () => attempt(endpoint, what, limits), limits)
-                : attempt(endpoint, what, limits);
-            return new Answered<T>(await calling.ConfigureAwait(false), endpoint);
+            try
+            {
+                var calling = logsIn && endpoint.Session is { } session
+                    ? AskLoggedInAsync(endpoint, session, () => attempt(endpoint, what, limits), limits)
+                    : attempt(endpoint, what, limits);
+                return new Answered<T>(await calling.ConfigureAwait(false), endpoint);
+            }
+            catch (RpcException cause)
+            {
+                ThrowIfCancelled(cause, cancellationToken);
+                fault = CallFault.Of(cause);
+            }
+            catch (HttpFault failed)
+            {
+                fault = failed;
+            }
         }
-        catch (RpcException cause)
-        {
-            ThrowIfCancelled(cause, cancellationToken);
-            fault = CallFault.Of(cause);
-        }
-        catch (HttpFault failed)
-        {
-            fault = failed;
-        }
+        while (fault.IsLookupPending && TimeLeft(limits) > options.Dialer.LookupWait);
 
         fault = await endpoint.ExplainAsync(fault, mayProbePlaintext: true, TimeLeft(limits), cancellationToken)
             .ConfigureAwait(false);

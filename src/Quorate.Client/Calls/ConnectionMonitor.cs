@@ -33,7 +33,7 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
     {
         if (Interlocked.Exchange(ref _sender, sender) is null)
         {
-            _ = RunAsync();
+            _ = endpoints.Supervisor.RunAsync("connection monitor", RunAsync, endpoints.Closed);
         }
     }
 
@@ -73,7 +73,6 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
     private async Task RunAsync()
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        Activity.Current = null;
         while (!endpoints.Closed.IsCancellationRequested)
         {
             var error = await CheckClusterAsync().ConfigureAwait(false);
@@ -110,12 +109,15 @@ internal sealed class ConnectionMonitor(EndpointPool endpoints, QuorateClientOpt
     // Checks an endpoint by listing the members, which is a linearizable read that needs no key permissions.
     private async Task<QuorateException?> CheckAsync(Endpoint endpoint)
     {
-        var limits = new CallOptions(Caller.LeaderNeeded, DateTime.UtcNow + options.ConnectTimeout, endpoints.Closed);
+        var deadline = DateTime.UtcNow + endpoint.AllowForDistance(options.ConnectTimeout);
+        var limits = new CallOptions(Caller.LeaderNeeded, deadline, endpoints.Closed);
         try
         {
+            var sentAt = Stopwatch.GetTimestamp();
             await (endpoint.Session is { } session
                 ? Caller.AskLoggedInAsync(endpoint, session, ListAsync, limits)
                 : ListAsync()).ConfigureAwait(false);
+            endpoint.Traffic?.OnResponse(sentAt);
             return null;
         }
         catch (RpcException cause)

@@ -1,4 +1,4 @@
-using System.Net;
+using System.Diagnostics;
 using System.Net.Security;
 using System.Net.Sockets;
 using Grpc.Net.Client;
@@ -13,14 +13,24 @@ internal static class Connections
 {
     private const int ResponseBytesMax = 8 * 1024 * 1024;
 
+    // A value of the default maximum size fits, so it arrives in one round trip. .NET widens the window as needed.
+    private const int StreamWindowBytes = 2 * 1024 * 1024;
+
     // The shortest ping timeout that .NET accepts.
     private static readonly TimeSpan PingTimeoutMin = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// The dialer of all clients in the process. An attempt waits only briefly for DNS, so that the call can try other
+    /// endpoints while the lookup continues.
+    /// </summary>
+    public static Dialer Dialer { get; } = new() { LookupWait = TimeSpan.FromSeconds(1) };
 
     /// <summary>A long-lived HTTP/2 connection for gRPC.</summary>
     public static GrpcChannel ForGrpc(EndpointAddress address, QuorateClientOptions options, Traffic traffic)
     {
-        var handler = CreateHandler(address, options, SslApplicationProtocol.Http2);
+        var handler = CreateHandler(address, options, traffic, SslApplicationProtocol.Http2);
         handler.PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan;
+        handler.InitialHttp2StreamWindowSize = StreamWindowBytes;
         handler.KeepAlivePingDelay = options.SilenceMax;
         handler.KeepAlivePingTimeout =
             options.ConnectTimeout > PingTimeoutMin ? options.ConnectTimeout : PingTimeoutMin;
@@ -38,12 +48,11 @@ internal static class Connections
     /// <summary>Single-use connections for the admin routes of the HTTP API.</summary>
     public static HttpClient ForHttp(EndpointAddress address, QuorateClientOptions options, Traffic traffic)
     {
-        var handler = CreateHandler(address, options, SslApplicationProtocol.Http11);
+        var handler = CreateHandler(address, options, traffic, SslApplicationProtocol.Http11);
 
         // Cap the connect timeout at the call timeout. A connect timeout proves that a write was never sent, whereas a
         // call timeout leaves its outcome unknown.
-        handler.ConnectTimeout =
-            options.CallTimeout < options.ConnectTimeout ? options.CallTimeout : options.ConnectTimeout;
+        handler.ConnectTimeout = options.CallTimeout;
 
         // Never reuse connections: if a reused one breaks, the handler silently resends the request, even a write.
         handler.PooledConnectionIdleTimeout = TimeSpan.Zero;
@@ -56,42 +65,26 @@ internal static class Connections
     }
 
     /// <summary>Opens a TCP or Unix socket connection, without TLS.</summary>
-    /// <exception cref="SocketException">The connection failed.</exception>
-    public static async Task<Stream> OpenAsync(EndpointAddress address, CancellationToken cancellationToken)
+    /// <exception cref="DialException">The connection failed.</exception>
+    public static async Task<Stream> OpenAsync(
+        EndpointAddress address, QuorateClientOptions options, CancellationToken cancellationToken)
     {
-        var socket = address.SocketPath is null
-            ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
-            : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        var (dialer, timeout) = (options.Dialer, options.ConnectTimeout);
         try
         {
-            EndPoint remote = address.SocketPath is { } path
-                ? new UnixDomainSocketEndPoint(path)
-                : new DnsEndPoint(address.Url.IdnHost, address.Url.Port);
-            await socket.ConnectAsync(remote, cancellationToken).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
+            var connecting = address.SocketPath is { } path
+                ? dialer.ConnectUnixAsync(path, timeout, cancellationToken)
+                : dialer.ConnectAsync(address.Url.IdnHost, address.Url.Port, timeout, cancellationToken);
+            return new NetworkStream(await connecting.ConfigureAwait(false), ownsSocket: true);
         }
-        catch (Exception e)
+        catch (ArgumentOutOfRangeException) when (address.SocketPath is not null)
         {
-            socket.Dispose();
-
-            // .NET reports a missing socket file as "Cannot assign requested address".
-            if (address.SocketPath is not null
-                && e is SocketException { SocketErrorCode: SocketError.AddressNotAvailable })
-            {
-                throw new FileNotFoundException("the socket file does not exist");
-            }
-
-            if (address.SocketPath is not null && e is ArgumentOutOfRangeException)
-            {
-                throw new PathTooLongException("the socket path is too long");
-            }
-
-            throw;
+            throw new DialException("the socket path is too long");
         }
     }
 
     private static SocketsHttpHandler CreateHandler(
-        EndpointAddress address, QuorateClientOptions options, SslApplicationProtocol protocol)
+        EndpointAddress address, QuorateClientOptions options, Traffic traffic, SslApplicationProtocol protocol)
     {
         return new SocketsHttpHandler
         {
@@ -99,7 +92,6 @@ internal static class Connections
             UseProxy = false,
             AllowAutoRedirect = false,
             UseCookies = false,
-            ConnectTimeout = options.ConnectTimeout,
 
             // The HTTP handler skips its own TLS handshake when this callback returns an SslStream.
             ConnectCallback = (_, cancellationToken) => ConnectAsync(cancellationToken),
@@ -108,10 +100,30 @@ internal static class Connections
         async ValueTask<Stream> ConnectAsync(CancellationToken cancellationToken)
         {
             var handshake = address.IsTls ? new TlsHandshake(address, TlsSettings.Of(options.Tls)) : null;
-            var stream = await OpenAsync(address, cancellationToken).ConfigureAwait(false);
+            var startedAt = Stopwatch.GetTimestamp();
+            var stream = await OpenAsync(address, options, cancellationToken).ConfigureAwait(false);
+            traffic.OnHandshake(startedAt);
             return handshake is null
                 ? stream
-                : await handshake.RunAsync(stream, protocol, cancellationToken).ConfigureAwait(false);
+                : await SecureAsync(handshake, stream, cancellationToken).ConfigureAwait(false);
+        }
+
+        async Task<Stream> SecureAsync(TlsHandshake handshake, Stream stream, CancellationToken cancellationToken)
+        {
+            var startedAt = Stopwatch.GetTimestamp();
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            limit.CancelAfter(options.ConnectTimeout);
+            try
+            {
+                var secure = await handshake.RunAsync(stream, protocol, limit.Token).ConfigureAwait(false);
+                traffic.OnHandshake(startedAt);
+                traffic.OnRead();
+                return secure;
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                throw new DialException("the TLS handshake timed out");
+            }
         }
     }
 }

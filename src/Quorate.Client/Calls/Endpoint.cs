@@ -10,16 +10,19 @@ internal sealed class Endpoint : IDisposable
 {
     private readonly IDisposable? _connection;
     private readonly TlsDiagnosis? _diagnosis;
+    private readonly Grpc.Net.Client.GrpcChannel? _renewalConnection;
+    private readonly Traffic? _renewalTraffic;
 
     /// <summary>An in-process endpoint.</summary>
     public Endpoint(string name, CallInvoker calls, Session? session)
     {
         (Name, Session) = (name, session);
         Login = new(calls);
-        calls = session is null ? calls : calls.Intercept(session.AddToken);
+        calls = Wrap(calls);
         (History, Policies) = (new(calls), new(calls));
         (Kv, Watch, Lease, Cluster) = (new(calls), new(calls), new(calls), new(calls));
         (Maintenance, Auth, Transactions) = (new(calls), new(calls), new(calls));
+        Renewals = Lease;
     }
 
     /// <summary>Creates an endpoint that is reached over TCP or a Unix socket.</summary>
@@ -35,7 +38,10 @@ internal sealed class Endpoint : IDisposable
         (Address, Traffic) = (address, traffic);
         Http = Connections.ForHttp(address, options, traffic);
         WithholdsCredentials = session is null && options.Credentials is not null;
-        _diagnosis = new TlsDiagnosis(address, options);
+        _diagnosis = new TlsDiagnosis(address, options, traffic);
+        _renewalTraffic = new Traffic();
+        _renewalConnection = Connections.ForGrpc(address, options, _renewalTraffic);
+        Renewals = new(Wrap(_renewalConnection.CreateCallInvoker()));
     }
 
     private Endpoint(string name, Grpc.Net.Client.GrpcChannel channel, Session? session)
@@ -72,6 +78,11 @@ internal sealed class Endpoint : IDisposable
 
     public Lease.LeaseClient Lease { get; }
 
+    /// <summary>
+    /// A Lease client with its own connection, so that background renewals never queue behind large messages.
+    /// </summary>
+    public Lease.LeaseClient Renewals { get; }
+
     public Protocol.Cluster.ClusterClient Cluster { get; }
 
     public Maintenance.MaintenanceClient Maintenance { get; }
@@ -96,6 +107,16 @@ internal sealed class Endpoint : IDisposable
 
     /// <summary>Whether this endpoint uses TLS and the other one would send plaintext over the network.</summary>
     public bool IsDowngradeTo(EndpointAddress? other) => Address is { IsTls: true } && other is { IsExposed: true };
+
+    /// <inheritdoc cref="Traffic.AllowForDistance"/>
+    public TimeSpan AllowForDistance(TimeSpan limit) => Traffic?.AllowForDistance(limit) ?? limit;
+
+    /// <inheritdoc cref="Traffic.Abort"/>
+    public void Abort()
+    {
+        Traffic?.Abort();
+        _renewalTraffic?.Abort();
+    }
 
     /// <inheritdoc cref="TlsDiagnosis.ExplainAsync"/>
     public ValueTask<ICallFault> ExplainAsync(
@@ -136,6 +157,9 @@ internal sealed class Endpoint : IDisposable
     public void Dispose()
     {
         _connection?.Dispose();
+        _renewalConnection?.Dispose();
         Http?.Dispose();
     }
+
+    private StreamGuard Wrap(CallInvoker calls) => new(Session is null ? calls : calls.Intercept(Session.AddToken));
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -18,6 +19,7 @@ internal sealed class EndpointPool : IDisposable
     private readonly CancellationTokenSource _closed = new();
     private int _current;
     private int _moves;
+    private volatile bool _isClosing;
 
     /// <summary>
     /// Creates the configured endpoints, or a single in-process endpoint if <paramref name="inProcess"/> is given.
@@ -30,7 +32,8 @@ internal sealed class EndpointPool : IDisposable
             ? [.. options.Endpoints.Select(name => new Endpoint(name, Parse(name), options, _session))]
             : [new Endpoint("in-process", inProcess, _session)];
         Names = Array.ConvertAll(_all, static endpoint => endpoint.Name);
-        Logger = options.LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance;
+        Logger = new SafeLogger(options.LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance);
+        Supervisor = new Supervisor(Logger.BackgroundTaskFailed, _ => _isClosing);
         Monitor = new ConnectionMonitor(this, options);
         if (_all.Length > 1 && options.StallTimeout != Timeout.InfiniteTimeSpan)
         {
@@ -40,6 +43,9 @@ internal sealed class EndpointPool : IDisposable
 
     /// <summary>The client's logger.</summary>
     public ILogger Logger { get; }
+
+    /// <summary>Runs the background work of the client and of the integrations that use it.</summary>
+    public Supervisor Supervisor { get; }
 
     /// <summary>Tracks whether any endpoint serves calls.</summary>
     public ConnectionMonitor Monitor { get; }
@@ -106,6 +112,43 @@ internal sealed class EndpointPool : IDisposable
 
     /// <summary>Whether the user has configured this address.</summary>
     public bool IsConfigured(EndpointAddress address) => Array.Exists(_all, endpoint => endpoint.Address == address);
+
+    /// <summary>Looks up all host names, and waits until one endpoint has an address.</summary>
+    public async Task ResolveAsync(CancellationToken cancellationToken)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        await foreach (var lookup in Task.WhenEach(_all.Select(TryResolveAsync)).ConfigureAwait(false))
+        {
+            if (await lookup.ConfigureAwait(false))
+            {
+                return;
+            }
+        }
+
+        async Task<bool> TryResolveAsync(Endpoint endpoint)
+        {
+            while (endpoint.Address is { SocketPath: null } address)
+            {
+                try
+                {
+                    await _options.Dialer.ResolveAsync(address.Url.IdnHost, cancellationToken).ConfigureAwait(false);
+                    break;
+                }
+                catch (DialException error)
+                {
+                    if (!error.IsLookupPending || Stopwatch.GetElapsedTime(startedAt) >= _options.CallTimeout)
+                    {
+                        return false;
+                    }
+                }
+            }
+
+            return true;
+        }
+    }
+
+    /// <summary>Records that the client is being disposed, so that its background work is expected to fail.</summary>
+    public void OnClosing() => _isClosing = true;
 
     /// <inheritdoc/>
     public void Dispose()

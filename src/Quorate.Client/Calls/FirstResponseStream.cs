@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Quorate.Client.Calls.Tls;
 
 namespace Quorate.Client.Calls;
@@ -17,6 +18,7 @@ internal sealed class FirstResponseStream(
 {
     private const byte TlsAlert = 21;
 
+    private readonly long _openedAt = Stopwatch.GetTimestamp();
     private volatile bool _hasResponse;
     private bool _isClosed;
 
@@ -97,6 +99,10 @@ internal sealed class FirstResponseStream(
                 : throw TlsFailure.WrongScheme(address);
             traffic.OnRead();
             onResponse();
+            if (isHttp2)
+            {
+                traffic.OnHandshake(_openedAt);
+            }
         }
 
         return count;

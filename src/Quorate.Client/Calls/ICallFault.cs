@@ -18,6 +18,9 @@ internal interface ICallFault
     /// <summary>The exception from the connection, or null if the server reported the error.</summary>
     Exception? TransportError { get; }
 
+    /// <summary>Whether the attempt was not sent because the endpoint's DNS lookup is still in progress.</summary>
+    bool IsLookupPending => CallFault.Find<DialException>(TransportError) is { IsLookupPending: true };
+
     /// <summary>Creates the exception that is thrown to the application.</summary>
     QuorateException ToException(Endpoint asked);
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Grpc.Core;
 using Quorate.Protocol;
 
@@ -28,7 +27,7 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
             && endpoints.Count > 1 && options.PreferLeader
             && Interlocked.Increment(ref _answers) == AnswersBefore)
         {
-            _finding = FindAsync(term, moves);
+            _finding = endpoints.Supervisor.RunAsync("leader discovery", () => FindAsync(term, moves), _ends.Token);
         }
     }
 
@@ -36,21 +35,20 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
     public async ValueTask DisposeAsync()
     {
         await _ends.CancelAsync().ConfigureAwait(false);
-        await _finding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _ends.Dispose();
+        await _finding.ConfigureAwait(false);
     }
 
     private async Task FindAsync(ulong term, int moves)
     {
-        // Keep the search out of the trace of the call that triggered it.
-        Activity.Current = null;
-
         // Never move from a TLS endpoint to a plaintext one just to reach the leader directly.
         var current = endpoints.Current;
         var candidates = endpoints.All.Where(other => !other.IsStalled && !current.IsDowngradeTo(other.Address));
-        foreach (var endpoint in candidates)
+
+        // Ask all members at once, so that a distant one has time to respond and a silent one delays nothing.
+        var checks = candidates.Select(candidate => CheckAsync(candidate, term));
+        await foreach (var check in Task.WhenEach(checks).ConfigureAwait(false))
         {
-            if (await LeadsAsync(endpoint).ConfigureAwait(false))
+            if (await check.ConfigureAwait(false) is { } endpoint)
             {
                 endpoints.Prefer(endpoint);
                 endpoints.Logger.LeaderFound(endpoint.Name, term);
@@ -63,20 +61,21 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
         Volatile.Write(ref _answers, 0);
     }
 
-    private async Task<bool> LeadsAsync(Endpoint endpoint)
+    // Returns the endpoint if it is the leader in this term or a later one.
+    private async Task<Endpoint?> CheckAsync(Endpoint endpoint, ulong term)
     {
         try
         {
             var limits = new CallOptions(
-                deadline: DateTime.UtcNow + options.ConnectTimeout, cancellationToken: _ends.Token);
+                deadline: DateTime.UtcNow + options.CallTimeout, cancellationToken: _ends.Token);
             var status = await endpoint.Maintenance.StatusAsync(new StatusRequest(), limits)
                 .ResponseAsync.ConfigureAwait(false);
-            return status.Header.MemberId == status.Leader;
+            return status.Header.MemberId == status.Leader && status.RaftTerm >= term ? endpoint : null;
         }
         catch (RpcException)
         {
             // If the status call fails, assume that this endpoint is not the leader.
-            return false;
+            return null;
         }
     }
 }

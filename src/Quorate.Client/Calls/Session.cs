@@ -30,6 +30,9 @@ internal sealed class Session(ClientCredentials credentials, QuorateClientOption
     /// </summary>
     public Login? Basic => _basic;
 
+    /// <summary>Whether the credentials come from a callback, so that a rejected password may be replaced.</summary>
+    public bool IsRotating => credentials.Callback is not null;
+
     public static Session? Of(QuorateClientOptions options) =>
         options.Credentials is { } credentials ? new Session(credentials, options) : null;
 

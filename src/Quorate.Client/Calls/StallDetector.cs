@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Grpc.Core;
 using Quorate.Protocol;
 
@@ -21,6 +20,7 @@ internal sealed class StallDetector(
     // tick and is not mistaken for a stalled member.
     private const int TicksBeforeProbe = 2;
     private const int TicksBeforeFailover = 6;
+    private const string TaskName = "stall detection";
 
     private readonly Traffic _traffic = endpoint.Traffic!;
     private int _calls;
@@ -49,11 +49,9 @@ internal sealed class StallDetector(
 
     private async Task WatchAsync()
     {
-        // Keep the probes out of the trace of the call that happened to start this loop.
-        Activity.Current = null;
         do
         {
-            await WatchSilenceAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await endpoints.Supervisor.RunAsync(TaskName, WatchSilenceAsync, closed).ConfigureAwait(false);
             Interlocked.Exchange(ref _isWatching, false);
         }
         while (HasCalls && !Interlocked.Exchange(ref _isWatching, true));
@@ -75,14 +73,14 @@ internal sealed class StallDetector(
 
             if (ticks == TicksBeforeProbe)
             {
-                _ = RequestStatusAsync();
+                _ = endpoints.Supervisor.ObserveAsync(TaskName, RequestStatusAsync());
             }
 
             // Start probing the other endpoints one tick before the failover is due, so that their responses arrive in
             // time.
             for (var i = 0; i < others.Length && ticks >= TicksBeforeFailover - 1; i++)
             {
-                if (probes[i] is { IsCompletedSuccessfully: true, Result: true })
+                if (probes[i] is { IsCompleted: true } probe && await probe.ConfigureAwait(false))
                 {
                     FailOver(others[i]);
                     return;
@@ -97,7 +95,7 @@ internal sealed class StallDetector(
     {
         _ = AvoidUntilRecoveredAsync();
         endpoints.Replace(endpoint, to);
-        _traffic.Abort();
+        endpoint.Abort();
         endpoints.Logger.EndpointStalled(endpoint.Name, to.Name);
     }
 
@@ -107,7 +105,7 @@ internal sealed class StallDetector(
     {
         Interlocked.Increment(ref _stalls);
         await Task.Delay(Tick, closed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await RequestStatusAsync().ConfigureAwait(false);
+        await endpoints.Supervisor.ObserveAsync(TaskName, RequestStatusAsync()).ConfigureAwait(false);
         Interlocked.Decrement(ref _stalls);
     }
 
@@ -130,7 +128,7 @@ internal sealed class StallDetector(
     {
         try
         {
-            var deadline = DateTime.UtcNow + options.ConnectTimeout;
+            var deadline = DateTime.UtcNow + other.AllowForDistance(options.ConnectTimeout);
             await other.Cluster.MemberListAsync(
                 new MemberListRequest { Linearizable = true }, new CallOptions(Caller.LeaderNeeded, deadline, closed))
                 .ResponseAsync.ConfigureAwait(false);

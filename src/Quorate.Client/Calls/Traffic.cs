@@ -1,17 +1,47 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 
 namespace Quorate.Client.Calls;
 
-/// <summary>The open connections to one endpoint, and a counter that shows whether data arrives on them.</summary>
+/// <summary>The open connections to one endpoint, whether data arrives on them, and their round trip.</summary>
 internal sealed class Traffic
 {
+    // TCP, TLS, a login, the call itself, and the member's own exchanges with the leader and a quorum.
+    private const int RoundTripsPerOperation = 10;
+
+    // A longer measurement indicates a stalled member rather than a distant one.
+    private const long RoundTripTicksMax = 500 * TimeSpan.TicksPerMillisecond;
+
     private readonly ConcurrentDictionary<Stream, bool> _open = new();
     private long _reads;
+    private long _roundTripTicks;
 
     /// <summary>A counter that changes whenever data arrives on any of the connections.</summary>
     public long Reads => Volatile.Read(ref _reads);
 
     public void OnRead() => Interlocked.Increment(ref _reads);
+
+    /// <summary>
+    /// Records a step of opening a connection. The slowest step is taken as the round trip, because a nearby proxy may
+    /// complete the others.
+    /// </summary>
+    public void OnHandshake(long startedAt) => Volatile.Write(
+        ref _roundTripTicks,
+        Math.Clamp(Stopwatch.GetElapsedTime(startedAt).Ticks, Volatile.Read(ref _roundTripTicks), RoundTripTicksMax));
+
+    /// <summary>Records a completed call, whose duration is an upper bound for the round trip.</summary>
+    public void OnResponse(long sentAt)
+    {
+        var ticks = Stopwatch.GetElapsedTime(sentAt).Ticks;
+        if (ticks < Volatile.Read(ref _roundTripTicks))
+        {
+            Volatile.Write(ref _roundTripTicks, ticks);
+        }
+    }
+
+    /// <summary>Extends a time limit if it is too short for a small operation at the measured round trip.</summary>
+    public TimeSpan AllowForDistance(TimeSpan limit) =>
+        TimeSpan.FromTicks(Math.Max(limit.Ticks, RoundTripsPerOperation * Volatile.Read(ref _roundTripTicks)));
 
     public Stream Add(Stream connection)
     {

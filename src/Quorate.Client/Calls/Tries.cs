@@ -12,11 +12,15 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
 {
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
+    // A credentials callback that fails for longer than this is more likely misconfigured than briefly unavailable.
+    private static readonly TimeSpan CallbackRetryMax = TimeSpan.FromSeconds(3);
+
     private TimeSpan _pause = TimeSpan.FromMilliseconds(50);
     private QuorateException? _error;
     private (ICallFault Fault, Endpoint At)? _unconfirmed;
     private int _count;
     private int _tlsFaultsInRow;
+    private bool _awaitsLookup;
 
     /// <summary>Whether an attempt of a call that is not idempotent may have been applied, or may still be.</summary>
     public bool IsInDoubt => _unconfirmed is not null;
@@ -77,18 +81,28 @@ internal sealed class Tries(EndpointPool endpoints, QuorateClientOptions options
             throw Fail(_error.Reason == QuorateErrorReason.TlsHandshakeFailed ? _error : fault.ToException(failed));
         }
 
+        // Report a slow lookup before the deadline interrupts an attempt, which would hide that nothing was sent.
+        _awaitsLookup |= fault.IsLookupPending;
+        if ((fault.IsLookupPending && _count >= endpoints.Count && Left <= options.Dialer.LookupWait + _pause)
+            || (fault.Reason == QuorateErrorReason.Unauthenticated && !IsInDoubt && Elapsed >= CallbackRetryMax))
+        {
+            throw Fail(fault.ToException(failed));
+        }
+
         if (_count % endpoints.Count == 0)
         {
             // Normally, stop retrying after LeaderTimeout. If an attempt may have been applied, retry for the whole
             // call timeout instead: giving up would leave the caller with an unknown outcome, the worst result.
-            if (_pause >= Left
-                || (!IsInDoubt && (Elapsed + _pause >= options.LeaderTimeout || endpoints.Monitor.RejectsCalls)))
+            // Do the same during a DNS lookup, because that endpoint has not been tried yet.
+            var isLate = !_awaitsLookup && Elapsed + _pause >= options.LeaderTimeout;
+            if (_pause >= Left || (!IsInDoubt && (isLate || endpoints.Monitor.RejectsCalls)))
             {
                 throw Fail(_error);
             }
 
             await Task.Delay(_pause, cancellationToken).ConfigureAwait(false);
-            _pause = _pause < PauseMax / 2 ? 2 * _pause : PauseMax;
+            _pause = _awaitsLookup ? _pause : _pause < PauseMax / 2 ? 2 * _pause : PauseMax;
+            _awaitsLookup = false;
         }
 
         return Left > TimeSpan.Zero ? next : throw Fail(_error);

@@ -165,7 +165,7 @@ internal sealed class CancellationSignal(ILogger logger) : IDisposable
             }
             catch (AggregateException error)
             {
-                // Log on the thread pool, because an exception from the logger on this thread would stop the process.
+                // Log on the thread pool, so that a slow logger does not delay the code that waits for callbacks.
                 _ = Task.Run(() => _logger.CallbackFailed(error));
             }
 

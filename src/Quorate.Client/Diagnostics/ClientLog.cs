@@ -34,6 +34,12 @@ internal static partial class ClientLog
     [LoggerMessage(4008, LogLevel.Warning, "A prefix view cannot be updated and stays at revision {Revision}.")]
     public static partial void ViewFailed(this ILogger logger, long revision, Exception error);
 
+    [LoggerMessage(4010, LogLevel.Error, "The background task '{Task}' failed unexpectedly.")]
+    public static partial void BackgroundTaskFailed(this ILogger logger, string task, Exception error);
+
+    [LoggerMessage(4011, LogLevel.Debug, "Failed to renew leases at {Endpoint}: {Cause}")]
+    public static partial void RenewalInterrupted(this ILogger logger, string endpoint, string cause);
+
     [LoggerMessage(4020, LogLevel.Warning,
         "The lock or leadership with fencing token {Fence} is lost: its key was deleted, or its lease was revoked.")]
     public static partial void LockKeyDeleted(this ILogger logger, long fence);

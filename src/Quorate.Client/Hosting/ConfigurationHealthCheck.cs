@@ -5,9 +5,10 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Quorate.Client;
 
 /// <summary>
-/// A health check that reports both the cluster's health and any failure to load application settings from it.
+/// A health check that reports the cluster's health, failures to load application settings from it, and failures of
+/// the client's background work.
 /// </summary>
-internal sealed class ConfigurationHealthCheck(IHealthCheck cluster, IConfigurationStatus[] sources) : IHealthCheck
+internal sealed class ConfigurationHealthCheck(IQuorateClient client, IConfigurationStatus[] sources) : IHealthCheck
 {
     /// <summary>
     /// Creates the health check. If no service key is given and no default client is registered, it uses the client of
@@ -19,14 +20,17 @@ internal sealed class ConfigurationHealthCheck(IHealthCheck cluster, IConfigurat
         var client = serviceKey is null && sources is [var first, ..]
             ? services.GetService<IQuorateClient>() ?? first.Client
             : services.GetRequiredKeyedService<IQuorateClient>(serviceKey);
-        return new ConfigurationHealthCheck(new ClusterHealthCheck(client), sources);
+        return new ConfigurationHealthCheck(client, sources);
     }
 
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var result = await cluster.CheckHealthAsync(context, cancellationToken).ConfigureAwait(false);
-        var failures = sources.Select(static source => source.Failure).Where(static text => text is not null).ToList();
+        var result = await new ClusterHealthCheck(client).CheckHealthAsync(context, cancellationToken)
+            .ConfigureAwait(false);
+        var failures = sources.Select(static source => source.Client).Append(client).Distinct()
+            .SelectMany(static one => LeaseClient.SupervisorOf(one.Lease).Failures)
+            .Concat(sources.Select(static source => source.Failure).OfType<string>()).ToList();
 
         // Report a configuration failure as "degraded", not "unhealthy". An invalid value reaches all instances of the
         // application at once. If they all became unhealthy, none would receive requests.

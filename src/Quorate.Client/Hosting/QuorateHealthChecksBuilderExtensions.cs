@@ -8,8 +8,8 @@ public static class QuorateHealthChecksBuilderExtensions
 {
     /// <summary>
     /// Adds a check that is healthy if the cluster serves linearizable reads to the registered
-    /// <see cref="IQuorateClient"/>, and degraded if it also has an alarm, such as a full disk, or if the application's
-    /// Quorate configuration cannot be updated.
+    /// <see cref="IQuorateClient"/>, and degraded if it also has an alarm, such as a full disk, if the application's
+    /// Quorate configuration cannot be updated, or if a background task of the client failed in the last minute.
     /// </summary>
     /// <param name="builder">The health checks builder.</param>
     /// <param name="name">The name of the check. The default is <c>quorate</c>, followed by the service key.</param>

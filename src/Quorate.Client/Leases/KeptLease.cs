@@ -20,8 +20,8 @@ internal sealed class KeptLease : IKeptLease
     private readonly LeaseKeeper _keeper;
     private readonly CancellationSignal _lost;
     private readonly IDisposable _warning;
+    private readonly Lock _gate = new();
     private long _renewedAt;
-    private long _sentAt;
 
     /// <summary>Creates the handle for a lease whose grant was requested at <paramref name="askedAt"/>.</summary>
     public KeptLease(LeaseId id, TimeSpan timeToLive, long askedAt, LeaseClient leases, LeaseKeeper keeper)
@@ -48,13 +48,14 @@ internal sealed class KeptLease : IKeptLease
     /// <inheritdoc/>
     public CancellationToken Lost => _lost.Token;
 
-    /// <summary>Whether a renewal has had no response for a whole renewal interval.</summary>
-    public bool IsOverdue => Volatile.Read(ref _sentAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) > Interval;
+    /// <summary>When the last confirmed grant or renewal was sent, as a <see cref="Stopwatch"/> timestamp.</summary>
+    public long RenewedAt => Volatile.Read(ref _renewedAt);
 
-    /// <summary>Whether a renewal has been sent and has no response yet.</summary>
-    public bool IsRenewing => Volatile.Read(ref _sentAt) != 0;
+    /// <summary>Whether it is time to renew the lease.</summary>
+    public bool IsDue => Stopwatch.GetElapsedTime(RenewedAt) >= Interval;
 
-    private TimeSpan Interval => TimeToLive / 3 < RenewalIntervalMax ? TimeToLive / 3 : RenewalIntervalMax;
+    /// <summary>The time between renewals.</summary>
+    public TimeSpan Interval => TimeToLive / 3 < RenewalIntervalMax ? TimeToLive / 3 : RenewalIntervalMax;
 
     /// <summary>
     /// Returns a signal that is set when the lease is <see cref="Lost"/>. If the lease is not a <c>KeptLease</c>, the
@@ -63,27 +64,20 @@ internal sealed class KeptLease : IKeptLease
     public static CancellationSignal SignalOf(IKeptLease lease) =>
         (lease as KeptLease)?._lost ?? CancellationSignal.Adapt(lease, lease.Lost);
 
-    /// <summary>Returns whether a renewal is due, in which case the caller must send it.</summary>
-    public bool TryBeginRenewal()
+    /// <summary>
+    /// Handles the response to a request that was sent at <paramref name="sentAt"/>, unless a later request already has
+    /// its response. A TTL of zero means that the lease is gone.
+    /// </summary>
+    public void Extend(long sentAt, TimeSpan timeToLive)
     {
-        if (Volatile.Read(ref _sentAt) != 0 || Stopwatch.GetElapsedTime(Volatile.Read(ref _renewedAt)) < Interval)
+        lock (_gate)
         {
-            return false;
-        }
-
-        Volatile.Write(ref _sentAt, Stopwatch.GetTimestamp());
-        return true;
-    }
-
-    /// <summary>Records that the pending renewal will get no response.</summary>
-    public void ForgetRenewal() => Volatile.Write(ref _sentAt, 0);
-
-    /// <summary>Handles the response to the pending renewal. A TTL of zero means that the lease is gone.</summary>
-    public void OnRenewed(TimeSpan timeToLive)
-    {
-        if (Interlocked.Exchange(ref _sentAt, 0) is not 0 and var at)
-        {
-            Extend(at, timeToLive);
+            if (sentAt >= _renewedAt)
+            {
+                Volatile.Write(ref _renewedAt, sentAt);
+                var seconds = Math.Min(timeToLive.TotalSeconds * TrustedShare, DeadlineSecondsMax);
+                _lost.SetAt(sentAt + (long)(seconds * Stopwatch.Frequency));
+            }
         }
     }
 
@@ -106,12 +100,5 @@ internal sealed class KeptLease : IKeptLease
         _keeper.Remove(this);
         await _lost.SetAsync().ConfigureAwait(false);
         await _leases.EnsureRevokedAsync(Id, cancellationToken).ConfigureAwait(false);
-    }
-
-    private void Extend(long from, TimeSpan timeToLive)
-    {
-        Volatile.Write(ref _renewedAt, from);
-        var seconds = Math.Min(timeToLive.TotalSeconds * TrustedShare, DeadlineSecondsMax);
-        _lost.SetAt(from + (long)(seconds * Stopwatch.Frequency));
     }
 }

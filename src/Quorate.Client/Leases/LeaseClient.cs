@@ -14,10 +14,24 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
 
     private QuorateClientOptions Options => options;
 
+    private EndpointPool Endpoints => caller.Endpoints;
+
     /// <summary>
     /// Returns the options of <paramref name="leases"/>, or the defaults if it is not a <c>LeaseClient</c>.
     /// </summary>
     public static QuorateClientOptions OptionsOf(ILeaseClient leases) => (leases as LeaseClient)?.Options ?? new();
+
+    /// <summary>
+    /// Returns the supervisor of the client that owns <paramref name="leases"/>. For a custom implementation, which has
+    /// no logger, failures are written to <see cref="Trace"/>.
+    /// </summary>
+    public static Supervisor SupervisorOf(ILeaseClient leases) => (leases as LeaseClient)?.Endpoints.Supervisor ?? new(
+        static (task, error) => Trace.TraceError($"The background task '{task}' failed: {error}"),
+        static error => error is ObjectDisposedException);
+
+    /// <inheritdoc cref="Traffic.AllowForDistance"/>
+    public static TimeSpan AllowForDistance(ILeaseClient leases, TimeSpan limit) =>
+        (leases as LeaseClient)?.Endpoints.Current.AllowForDistance(limit) ?? limit;
 
     /// <inheritdoc/>
     public Task<IKeptLease> KeepNewAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
@@ -68,7 +82,7 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
     /// Wraps a revoke or a delete so that it is retried until it succeeds or this client is disposed.
     /// </summary>
     public Release NewRelease(string subject, Func<CancellationToken, Task> attempt) =>
-        new(subject, attempt, ReportReleaseFailure, keeper.Closed);
+        new(subject, attempt, ReportReleaseFailure, Endpoints.Supervisor, keeper.Closed);
 
     /// <inheritdoc/>
     public async Task<LeaseStatusAnswer> GetAsync(

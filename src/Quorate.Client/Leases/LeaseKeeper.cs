@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Grpc.Core;
 using Quorate.Client.Calls;
-using Quorate.Protocol;
 
 namespace Quorate.Client;
 
@@ -10,6 +10,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
 {
     // How often to check for due renewals. It must be well below the shortest TTL, which is about two seconds.
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LoginRetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly EndpointPool _endpoints;
     private readonly TimeSpan _timeout;
@@ -17,12 +18,15 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     private readonly CancellationTokenSource _ends = new();
     private readonly Lazy<Task> _running;
 
+    // The last stream that was replaced for being slow. It stays open, because its responses may still arrive first.
+    private RenewalStream? _overdue;
+
     /// <summary>Creates an instance. The keep-alive stream opens when the first lease is added.</summary>
     public LeaseKeeper(EndpointPool endpoints, QuorateClientOptions options)
     {
         _endpoints = endpoints;
         _timeout = options.ConnectTimeout;
-        _running = new Lazy<Task>(RunAsync);
+        _running = new Lazy<Task>(() => endpoints.Supervisor.RunAsync("lease renewal", RunAsync, Closed));
         Closed = _ends.Token;
     }
 
@@ -45,9 +49,10 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         await _ends.CancelAsync().ConfigureAwait(false);
         if (_running.IsValueCreated)
         {
-            await _running.Value.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _running.Value.ConfigureAwait(false);
         }
 
+        ReplaceOverdue(null);
         foreach (var lease in _leases.Values)
         {
             lease.Lose();
@@ -58,74 +63,106 @@ internal sealed class LeaseKeeper : IAsyncDisposable
 
     private async Task RunAsync()
     {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         using var ticks = new PeriodicTimer(Tick);
-        while (await ticks.WaitForNextTickAsync(_ends.Token).ConfigureAwait(false))
+        do
         {
-            if (_leases.IsEmpty)
-            {
-                continue;
-            }
-
             var endpoint = _endpoints.Current;
             var refreshes = 0;
-            while (await RenewAtAsync(endpoint, ticks, refreshes).ConfigureAwait(false))
+            while (LiveLeases().Count > 0 && await RenewAtAsync(endpoint, ticks, refreshes).ConfigureAwait(false))
             {
                 refreshes++;
             }
         }
+        while (await ticks.WaitForNextTickAsync(Closed).ConfigureAwait(false));
     }
 
     // Renews leases until the keep-alive stream ends. Returns whether to reopen it at once with a new auth token.
     private async Task<bool> RenewAtAsync(Endpoint endpoint, PeriodicTimer ticks, int refreshes)
     {
         Login? login = null;
+        RenewalStream? stream = null;
         try
         {
             if (endpoint.Session is { } session)
             {
-                login = await session.GetAsync(endpoint, DateTime.UtcNow + _timeout, _ends.Token).ConfigureAwait(false);
+                login = await session.GetAsync(endpoint, DeadlineAt(endpoint), Closed).ConfigureAwait(false);
             }
 
-            await StreamAsync(endpoint, ticks).ConfigureAwait(false);
+            stream = new RenewalStream(endpoint, Closed);
+            await SendRenewalsAsync(stream, ticks).ConfigureAwait(false);
+            _endpoints.After(endpoint);
         }
-        catch (RpcException cause) when (CallFault.Of(cause) is
-        { Reason: QuorateErrorReason.Unauthenticated or QuorateErrorReason.PermissionDenied } fault)
+        catch (RpcException cause) when (!Closed.IsCancellationRequested)
         {
+            var fault = CallFault.Of(cause);
             if (endpoint.Session?.TryRefresh(login, fault.Reason, refreshes) == true)
             {
                 return true;
             }
 
-            if (fault.Reason == QuorateErrorReason.PermissionDenied)
-            {
-                await Task.WhenAll(_leases.Values.Where(static lease => lease.IsRenewing)
-                    .Select(lease => RenewAloneAsync(endpoint, lease))).ConfigureAwait(false);
-            }
-            else if (login is null or { IsBasic: true } && endpoint.Session is not null)
-            {
-                // Stop renewing all leases: the password is wrong, so logging in again would fail too.
-                foreach (var lease in _leases.Values)
-                {
-                    Abandon(lease);
-                }
-            }
-
-            return false;
-        }
-        catch (Exception exception) when (exception is RpcException or InvalidOperationException)
-        {
-            // The stream has failed. The next one goes to another member.
+            await OnFailedAsync(endpoint, fault, login, stream?.Pending ?? []).ConfigureAwait(false);
         }
         finally
         {
-            foreach (var lease in _leases.Values)
+            if (stream != _overdue)
             {
-                lease.ForgetRenewal();
+                stream?.Dispose();
             }
         }
 
-        _endpoints.After(endpoint);
         return false;
+    }
+
+    private async Task SendRenewalsAsync(RenewalStream stream, PeriodicTimer ticks)
+    {
+        while (!stream.Reading.IsCompleted)
+        {
+            if (stream.IsOverdue)
+            {
+                ReplaceOverdue(stream);
+                return;
+            }
+
+            if (_overdue?.Pending.Any(static lease => lease.IsDue && !lease.Lost.IsCancellationRequested) == false)
+            {
+                ReplaceOverdue(null);
+            }
+
+            foreach (var lease in LiveLeases().Where(static lease => lease.IsDue))
+            {
+                await stream.RenewAsync(lease).ConfigureAwait(false);
+            }
+
+            await ticks.WaitForNextTickAsync(Closed).ConfigureAwait(false);
+        }
+
+        await stream.Reading.ConfigureAwait(false);
+    }
+
+    private async Task OnFailedAsync(Endpoint endpoint, CallFault fault, Login? login, IEnumerable<KeptLease> pending)
+    {
+        _endpoints.Logger.RenewalInterrupted(endpoint.Name, fault.Message);
+        if (fault.Reason == QuorateErrorReason.PermissionDenied)
+        {
+            await Task.WhenAll(pending.Select(lease => RenewAloneAsync(endpoint, lease))).ConfigureAwait(false);
+        }
+        else if (fault.Reason != QuorateErrorReason.Unauthenticated)
+        {
+            _endpoints.After(endpoint);
+        }
+        else if (!fault.MayPass && login is null or { IsBasic: true } && endpoint.Session is { } session)
+        {
+            // The password is wrong. Only a callback can supply another one before the leases expire.
+            if (session.IsRotating)
+            {
+                await Task.Delay(LoginRetryDelay, Closed).ConfigureAwait(false);
+            }
+            else
+            {
+                LiveLeases().ForEach(static lease => lease.Lose());
+            }
+        }
     }
 
     // Renews one lease on a separate stream. When the server denies a renewal, it closes the shared stream without
@@ -134,76 +171,32 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     {
         try
         {
-            var limits = new CallOptions(Caller.LeaderNeeded, DateTime.UtcNow + _timeout, _ends.Token);
+            var sentAt = Stopwatch.GetTimestamp();
+            var limits = new CallOptions(Caller.LeaderNeeded, DeadlineAt(endpoint), Closed);
             var response = await LeaseClient.RenewOnceAsync(endpoint, lease.Id, limits).ConfigureAwait(false);
-            lease.OnRenewed(TimeSpan.FromSeconds(response.TTL));
+            lease.Extend(sentAt, TimeSpan.FromSeconds(response.TTL));
         }
-        catch (Exception exception) when (exception is RpcException or InvalidOperationException)
+        catch (RpcException cause)
         {
-            if (exception is RpcException { StatusCode: StatusCode.PermissionDenied })
+            if (CallFault.Of(cause).Reason == QuorateErrorReason.PermissionDenied)
             {
-                Abandon(lease);
+                lease.Lose();
             }
         }
     }
 
-    private void Abandon(KeptLease lease)
+    // Forgets the leases that are lost, and returns the others.
+    private List<KeptLease> LiveLeases()
     {
-        Remove(lease);
-        lease.Lose();
+        foreach (var lost in _leases.Values.Where(static lease => lease.Lost.IsCancellationRequested))
+        {
+            Remove(lost);
+        }
+
+        return [.. _leases.Values];
     }
 
-    private async Task StreamAsync(Endpoint endpoint, PeriodicTimer ticks)
-    {
-        using var stream = endpoint.Lease.LeaseKeepAlive(Caller.LeaderNeeded, cancellationToken: _ends.Token);
-        var answers = ReadAsync(stream.ResponseStream);
-        try
-        {
-            while (!answers.IsCompleted && !_leases.Values.Any(static lease => lease.IsOverdue))
-            {
-                await SendDueAsync(stream.RequestStream).ConfigureAwait(false);
-                await ticks.WaitForNextTickAsync(_ends.Token).ConfigureAwait(false);
-            }
+    private DateTime DeadlineAt(Endpoint endpoint) => DateTime.UtcNow + endpoint.AllowForDistance(_timeout);
 
-            if (answers.IsCompleted)
-            {
-                await answers.ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            // Close the stream and wait for its reader. Otherwise, a late response could be mistaken for the response
-            // to the next renewal.
-            stream.Dispose();
-            await answers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private async Task SendDueAsync(IClientStreamWriter<LeaseKeepAliveRequest> requests)
-    {
-        foreach (var lease in _leases.Values)
-        {
-            if (lease.Lost.IsCancellationRequested)
-            {
-                Remove(lease);
-            }
-            else if (lease.TryBeginRenewal())
-            {
-                await requests.WriteAsync(new LeaseKeepAliveRequest { ID = lease.Id.Value }, _ends.Token)
-                    .ConfigureAwait(false);
-            }
-        }
-    }
-
-    private async Task ReadAsync(IAsyncStreamReader<LeaseKeepAliveResponse> answers)
-    {
-        while (await answers.MoveNext(_ends.Token).ConfigureAwait(false))
-        {
-            var answer = answers.Current;
-            if (_leases.TryGetValue(answer.ID, out var lease))
-            {
-                lease.OnRenewed(TimeSpan.FromSeconds(answer.TTL));
-            }
-        }
-    }
+    private void ReplaceOverdue(RenewalStream? stream) => Interlocked.Exchange(ref _overdue, stream)?.Dispose();
 }

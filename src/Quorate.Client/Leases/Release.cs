@@ -4,9 +4,11 @@ namespace Quorate.Client;
 /// <param name="subject">What is released, for error messages.</param>
 /// <param name="attempt">One attempt. It must be safe to repeat.</param>
 /// <param name="onFailed">Reports a failure that is not thrown.</param>
+/// <param name="supervisor">Reports unexpected exceptions.</param>
 /// <param name="closed">Signals that the client is disposed.</param>
 internal sealed class Release(
-    string subject, Func<CancellationToken, Task> attempt, Action<QuorateException> onFailed, CancellationToken closed)
+    string subject, Func<CancellationToken, Task> attempt, Action<QuorateException> onFailed, Supervisor supervisor,
+    CancellationToken closed)
 {
     private readonly Lock _gate = new();
     private Task<QuorateException?>? _current;
@@ -70,6 +72,11 @@ internal sealed class Release(
         catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)
         {
             return new QuorateException(QuorateErrorReason.Unreachable, Describe("the client is disposed"), error);
+        }
+        catch (Exception error)
+        {
+            supervisor.Report("release", error);
+            return new QuorateException(QuorateErrorReason.Internal, Describe(error.Message), error);
         }
     }
 

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Quorate.Client;
 
 /// <summary>
@@ -9,7 +7,6 @@ namespace Quorate.Client;
 internal sealed class Hold : IHeldLock, ILeadership
 {
     private readonly HoldTable _table;
-    private readonly ILeaseClient _leases;
     private readonly IKeptLease? _ownLease;
     private readonly CancellationSignal _leaseLost;
     private readonly CancellationSignal _ended;
@@ -32,12 +29,13 @@ internal sealed class Hold : IHeldLock, ILeadership
     /// <param name="table">The table of all the client's holds.</param>
     public Hold(Ticket ticket, IKeptLease? ownLease, CancellationSignal leaseLost, ILeaseClient leases, HoldTable table)
     {
-        (Ticket, _ownLease, _leaseLost, _leases, _table) = (ticket, ownLease, leaseLost, leases, table);
+        (Ticket, _ownLease, _leaseLost, Leases, _table) = (ticket, ownLease, leaseLost, leases, table);
         _owned = [ticket];
         Signal = new CancellationSignal(leaseLost);
         _ended = new CancellationSignal(Signal);
         _release = (leases as LeaseClient)?.NewRelease($"'{Name}'", RemoveKeyAsync) ?? new Release(
-            $"'{Name}'", RemoveKeyAsync, LeaseClient.OptionsOf(leases).OnReleaseFailed, CancellationToken.None);
+            $"'{Name}'", RemoveKeyAsync, LeaseClient.OptionsOf(leases).OnReleaseFailed, Supervisor,
+            CancellationToken.None);
 
         // Remove this hold from the table when its lease is lost, because a caller may dispose a shared lease without
         // disposing each lock.
@@ -46,6 +44,12 @@ internal sealed class Hold : IHeldLock, ILeadership
 
     /// <summary>Reads and writes this hold's key in the lock's queue.</summary>
     public Ticket Ticket { get; }
+
+    /// <summary>The lease client that this hold was acquired with.</summary>
+    public ILeaseClient Leases { get; }
+
+    /// <summary>Runs the background work for this hold.</summary>
+    public Supervisor Supervisor => LeaseClient.SupervisorOf(Leases);
 
     /// <summary>The signal that cancels <see cref="Lost"/>.</summary>
     public CancellationSignal Signal { get; }
@@ -205,18 +209,16 @@ internal sealed class Hold : IHeldLock, ILeadership
 
     private async Task MonitorAsync()
     {
-        // Keep the watch out of the trace of the request that acquired the lock, which it outlives.
-        Activity.Current = null;
-        var deletion = Ticket.WaitForDeletionAsync(Ended);
-        await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var isDeleted = deletion.IsCompletedSuccessfully && !Signal.IsSet;
+        var ended = Ended;
+        var isDeleted = await Supervisor.RunAsync("lock monitor", () => Ticket.WaitForDeletionAsync(ended), ended)
+            .ConfigureAwait(false) && !Signal.IsSet;
         Signal.Set();
         Signal.Dispose();
         if (isDeleted)
         {
             Forget();
             _ = _ownLease?.DisposeAsync().AsTask();
-            (_leases as LeaseClient)?.Logger.LockKeyDeleted(Fence);
+            (Leases as LeaseClient)?.Logger.LockKeyDeleted(Fence);
         }
     }
 

@@ -1,3 +1,5 @@
+using Quorate.Client.Calls;
+
 namespace Quorate.Client;
 
 /// <summary>Retry helpers for locks and leases, which can survive an outage longer than the call timeout.</summary>
@@ -8,10 +10,10 @@ internal static class Outage
 
     private static readonly TimeSpan CleanupWait = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Whether the same call can succeed once the cluster is available.</summary>
+    /// <summary>Whether the same call can succeed once the cluster and the credentials are available.</summary>
     public static bool IsTransient(QuorateException error) => error.Reason is QuorateErrorReason.NoLeader
         or QuorateErrorReason.Unreachable or QuorateErrorReason.Timeout or QuorateErrorReason.TooManyRequests
-        or QuorateErrorReason.TlsHandshakeFailed;
+        or QuorateErrorReason.TlsHandshakeFailed || CallFault.IsCallbackFailure(error.InnerException);
 
     /// <summary>
     /// Waits briefly for a task that cleans up after a failed call. If the task takes longer, it continues in the

@@ -30,7 +30,7 @@ internal sealed class ConflictWatch(
             (_watched, _count) = (_watched.Add(keys), _count + 1);
         }
 
-        _ = WatchAsync(keys, revision);
+        _ = calls.Supervisor.ObserveAsync("early conflict detection", WatchAsync(keys, revision));
     }
 
     /// <summary>Stops all watches. Call it before the commit, whose writes would look like a conflict.</summary>

@@ -398,7 +398,7 @@ internal sealed class Transaction : ITransaction
             else if (State == TransactionState.Open)
             {
                 Conflict = conflict;
-                _ = _lost.CancelAsync();
+                _ = _calls.Supervisor.ObserveAsync("transaction callback", _lost.CancelAsync());
             }
         }
     }
@@ -414,7 +414,7 @@ internal sealed class Transaction : ITransaction
                 (Failure, Conflict) = (why, why.Conflict ?? Conflict);
                 Become(TransactionState.Failed);
                 _ = _failed.CancelAsync();
-                _ = _lost.CancelAsync();
+                _ = _calls.Supervisor.ObserveAsync("transaction callback", _lost.CancelAsync());
             }
 
             return why;

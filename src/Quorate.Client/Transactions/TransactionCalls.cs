@@ -17,6 +17,9 @@ internal sealed class TransactionCalls(Caller caller)
     /// <summary>The revision of a recent response, which is a lower bound for the store's revision.</summary>
     public long HeardRevision => caller.HeardRevision;
 
+    /// <inheritdoc cref="EndpointPool.Supervisor"/>
+    public Supervisor Supervisor => caller.Endpoints.Supervisor;
+
     /// <inheritdoc cref="Caller.CleanupTimeout"/>
     public TimeSpan CleanupTimeout => caller.CleanupTimeout;
 

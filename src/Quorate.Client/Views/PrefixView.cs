@@ -140,15 +140,18 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
 
     private async Task FollowAsync()
     {
-        // Keep the view's calls out of the trace of the request that opened it, which it outlives.
-        Activity.Current = null;
-        try
+        var rounds = 0;
+        await LeaseClient.SupervisorOf(_client.Lease).RunAsync("prefix view", UpdateAsync, _closed.Token)
+            .ConfigureAwait(false);
+        _latest.IsReplaced.SetResult(false);
+
+        async Task UpdateAsync()
         {
-            for (var isStale = false; ; isStale = true)
+            while (true)
             {
                 try
                 {
-                    await (isStale ? ReloadAsync() : Task.CompletedTask).ConfigureAwait(false);
+                    await (rounds++ == 0 ? Task.CompletedTask : ReloadAsync()).ConfigureAwait(false);
                     await ApplyChangesAsync().ConfigureAwait(false);
                 }
                 catch (QuorateException error)
@@ -156,14 +159,6 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
                     Report(error);
                 }
             }
-        }
-        catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)
-        {
-            // The view or its client is disposed.
-        }
-        finally
-        {
-            _latest.IsReplaced.SetResult(false);
         }
     }
 

@@ -26,7 +26,8 @@ public static class PrefixViewExtensions
             if (error is not null && onError is not null)
             {
                 // Run the callback on another thread, so that it cannot stop the updates by blocking or throwing.
-                _ = Task.Run(() => onError(error), CancellationToken.None);
+                _ = LeaseClient.SupervisorOf(client.Lease)
+                    .ObserveAsync("prefix view callback", Task.Run(() => onError(error), CancellationToken.None));
             }
         }
     }

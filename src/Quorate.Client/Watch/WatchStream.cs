@@ -28,6 +28,9 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     // the number of those streams. At the limit, the last stream is reopened with all its watches instead.
     private const int SuccessorsMax = 16;
 
+    // How many watches are created per round trip.
+    private const int CreatingMax = 128;
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     // Shared with the additional streams that are opened for new auth tokens, because watches move between streams.
@@ -40,10 +43,10 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
 
     private readonly CancellationTokenSource _ends = new();
     private readonly Dictionary<long, Watcher> _standing = [];
-
-    // Watches are created one at a time, because the server's rejection does not say which watch it is for.
     private readonly Queue<Watcher> _waiting = new();
-    private Watcher? _creating;
+
+    // The server responds to create requests in order. A rejection has no watch ID, so it is for the oldest of these.
+    private readonly Queue<Watcher> _creating = new();
     private long _lastId;
     private ChannelWriter<WatchRequest>? _requests;
     private Task _running = Task.CompletedTask;
@@ -98,7 +101,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     public async ValueTask DisposeAsync()
     {
         await _ends.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _running.ConfigureAwait(false);
         FailAll(static _ => true, NewDisposed());
         if (_successor is not null)
         {
@@ -136,7 +139,10 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
                 tlsFaultsInRow = fault is TlsFault ? tlsFaultsInRow + 1 : 0;
                 caller.Endpoints.Logger.WatchInterrupted(endpoint.Name, fault.Reason);
                 var isRoundOver = failures % count == 0;
-                GiveUp(fault, endpoint, isRoundOver, tlsFaultsInRow >= count ? TimeSpan.Zero : options.LeaderTimeout);
+                var patience = tlsFaultsInRow >= count ? TimeSpan.Zero
+                    : fault.IsLookupPending ? options.CallTimeout + options.LeaderTimeout
+                    : options.LeaderTimeout;
+                GiveUp(fault, endpoint, isRoundOver, patience);
                 caller.Endpoints.After(endpoint);
                 if (isRoundOver)
                 {
@@ -159,8 +165,9 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     // Runs the stream at one endpoint. Returns normally only if the stream must be reopened with a new token.
     private async Task TalkAsync(Endpoint endpoint, ChannelReader<WatchRequest> requests)
     {
-        using var stream = endpoint.Watch.Watch(headers, cancellationToken: _ends.Token);
-        var writing = WriteAllAsync(stream.RequestStream, requests);
+        using var call = CancellationTokenSource.CreateLinkedTokenSource(_ends.Token);
+        using var stream = endpoint.Watch.Watch(headers, cancellationToken: call.Token);
+        var writing = WriteAllAsync(stream.RequestStream, requests, call);
         try
         {
             while (await stream.ResponseStream.MoveNext(_ends.Token).ConfigureAwait(false))
@@ -177,16 +184,28 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         {
             Close();
             stream.Dispose();
-            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await writing.ConfigureAwait(false);
         }
     }
 
     private static async Task WriteAllAsync(
-        IClientStreamWriter<WatchRequest> stream, ChannelReader<WatchRequest> requests)
+        IClientStreamWriter<WatchRequest> stream, ChannelReader<WatchRequest> requests, CancellationTokenSource call)
     {
-        await foreach (var request in requests.ReadAllAsync().ConfigureAwait(false))
+        try
         {
-            await stream.WriteAsync(request).ConfigureAwait(false);
+            await foreach (var request in requests.ReadAllAsync().ConfigureAwait(false))
+            {
+                await stream.WriteAsync(request).ConfigureAwait(false);
+            }
+        }
+        catch (RpcException)
+        {
+            // The stream has ended. The reader gets its status, after any responses that preceded it.
+        }
+        finally
+        {
+            // If the reader does not fail by itself, it would wait forever for the response to an unsent request.
+            call.CancelAfter(Pause);
         }
     }
 
@@ -196,7 +215,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     {
         lock (_gate)
         {
-            foreach (var watcher in _standing.Values.Append(_creating).OfType<Watcher>())
+            foreach (var watcher in _standing.Values.Concat(_creating))
             {
                 if (watcher.State != WatcherState.Gone)
                 {
@@ -206,7 +225,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             }
 
             _standing.Clear();
-            _creating = null;
+            _creating.Clear();
             _isTokenRejected = false;
             _requests = null;
             _isRunning = _waiting.Count > 0;
@@ -255,18 +274,18 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         if (!_isRunning)
         {
             _isRunning = true;
-            _running = RunAsync();
+            _running = caller.Endpoints.Supervisor.RunAsync("watch stream", RunAsync, _ends.Token);
         }
     }
 
     private void CreateNext()
     {
-        while (_creating is null && _requests is not null && _waiting.TryDequeue(out var next))
+        while (_creating.Count < CreatingMax && _requests is not null && _waiting.TryDequeue(out var next))
         {
             if (next.State == WatcherState.Waiting)
             {
                 next.Id = ++_lastId;
-                _creating = next;
+                _creating.Enqueue(next);
                 _requests.TryWrite(new WatchRequest { CreateRequest = next.ToRequest() });
             }
         }
@@ -320,7 +339,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         Watcher? watcher;
         if (response.Created)
         {
-            (watcher, _creating) = (_creating, null);
+            _creating.TryDequeue(out watcher);
         }
         else
         {
@@ -352,8 +371,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
 
     private void TakeCreated(WatchResponse response, AnswerHeader header)
     {
-        var watcher = _creating!;
-        _creating = null;
+        var watcher = _creating.Dequeue();
         _refreshes = 0;
         if (watcher.State == WatcherState.Gone)
         {
@@ -415,7 +433,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     {
         lock (_gate)
         {
-            foreach (var watcher in _standing.Values.Concat(_waiting).Append(_creating).OfType<Watcher>())
+            foreach (var watcher in _standing.Values.Concat(_waiting).Concat(_creating))
             {
                 if (condition(watcher))
                 {

@@ -11,6 +11,7 @@ namespace Quorate.DistributedLock;
 internal sealed class LockQueue
 {
     private readonly Candidates _candidates;
+    private readonly ILeaseClient _leases;
     private readonly string _name;
     private readonly Bytes _storedName;
     private readonly HoldOptions _options;
@@ -23,7 +24,7 @@ internal sealed class LockQueue
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(client);
         options ??= new QuorateDistributedLockOptions();
-        (_candidates, _name) = (Candidates.Of(client), name);
+        (_candidates, _leases, _name) = (Candidates.Of(client), client.Lease, name);
         _options = new HoldOptions { TimeToLive = options.LeaseDuration };
         _storedName = $"{options.Prefix}{kind}{Encode(name)}";
     }
@@ -34,7 +35,7 @@ internal sealed class LockQueue
         where T : class
     {
         using var timeout = limit.Start(cancellationToken);
-        using var firstAttempt = limit.StartFirstAttempt(cancellationToken);
+        using var firstAttempt = limit.StartFirstAttempt(_leases, cancellationToken);
         var hasQueued = false;
         do
         {

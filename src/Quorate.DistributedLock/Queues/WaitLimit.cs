@@ -1,3 +1,5 @@
+using Quorate.Client;
+
 namespace Quorate.DistributedLock;
 
 /// <summary>
@@ -6,7 +8,7 @@ namespace Quorate.DistributedLock;
 /// </summary>
 internal readonly struct WaitLimit
 {
-    private const int FirstAttemptMsMin = 1000;
+    private static readonly TimeSpan FirstAttemptMin = TimeSpan.FromSeconds(1);
 
     private readonly int _milliseconds;
 
@@ -26,10 +28,11 @@ internal readonly struct WaitLimit
     /// <summary>
     /// Like <see cref="Start"/>, but extends a very short timeout so that there is time to acquire a free lock.
     /// </summary>
-    public CancellationTokenSource StartFirstAttempt(CancellationToken cancellationToken)
+    public CancellationTokenSource StartFirstAttempt(ILeaseClient leases, CancellationToken cancellationToken)
     {
+        var neededMs = (int)LeaseClient.AllowForDistance(leases, FirstAttemptMin).TotalMilliseconds;
         var source = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        source.CancelAfter(_milliseconds > 0 ? Math.Max(_milliseconds, FirstAttemptMsMin) : Timeout.Infinite);
+        source.CancelAfter(_milliseconds > 0 ? Math.Max(_milliseconds, neededMs) : Timeout.Infinite);
         return source;
     }
 

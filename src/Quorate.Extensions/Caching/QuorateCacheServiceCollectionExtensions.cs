@@ -32,7 +32,8 @@ public static class QuorateCacheServiceCollectionExtensions
             var loggers = provider.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
             return new QuorateCache(
                 provider.GetQuorateClient(options.ClientKey), options.Prefix,
-                provider.GetService<TimeProvider>() ?? TimeProvider.System, loggers.CreateLogger("Quorate.Cache"));
+                provider.GetService<TimeProvider>() ?? TimeProvider.System,
+                new Quorate.Client.SafeLogger(loggers.CreateLogger("Quorate.Cache")));
         });
 
         // Use Add rather than TryAdd, to override the default in-memory cache that other components register.

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Quorate.Client;
 
 namespace Quorate.Extensions.Configuration;
 
@@ -18,10 +19,10 @@ internal sealed class FailureReporter
 
     private ILogger? _logger;
 
-    public FailureReporter(string prefix, Action<QuorateLoadExceptionContext>? callback)
+    public FailureReporter(string prefix, Action<QuorateLoadExceptionContext>? callback, Supervisor supervisor)
     {
         (_prefix, _callback) = (prefix, callback);
-        _ = NotifyPendingAsync();
+        _ = supervisor.RunAsync("configuration callback", NotifyPendingAsync, CancellationToken.None);
     }
 
     /// <summary>Describes the failures that have not been resolved, or is null if there are none.</summary>
@@ -32,7 +33,7 @@ internal sealed class FailureReporter
     {
         lock (_gate)
         {
-            _logger = loggers?.CreateLogger("Quorate.Configuration");
+            _logger = loggers is null ? null : new SafeLogger(loggers.CreateLogger("Quorate.Configuration"));
             _causes.Values.ToList().ForEach(Warn);
         }
     }

@@ -36,7 +36,7 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
         (_source, _client) = (source, client);
         _prefix = source.Prefix is "" or [.., '/' or ':'] ? source.Prefix : $"{source.Prefix}/";
         _file = source.LastKnownGoodFile is { } path ? new LastKnownGoodFile(Path.GetFullPath(path), _prefix) : null;
-        _failures = new FailureReporter(_prefix, source.OnLoadException);
+        _failures = new FailureReporter(_prefix, source.OnLoadException, LeaseClient.SupervisorOf(client.Lease));
         _failures.UseLogging(source.LoggerFactory ?? LeaseClient.OptionsOf(client.Lease).LoggerFactory);
         _hosts = source.LoggerFactory is null ? new HostObserver(this, _failures.UseLogging) : null;
     }
@@ -155,7 +155,20 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
 
     private async Task FollowAsync(PrefixView? view, CancellationToken stopped)
     {
-        try
+        // The updates end when the provider or its client is disposed, or a later load has taken over.
+        await LeaseClient.SupervisorOf(_client.Lease).RunAsync("configuration reload", UpdateAsync, stopped)
+            .ConfigureAwait(false);
+        view?.Dispose();
+
+        // Wait before reporting that the client was disposed. That is normal at shutdown, when the host disposes the
+        // client shortly before this provider.
+        await Task.Delay(RetryDelay, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!stopped.IsCancellationRequested)
+        {
+            _failures.Update(LoadStep.Read, new ObjectDisposedException(null, "Its client has been disposed."));
+        }
+
+        async Task UpdateAsync()
         {
             while (view is null)
             {
@@ -175,22 +188,6 @@ internal sealed class QuorateConfigurationProvider : ConfigurationProvider, ICon
                 await Task.Delay(_source.ReloadDelay, stopped).ConfigureAwait(false);
                 await ReloadAsync(view.Current, stopped).ConfigureAwait(false);
             }
-        }
-        catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)
-        {
-            // The provider or its client is disposed, or a later load has taken over.
-        }
-        finally
-        {
-            view?.Dispose();
-        }
-
-        // Wait before reporting that the client was disposed. That is normal at shutdown, when the host disposes the
-        // client shortly before this provider.
-        await Task.Delay(RetryDelay, stopped).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!stopped.IsCancellationRequested)
-        {
-            _failures.Update(LoadStep.Read, new ObjectDisposedException(null, "Its client has been disposed."));
         }
     }
 

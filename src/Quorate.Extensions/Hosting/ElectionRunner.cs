@@ -23,10 +23,14 @@ internal sealed class ElectionRunner(
     private Task? _stopped;
     private bool _isFailing;
 
+    private Supervisor Supervisor => LeaseClient.SupervisorOf(client.Lease);
+
+    private string TaskName => $"election {name}";
+
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _campaigning = Task.Run(RunAsync, CancellationToken.None);
+        _campaigning = Task.Run(() => Supervisor.RunAsync(TaskName, RunAsync, stopping.Token), CancellationToken.None);
         return Task.CompletedTask;
     }
 
@@ -94,6 +98,7 @@ internal sealed class ElectionRunner(
             catch (Exception error)
             {
                 logger.ElectionFailed(error, name);
+                Supervisor.Record(TaskName, error);
             }
 
             await Task.Delay(options.RetryPeriod, stopping.Token)

@@ -93,7 +93,8 @@ public static class LeaderElectionServiceCollectionExtensions
             return new ElectionRunner(
                 name, options, provider.GetQuorateClient(options.ClientKey),
                 provider.GetRequiredKeyedService<CancellationSignal>(nameof(ElectionRunner)),
-                provider.GetRequiredService<IServiceScopeFactory>(), loggers.CreateLogger("Quorate.LeaderElection"));
+                provider.GetRequiredService<IServiceScopeFactory>(),
+                new SafeLogger(loggers.CreateLogger("Quorate.LeaderElection")));
         });
         services.AddSingleton<IHostedService>(provider => provider.GetRequiredKeyedService<ElectionRunner>(name));
     }

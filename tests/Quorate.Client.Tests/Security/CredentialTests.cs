@@ -89,6 +89,32 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
+    public async Task Lock_and_watch_survive_a_credentials_callback_that_fails_for_a_while()
+    {
+        var (current, log) = (Credentials, new RecordedLog());
+        using var proxy = new FreezingProxy(node.Plain);
+        await using var client = new QuorateClient(SecureNode.Patient(proxy.Endpoint) with
+        {
+            Credentials = ClientCredentials.FromCallback(_ => new(current ?? throw new IOException("vault is down"))),
+            LoggerFactory = log,
+        });
+        await using var held = await client.Lock.AcquireAsync(_user, new() { TimeToLive = TimeSpan.FromSeconds(30) });
+        await using var changes = client.Watch.WatchAsync(_user, new() { TellCreated = true }).GetAsyncEnumerator();
+        await changes.MoveNextAsync();
+
+        current = null;
+        await _root.Auth.ChangePasswordAsync(_user, "second");
+        proxy.Reconnect(node.Plain);
+        await Eventually.HoldsAsync(() => held.Lost.IsCancellationRequested
+            || log.Lines.Count(static line => line.EndsWith("vault is down", StringComparison.Ordinal)) > 1);
+        current = ClientCredentials.FromPassword(_user, "second");
+        await client.Kv.PutAsync(_user, "1");
+
+        Assert.False(held.Lost.IsCancellationRequested);
+        Assert.True(await changes.MoveNextAsync());
+    }
+
+    [Fact]
     public async Task Permission_error_names_the_key_that_is_denied()
     {
         var txn = new Txn { Then = [new Op.Put(_user, ""), new Op.Delete("other")] };

@@ -44,6 +44,7 @@ internal static class RaftStatusCommand
         ClientCall call, string endpoint, CancellationToken cancellationToken)
     {
         await using var client = new QuorateClient(call.Options.ForReported([endpoint]).ToClientOptions());
+        await client.ResolveEndpointsAsync(cancellationToken);
         try
         {
             return await client.Transactions.DescribeAsync(cancellationToken);

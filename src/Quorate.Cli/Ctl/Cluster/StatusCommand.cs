@@ -47,6 +47,7 @@ internal static class StatusCommand
         // The loop below implements --wait, so turn it off in the client. A hung member then delays each poll by at
         // most --timeout.
         await using var client = new QuorateClient(call.Options.WithoutWaiting().ToClientOptions());
+        await client.ResolveEndpointsAsync(cancellationToken);
         var time = call.Context.Time;
         var started = time.GetTimestamp();
         while (true)

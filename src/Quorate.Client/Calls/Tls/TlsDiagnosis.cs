@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Net.Sockets;
 using System.Security.Authentication;
 using Quorate.Client.Admin;
 
@@ -10,7 +9,7 @@ namespace Quorate.Client.Calls.Tls;
 /// restarting, expect the other protocol, or reject the client certificate, which in TLS 1.3 happens after the client
 /// has finished its handshake. A new connection that carries no request and no credentials tells these apart.
 /// </summary>
-internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions options)
+internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions options, Traffic traffic)
 {
     private const int SettingsFrame = 4;
 
@@ -26,8 +25,8 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
     {
         // If there was no response, open a test connection to check for a TLS problem. Skip this for a write sent over
         // plaintext HTTP: a Quorate port that expects TLS would have responded, so TLS cannot be the cause.
-        var failure = Find<TlsFailure>(fault.TransportError);
-        if (failure is null && Find<NoResponseException>(fault.TransportError) is not null
+        var failure = CallFault.Find<TlsFailure>(fault.TransportError);
+        if (failure is null && CallFault.Find<NoResponseException>(fault.TransportError) is not null
             && (address.IsTls || (mayProbePlaintext && fault is not HttpFault { IsWrite: true })))
         {
             failure = await ProbeAsync(cancellationToken).ConfigureAwait(false);
@@ -41,19 +40,16 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
             : new TlsFault(failure, IsHttp: fault is HttpFault);
     }
 
-    private static T? Find<T>(Exception? error)
-        where T : Exception => error is null or T ? (T?)error : Find<T>(error.InnerException);
-
     private async Task<TlsFailure?> ProbeAsync(CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(options.ConnectTimeout);
+        limit.CancelAfter(traffic.AllowForDistance(options.ConnectTimeout));
         try
         {
             return await (address.IsTls ? ProbeTlsAsync(limit.Token) : ProbePlaintextAsync(limit.Token))
                 .ConfigureAwait(false);
         }
-        catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
+        catch (Exception e) when (e is IOException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
             return e as TlsFailure;
@@ -71,7 +67,7 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
         }
         catch (NoResponseException)
         {
-            using var plain = await Connections.OpenAsync(address, cancellationToken).ConfigureAwait(false);
+            using var plain = await Connections.OpenAsync(address, options, cancellationToken).ConfigureAwait(false);
             var (response, _) = await GreetAsync(plain, cancellationToken).ConfigureAwait(false);
             return response is [_, _, _, SettingsFrame, ..]
                 || (response.AsSpan().StartsWith("HTTP/"u8) && !FirstResponseStream.AsksForTls(response))
@@ -97,7 +93,7 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
 
     private async Task<SslStream> SecureAsync(TlsHandshake handshake, CancellationToken cancellationToken) =>
         await handshake.RunAsync(
-            await Connections.OpenAsync(address, cancellationToken).ConfigureAwait(false),
+            await Connections.OpenAsync(address, options, cancellationToken).ConfigureAwait(false),
             SslApplicationProtocol.Http2, cancellationToken).ConfigureAwait(false);
 
     private static async Task<(byte[] Response, Exception? Error)> GreetAsync(
