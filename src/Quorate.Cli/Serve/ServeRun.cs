@@ -14,6 +14,7 @@ namespace Quorate.Cli.Serve;
 internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter error)
 {
     private const string Category = "Quorate.Cli";
+    private static readonly TimeSpan ErrorWriteTimeout = TimeSpan.FromSeconds(5);
     private ServeSettings _settings = start;
 
     /// <summary>The name of the running command, for messages.</summary>
@@ -37,7 +38,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         using var loggers = new QueuedLoggers(console);
         using var uncaught = new UncaughtExceptions(loggers.CreateLogger(Category), flushLog: () =>
         {
-            loggers.Dispose();
+            loggers.Flush();
             console.Dispose();
         });
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -67,7 +68,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             if (server.Stopped.Exception is { } failed)
             {
                 // The node has failed, so its disk or state cannot be trusted. Exit without a graceful shutdown.
-                return Refuse(failed.InnerException ?? failed);
+                return Refuse(failed.InnerException ?? failed, loggers);
             }
 
             await server.StopAsync(guest is null ? AskerOf(signals, parentGone) : signals.First ?? "the shell");
@@ -80,7 +81,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         }
         catch (Exception e) when (IsExpected(e))
         {
-            return Refuse(e);
+            return Refuse(e, loggers);
         }
     }
 
@@ -172,14 +173,15 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         e is CommandException or MemberStartException or StorageException or IOException or ArgumentException
             or UnauthorizedAccessException or InvariantViolationException;
 
-    private int Refuse(Exception fault)
+    private int Refuse(Exception fault, QueuedLoggers loggers)
     {
-        error.WriteLine($"quorate {Command}: {LogText.OneLine(StartFault.Explain(fault, _settings))}");
-        if (ShowsStacks)
-        {
-            error.WriteLine(fault);
-        }
+        var message = $"quorate {Command}: {LogText.OneLine(StartFault.Explain(fault, _settings))}";
+        loggers.Flush();
 
+        // A blocked stderr must not keep a failed node alive.
+        Task.Factory.StartNew(
+            () => error.WriteLine(ShowsStacks ? $"{message}{error.NewLine}{fault}" : message), CancellationToken.None,
+            TaskCreationOptions.LongRunning, TaskScheduler.Default).Wait(ErrorWriteTimeout);
         return ExitCodes.Error;
     }
 }

@@ -21,8 +21,10 @@ internal sealed class QueuedLoggers(ILoggerFactory sinks) : ILoggerFactory
 
     public void AddProvider(ILoggerProvider provider) => sinks.AddProvider(provider);
 
-    /// <summary>Waits briefly until the queued messages are written. The loggers remain usable.</summary>
-    public void Dispose()
+    public void Dispose() => Flush();
+
+    /// <summary>Waits briefly until the queued messages are written.</summary>
+    public void Flush()
     {
         var written = new TaskCompletionSource();
         _writer.Queue(written.SetResult);

@@ -344,7 +344,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _starting.Dispose();
         _mustStop.TrySetResult();
         _logger.Stopped(asker);
-        _logQueue?.Dispose();
+        _logQueue?.Flush();
     }
 
     // Without a leadership transfer, the cluster would have no leader for an election timeout.
