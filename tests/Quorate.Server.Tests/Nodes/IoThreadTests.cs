@@ -31,6 +31,16 @@ public sealed class IoThreadTests
         Assert.Equal((fails, true), await resumed);
     }
 
+    [Fact]
+    public async Task Outgoing_stream_reports_a_closed_connection_synchronously()
+    {
+        await using var stream = new ThreadPoolStream(Stream.Null, onProgress: null);
+
+        Assert.True(await Task.Factory.StartNew(
+            () => Enumerable.Range(0, 100).All(_ => stream.ReadAsync(new byte[1]).AsTask().IsCompleted),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+    }
+
     [Theory]
     [InlineData(1, 1)]
     [InlineData(5, 0)]

@@ -16,9 +16,16 @@ internal sealed class ThreadPoolStream(Stream inner, Action? onProgress) : Seque
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        // A read that need not wait stays synchronous, which is how the HTTP handler detects a closed idle connection.
+        var reading = inner.ReadAsync(buffer, cancellationToken);
+        if (reading.IsCompleted)
+        {
+            return Count(await reading);
+        }
+
         try
         {
-            return Count(await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false));
+            return Count(await reading.ConfigureAwait(false));
         }
         finally
         {
