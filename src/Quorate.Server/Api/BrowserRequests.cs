@@ -15,6 +15,10 @@ internal static class BrowserRequests
     /// <summary>Whether the request claims to come from the dashboard.</summary>
     public static bool HasDashboardHeader(IHeaderDictionary headers) => headers.ContainsKey(DashboardHeader);
 
+    /// <summary>Whether the browser has added a password to a request of the dashboard, which sends none.</summary>
+    public static bool IsBehindProxyLogin(IHeaderDictionary headers) =>
+        HasDashboardHeader(headers) && headers.Authorization.ToString().StartsWith("Basic ", StringComparison.Ordinal);
+
     /// <summary>Whether the page that sent the request has the origin that the request is addressed to.</summary>
     /// <remarks>Browsers send <c>Sec-Fetch-Site</c> only to HTTPS and loopback, and not on all WebSockets.</remarks>
     public static bool IsSameOrigin(HttpRequest request) => FetchSiteOf(request) is { } site

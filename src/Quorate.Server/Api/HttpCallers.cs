@@ -6,6 +6,9 @@ namespace Quorate.Server;
 /// <summary>The credentials and the caller of an HTTP request, for every API.</summary>
 internal static class HttpCallers
 {
+    /// <summary>Carries a token, and overrides <c>Authorization</c>, which a proxy may use for its own login.</summary>
+    public const string TokenHeader = "Quorate-Token";
+
     /// <summary>The credentials in the headers and the connection of a request.</summary>
     /// <param name="http">The request.</param>
     /// <param name="token">Overrides the <c>Authorization</c> header.</param>
@@ -17,7 +20,7 @@ internal static class HttpCallers
         return Credentials.Of(
             http.Connection.RemoteIpAddress ?? System.Net.IPAddress.None,
             http.Features.Get<VerifiedCertificate>(),
-            token ?? headers.Authorization, headers[Credentials.ForwardedHeader]);
+            token ?? (string?)headers[TokenHeader] ?? headers.Authorization, headers[Credentials.ForwardedHeader]);
     }
 
     /// <summary>Returns the caller that was attached to the request on admission. Throws if there is none.</summary>

@@ -3,10 +3,21 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server;
 
-/// <summary>Writes a response body that is already in memory, and charges a large one to the memory budget.</summary>
+/// <summary>Begins streamed responses, and writes bodies, charging a large one to the memory budget.</summary>
 internal static class ResponseWrites
 {
     private const int SliceBytes = 64 << 10;
+
+    /// <summary>Asks a reverse proxy such as nginx to pass on each part of a streamed response at once.</summary>
+    public static void DisableProxyBuffering(HttpResponse response) => response.Headers["X-Accel-Buffering"] = "no";
+
+    /// <summary>Sets the headers of a stream of server-sent events.</summary>
+    public static void BeginEvents(HttpResponse response)
+    {
+        response.ContentType = "text/event-stream";
+        response.Headers.CacheControl = "no-store";
+        DisableProxyBuffering(response);
+    }
 
     /// <summary>Writes response bytes, and completes when the transport has accepted them.</summary>
     /// <param name="http">The request.</param>

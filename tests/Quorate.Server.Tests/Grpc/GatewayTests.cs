@@ -144,6 +144,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
         using var response = await node.Node.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         using var lines = new StreamReader(await response.Content.ReadAsStreamAsync());
 
+        Assert.Equal(["no"], response.Headers.GetValues("X-Accel-Buffering"));
         Assert.Matches("""^{"result":{"header":.*,"created":true}}$""", await lines.ReadLineAsync(_patience.Token));
         await node.PutAsync("w", "");
         await PostAsync("/v3/kv/deleterange", """{"key":"dw=="}""");

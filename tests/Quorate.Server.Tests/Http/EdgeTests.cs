@@ -58,7 +58,9 @@ public sealed class EdgeTests
         string[] streams = ["/watch", "/ui/api/events"];
         foreach (var stream in streams)
         {
-            Assert.Equal("text/event-stream", (await api.SendAsync(HttpMethod.Head, stream)).Header("Content-Type"));
+            var begun = await api.SendAsync(HttpMethod.Head, stream);
+            Assert.Equal("text/event-stream", begun.Header("Content-Type"));
+            Assert.Equal("no", begun.Header("X-Accel-Buffering"));
         }
 
         // These responses change in length between requests, so HEAD is not compared with GET.

@@ -1,5 +1,6 @@
 import { freePorts, startProcess, until } from '../support/cluster.js';
 import { expect, expectAccessible, memberRow, open, signIn, test } from '../support/fixtures.js';
+import { withProxy } from '../support/proxy.js';
 import { withSite } from '../support/site.js';
 
 test('with authentication, the page shows and changes only what its user may', async ({ page, cluster }) => {
@@ -54,6 +55,23 @@ test('with authentication, the page shows and changes only what its user may', a
     await expect(login).toBeVisible();
     expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
   });
+});
+
+test('the login works behind a proxy that uses the Authorization header itself', async ({ page, cluster }) => {
+  await cluster.enableAuth();
+  for (const proxy of [{ demands: `Basic ${btoa('proxy:secret')}` }, { sends: 'Bearer of-the-proxy' }]) {
+    await withProxy(cluster.nodes[0], proxy, async (url) => {
+      // The browser gets the proxy's password only once, as from a user.
+      await page.goto(`${url.replace('//', '//proxy:secret@')}/version`);
+      await open(page, { url }, 'members');
+      await signIn(page, 'root');
+
+      await expect(memberRow(page, 'n2')).toBeVisible();
+      const users = await page.evaluate(async () =>
+        (await (await import('./lib/api.js')).api('v3/auth/user/list', { json: {} })).users);
+      expect(users).toEqual(['root']);
+    });
+  }
 });
 
 test('a page of another origin cannot write', async ({ page, cluster }) => {

@@ -93,8 +93,7 @@ internal sealed class DevRoutes(string url, string[] nodes, TraceFeed feed, DevE
 
     private async Task StreamAsync(HttpContext http)
     {
-        http.Response.ContentType = "text/event-stream";
-        http.Response.Headers.CacheControl = "no-store";
+        ResponseWrites.BeginEvents(http.Response);
         using var timer = new PeriodicTimer(BatchInterval);
         long? position = null;
         do

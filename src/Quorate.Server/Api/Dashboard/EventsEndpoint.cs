@@ -47,11 +47,7 @@ internal sealed class EventsEndpoint(
 
     private async Task StreamAsync(HttpContext http, Parameters parameters)
     {
-        http.Response.ContentType = "text/event-stream";
-        http.Response.Headers.CacheControl = "no-store";
-
-        // Keeps nginx from buffering the events.
-        http.Response.Headers["X-Accel-Buffering"] = "no";
+        ResponseWrites.BeginEvents(http.Response);
         if (HttpMethods.IsHead(http.Request.Method))
         {
             return;

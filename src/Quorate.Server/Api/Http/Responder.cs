@@ -152,7 +152,12 @@ internal sealed class Responder(ClusterCalls cluster)
         }
 
         var isUnauthenticated = error.Status == StatusCodes.Status401Unauthorized;
-        if (isUnauthenticated)
+        if (isUnauthenticated && BrowserRequests.IsBehindProxyLogin(http.Request.Headers))
+        {
+            // On a 401, the browser would discard the proxy's password and ask for it again.
+            response.StatusCode = StatusCodes.Status403Forbidden;
+        }
+        else if (isUnauthenticated)
         {
             // Do not offer Basic authentication to the dashboard: the browser would open its own password dialog over
             // the dashboard's login form.

@@ -68,8 +68,7 @@ internal sealed class WatchEndpoint(
         var (response, gone) = (http.Response, http.RequestAborted);
         responder.StampMember(response, services.Cluster.Raft);
         responder.StampRevision(response, reader.BeganAt);
-        response.ContentType = "text/event-stream";
-        response.Headers.CacheControl = "no-store";
+        ResponseWrites.BeginEvents(response);
         if (HttpMethods.IsHead(http.Request.Method))
         {
             return;

@@ -117,6 +117,8 @@ internal sealed class JsonGateway
         var (response, isStream) = (http.Response, _methods.Find(name).IsStream);
         if (isStream)
         {
+            ResponseWrites.DisableProxyBuffering(response);
+
             // Disable Kestrel's minimum data rates, because either side of a stream may be idle indefinitely.
             http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
             http.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = null;

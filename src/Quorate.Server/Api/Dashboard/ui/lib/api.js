@@ -38,7 +38,7 @@ export class ApiError extends Error {
  */
 
 /**
- * Sends a request with the user's token. A 401 response also leads to the login form.
+ * Sends a request with the user's token. An authentication error also leads to the login form.
  * @param {string} path Relative to the root of the API, as in `members` or `v3/kv/txn`.
  * @param {RequestOptions} [options]
  * @throws {ApiError} Unless the status is 2xx.
@@ -55,7 +55,8 @@ export async function request(path, { method, query, json, body, headers, signal
     headers: {
       'Quorate-Dashboard': '1',
       ...(json !== undefined && { 'Content-Type': 'application/json' }),
-      ...(sentToken !== null && { Authorization: `Bearer ${sentToken}` }),
+      // A proxy may need Authorization for its own login.
+      ...(sentToken !== null && { 'Quorate-Token': sentToken }),
       ...headers,
     },
   }).catch((error) => {
@@ -65,7 +66,7 @@ export async function request(path, { method, query, json, body, headers, signal
   if (response.ok) return response;
 
   const error = new ApiError(response.status, parseError(await response.text().catch(() => '')));
-  if (response.status === 401 && sentToken === token) requireLogin();
+  if ((response.status === 401 || error.code === 'unauthenticated') && sentToken === token) requireLogin();
   throw error;
 }
 
