@@ -69,6 +69,9 @@ public sealed partial class Member
         }
     }
 
+    /// <summary>Notifies the peers that this member is shutting down, so that they do not make it the leader.</summary>
+    internal void AnnounceStop() => _group.Inbox.TryPost(new NodeInput.Stopping());
+
     /// <summary>The awaitable form of <see cref="TransferLeadership"/>.</summary>
     public Task<TransferRefusal?> TransferLeadershipAsync(NodeId target, TimeSpan timeout) =>
         AnswerAsync(told => TransferLeadership(target, told), timeout);

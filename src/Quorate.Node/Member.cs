@@ -94,6 +94,9 @@ public sealed partial class Member : IDisposable
     /// <inheritdoc cref="IHostedMember.HasLeft"/>
     internal bool HasLeft => _group.MembershipState.HasLeft;
 
+    /// <inheritdoc cref="IHostedMember.DiskStall"/>
+    internal DiskStall DiskStall => HasLeft ? DiskStall.None : _group.HealthMonitor.Stalls.Stall;
+
     /// <inheritdoc cref="IHostedMember.ReplayPercent"/>
     internal int? ReplayPercent
     {
@@ -281,6 +284,7 @@ public sealed partial class Member : IDisposable
             LeaseCounters = _group.Leases.Counters,
             Prefixes = view.Root.Tables.Policies.Prefixes.Zip(view.Root.Usage),
             ScrubCompletedAt = _group.ScrubCompletedAt,
+            LeaderPriorities = _group.HealthMonitor.Preference.Priorities,
         };
     }
 

@@ -52,6 +52,12 @@ internal sealed class HealthMonitor(
     /// <summary>Tracks the store's memory.</summary>
     public required MemoryMonitor Memory { get; init; }
 
+    /// <summary>Detects that the disk hangs.</summary>
+    public required DiskStallDetector Stalls { get; init; }
+
+    /// <summary>Acts on the leader priorities in the health reports.</summary>
+    public required LeaderPreference Preference { get; init; }
+
     /// <summary>
     /// Takes this member out of service. The node loop calls it once, as soon as the state is found corrupt.
     /// </summary>
@@ -76,6 +82,7 @@ internal sealed class HealthMonitor(
         if (core.Config.Config.Contains(vitals.Member))
         {
             _heard.Add((vitals, context.Clock.Now));
+            Preference.OnVitals(vitals);
         }
     }
 
@@ -84,10 +91,27 @@ internal sealed class HealthMonitor(
     /// </summary>
     public void Tick(Queue<ProposalRequest> proposals)
     {
+        Stalls.Tick(Stalls.IsBlocked ? _heard.Find(known => known.Vitals.Member == core.Leader).Vitals : null);
+        Preference.Tick(
+            isImpaired: Stalls.IsBlocked || _corruption is not null || repairer.MissingValues > 0
+                || repairer.FullCopyReason is not null,
+            isShort: Disk.IsShort || Memory.IsShort);
+        RunRoundIfDue(proposals);
+    }
+
+    /// <summary>Reports a graceful shutdown to the peers at once, before leadership is transferred.</summary>
+    public void OnStopping(Queue<ProposalRequest> proposals)
+    {
+        Preference.OnStopping();
+        RunRoundIfDue(proposals);
+    }
+
+    private void RunRoundIfDue(Queue<ProposalRequest> proposals)
+    {
         var now = context.Clock.Now;
         var isExtra = now < _nextTick;
         var hasNews = now >= _extraTick || (Disk.IsShort && !_wasShortOfRoom) || Memory.HasChanged(state.Root.Stats);
-        if ((isExtra && !hasNews) || state.FeatureLevel < AlarmTable.LevelOfAllKinds)
+        if ((isExtra && !hasNews && !Preference.HasNews) || state.FeatureLevel < AlarmTable.LevelOfAllKinds)
         {
             return;
         }
@@ -118,7 +142,7 @@ internal sealed class HealthMonitor(
         }
 
         Memory.Publish(cluster);
-        Send(own, cluster, view.Alarms);
+        Send(own with { Candidacy = Preference.Report() }, cluster, view.Alarms);
         Tell(view.Alarms.Alarms);
         if (_corruption is null)
         {

@@ -54,4 +54,7 @@ internal sealed record Vitals
 
     /// <summary>The hashes of the sender's records by revision, from its last complete scrub.</summary>
     public HashMarks Records { get; init; } = HashMarks.None;
+
+    /// <summary>Whether the sender should lead; null if its release has no leader priorities.</summary>
+    public Candidacy? Candidacy { get; init; }
 }

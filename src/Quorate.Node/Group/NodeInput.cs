@@ -97,6 +97,9 @@ internal abstract record NodeInput
     /// </summary>
     public sealed record TransferWanted(NodeId Target) : NodeInput;
 
+    /// <summary>A graceful shutdown has begun.</summary>
+    public sealed record Stopping : NodeInput;
+
     /// <summary>Requests an election. The callback gets null once it has started.</summary>
     public sealed record ElectionAsked(Action<TransferRefusal?> Told) : NodeInput;
 

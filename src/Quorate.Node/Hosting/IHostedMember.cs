@@ -88,6 +88,9 @@ public interface IHostedMember
     /// </summary>
     internal bool HasLeft => Status.NodeState is NodeState.Removed or NodeState.WentBack;
 
+    /// <summary>Whether the cluster continues without this member because its disk hangs. Cheap.</summary>
+    internal DiskStall DiskStall => DiskStall.None;
+
     /// <summary>The startup replay's progress through the committed log, in percent; null once it is done.</summary>
     internal int? ReplayPercent => null;
 

@@ -135,6 +135,9 @@ public sealed partial class NodeHost
     bool IHostedMember.HasLeft => _member.HasLeft;
 
     /// <inheritdoc/>
+    DiskStall IHostedMember.DiskStall => _member.DiskStall;
+
+    /// <inheritdoc/>
     int? IHostedMember.ReplayPercent
     {
         get

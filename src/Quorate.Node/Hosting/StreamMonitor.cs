@@ -15,6 +15,8 @@ internal sealed class StreamMonitor
     private readonly IHostedMember _member;
     private readonly int _silentTicksMax;
     private readonly Condition[] _conditions;
+    private readonly Condition _promptDisk;
+    private volatile StreamSignal _diskStalled;
     private LogIndex _persisted;
 
     /// <param name="member">The member to monitor.</param>
@@ -27,6 +29,8 @@ internal sealed class StreamMonitor
         Interval = options.HeartbeatInterval;
         var elections = 3 * options.ElectionTimeout;
         var patience = requestTimeout > elections ? requestTimeout : elections;
+        _promptDisk = new(StreamNeeds.Disk, 0, _ => member.DiskStall == DiskStall.None ? null : StreamEnd.DiskStalled);
+        _diskStalled = _promptDisk.Signal;
         _conditions =
         [
             new(StreamNeeds.Membership, 0, FindMembershipFault),
@@ -42,6 +46,9 @@ internal sealed class StreamMonitor
     /// <summary>The time between two checks.</summary>
     public TimeSpan Interval { get; }
 
+    /// <summary>Cancelled while the member reports a <see cref="DiskStall"/>, even a brief one.</summary>
+    public CancellationToken DiskStalled => _diskStalled.Token;
+
     /// <summary>
     /// Call once per <c>Interval</c>. Ends long-lived calls if the member has gone too long without being able to serve
     /// them.
@@ -52,6 +59,8 @@ internal sealed class StreamMonitor
         {
             var status = _member.Status;
             Update(status, intervals: 1);
+            _promptDisk.Update(status, intervals: 1);
+            _diskStalled = _promptDisk.Signal;
             _persisted = status.Raft.Persisted;
         }
     }

@@ -234,7 +234,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
         }
     }
 
-    private string NameOf(NodeId id) => FindName(id) ?? id.ToString();
+    public string NameOf(NodeId id) => FindName(id) ?? id.ToString();
 
     private string? FindName(NodeId id)
     {

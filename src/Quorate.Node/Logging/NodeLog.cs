@@ -213,6 +213,11 @@ internal static partial class NodeLog
     [LoggerMessage(1056, LogLevel.Information, "Peer URLs of \"{Member}\" changed to {Urls} at log index {Index}.")]
     public static partial void HasMoved(this ILogger logger, string member, string urls, LogIndex index);
 
+    [LoggerMessage(
+        1024, LogLevel.Information,
+        "Member \"{To}\" is caught up and stable, and its leader priority {Priority} is above this member's {Own}.")]
+    public static partial void PrefersLeader(this ILogger logger, string to, int priority, int own);
+
     [LoggerMessage(1019, LogLevel.Information, "Transferring leadership to \"{To}\".")]
     public static partial void HandsOver(this ILogger logger, string to);
 

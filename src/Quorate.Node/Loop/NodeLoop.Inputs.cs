@@ -93,7 +93,11 @@ internal sealed partial class NodeLoop
                 _membership.Refuse(input);
                 break;
             case NodeInput.TransferAsked asked:
-                _membership.TransferAsked(asked.Told, _core.TransferLeadership(asked.Target));
+                var target = _health.Preference.Choose(asked.Target);
+                _membership.TransferAsked(asked.Told, _core.TransferLeadership(target));
+                break;
+            case NodeInput.Stopping:
+                OnStopping();
                 break;
             case NodeInput.TransferWanted wanted:
                 _ = _core.TransferLeadership(wanted.Target);
@@ -185,9 +189,18 @@ internal sealed partial class NodeLoop
         }
     }
 
+    private void OnStopping()
+    {
+        if (_membership.TakesPart)
+        {
+            _health.OnStopping(_turn.Proposals);
+        }
+    }
+
     private void OnLinkDown(NodeInput.LinkDown down)
     {
         _context.Facts.Parted(down.Peer);
+        _health.Preference.OnLinkDown(down.Peer);
         _core.PeerUnreachable(down.Peer);
         if (down.Refused && _core.Leader == down.Peer)
         {

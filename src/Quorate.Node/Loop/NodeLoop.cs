@@ -236,6 +236,9 @@ internal sealed partial class NodeLoop
             case Message.ForwardedProposals forward when taken.Count > 0:
                 _entries.Make(forward.Proposals, arrived.Slices, taken);
                 break;
+            case Message.TimeoutNow order:
+                _health.Preference.OnTimeoutNow(order);
+                break;
         }
     }
 

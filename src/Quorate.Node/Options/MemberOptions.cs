@@ -79,6 +79,9 @@ public sealed class MemberOptions
     /// </summary>
     public TimeSpan? ElectionTimeoutMax { get; init; }
 
+    /// <summary>A leader transfers leadership to a stable voter whose priority is higher than its own.</summary>
+    public int LeaderPriority { get; init; }
+
     /// <summary>
     /// Whether the first election after startup waits only a few heartbeats, or not at all on a sole voter. Like etcd's
     /// <c>--initial-election-tick-advance</c>.
@@ -283,6 +286,7 @@ public sealed class MemberOptions
         Require(
             ElectionTimeoutMax is null || ElectionTimeoutMax >= ElectionTimeout,
             $"maximum election timeout must be at least the election timeout ({Ms(ElectionTimeout)})");
+        Require(LeaderPriority >= 0, "leader priority must not be negative");
         Require(SnapshotCount >= 1, "snapshot count must be at least 1");
         Require(SnapshotLogBytes >= 1, "log size between snapshots must be at least 1 byte");
         Require(KeepEntries >= 0, "number of retained log entries must not be negative");

@@ -8,6 +8,7 @@ namespace Quorate.Node;
 /// <code>
 /// | head | applied entry id | corrupt bool | allows repair bool | low disk space bool | quota i64 |
 /// | entry hashes | compact revision i64 | record hashes | flags u8, omitted if 0 |
+/// | with flag 16: priority u32 | ready bool | yielding bool | count u8 | connected member u64 ... |
 /// </code>
 /// </content>
 public static partial class PeerCodec
@@ -15,6 +16,7 @@ public static partial class PeerCodec
     private const byte ShortOfMemoryFlag = 1;
     private const byte MissingValuesFlag = 2;
     private const byte WantsCompactionFlag = 8;
+    private const byte CandidacyFlag = 16;
 
     internal static bool TryWriteVitals(PeerBuffer target, NodeId to, Vitals vitals)
     {
@@ -29,10 +31,15 @@ public static partial class PeerCodec
         target.U64((ulong)vitals.CompactRevision.Value);
         WriteMarks(target, vitals.Records);
         var flags = (vitals.IsShortOfMemory ? ShortOfMemoryFlag : 0) | (vitals.IsMissingValues ? MissingValuesFlag : 0)
-            | (vitals.WantsCompaction ? WantsCompactionFlag : 0);
+            | (vitals.WantsCompaction ? WantsCompactionFlag : 0) | (vitals.Candidacy is null ? 0 : CandidacyFlag);
         if (flags != 0)
         {
             target.U8((byte)flags);
+        }
+
+        if (vitals.Candidacy is { } candidacy)
+        {
+            WriteCandidacy(target, candidacy);
         }
 
         return PeerFrame.End(target, start);
@@ -60,8 +67,33 @@ public static partial class PeerCodec
             IsShortOfMemory = (flags & ShortOfMemoryFlag) != 0,
             IsMissingValues = (flags & MissingValuesFlag) != 0,
             WantsCompaction = (flags & WantsCompactionFlag) != 0,
+            Candidacy = (flags & CandidacyFlag) != 0 ? ReadCandidacy(ref reader) : null,
         };
         return !reader.Failed;
+    }
+
+    private static void WriteCandidacy(PeerBuffer target, Candidacy candidacy)
+    {
+        target.U32((uint)candidacy.Priority);
+        target.Bool(candidacy.IsReady);
+        target.Bool(candidacy.IsYielding);
+        target.U8(byte.CreateSaturating(candidacy.Connected.Count));
+        foreach (var member in candidacy.Connected.Take(byte.MaxValue))
+        {
+            target.U64(member.Value);
+        }
+    }
+
+    private static Candidacy ReadCandidacy(ref PeerReader reader)
+    {
+        var (priority, isReady, isYielding) = (int.CreateSaturating(reader.U32()), reader.Bool(), reader.Bool());
+        var connected = new NodeId[reader.U8()];
+        for (var i = 0; i < connected.Length; i++)
+        {
+            connected[i] = new NodeId(reader.U64());
+        }
+
+        return new Candidacy(priority, isReady, isYielding, connected);
     }
 
     private static void WriteMarks(PeerBuffer target, HashMarks marks)

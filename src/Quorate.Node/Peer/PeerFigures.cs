@@ -5,6 +5,8 @@ namespace Quorate.Node;
 /// <summary>Traffic statistics for one peer. Sends also count toward the totals for all peers. Thread-safe.</summary>
 public sealed class PeerFigures(NodeId peer, PeerMetrics all)
 {
+    private readonly long[] _recentTicks = new long[6];
+    private uint _probes;
     private long _bytesIn;
     private long _bytesOut;
     private long _dropsOut;
@@ -26,6 +28,18 @@ public sealed class PeerFigures(NodeId peer, PeerMetrics all)
 
     /// <summary>Outgoing frames dropped because the link was down or full.</summary>
     public long DropsOut => Volatile.Read(ref _dropsOut);
+
+    /// <summary>
+    /// The shortest of the last few round trips, which excludes queues and pauses; null before the first probe.
+    /// </summary>
+    internal TimeSpan? RecentRoundTrip =>
+        _recentTicks.Min(static ticks => ticks > 0 ? new TimeSpan(ticks) : (TimeSpan?)null);
+
+    internal void ProbeEchoed(TimeSpan roundTrip)
+    {
+        RoundTrips.Add(roundTrip);
+        _recentTicks[Interlocked.Increment(ref _probes) % _recentTicks.Length] = Math.Max(1, roundTrip.Ticks);
+    }
 
     internal void Received(int bytes) => Interlocked.Add(ref _bytesIn, bytes);
 

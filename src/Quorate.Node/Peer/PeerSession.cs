@@ -405,8 +405,8 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else if (probe.IsEcho && _options.Stopwatch?.GetElapsedTime(probe.Timestamp) is { Ticks: >= 0 } elapsed)
         {
-            Figures?.RoundTrips.Add(elapsed);
             _slowProbes = elapsed.TotalMilliseconds < SlowProbeMs ? 0 : Math.Min(_slowProbes + 1, SlowProbesMin);
+            Figures?.ProbeEchoed(elapsed);
         }
     }
 

@@ -1,4 +1,5 @@
 using Quorate.Mvcc;
+using Quorate.Raft;
 
 namespace Quorate.Node;
 
@@ -21,4 +22,7 @@ public sealed record MemberFigures(
 
     /// <summary>When the scrubber last finished verifying all values, in Unix seconds; 0 if it never has.</summary>
     internal long ScrubCompletedAt { get; init; }
+
+    /// <summary>The leader priorities that peers have reported.</summary>
+    internal IReadOnlyList<(NodeId Member, int Priority)> LeaderPriorities { get; init; } = [];
 }

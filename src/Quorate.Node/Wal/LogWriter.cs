@@ -44,6 +44,9 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     /// <summary>Writes synced since the start of the process.</summary>
     public long Syncs => Interlocked.Read(ref _syncs);
 
+    /// <summary>Whether a write has been submitted and is not durable yet.</summary>
+    public bool IsWriting => Volatile.Read(ref _writing);
+
     /// <summary>Writes are waiting for free disk space: proposals are rejected until there is some.</summary>
     public bool NoSpace => _noRoom && _wal.NoRoom;
 

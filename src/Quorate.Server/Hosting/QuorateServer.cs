@@ -350,6 +350,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     // Without a leadership transfer, the cluster would have no leader for an election timeout.
     private async Task HandOverAsync()
     {
+        Member.AnnounceStop();
         if (Member.Raft.Role == RaftRole.Leader && !_node.HasFailed)
         {
             await Member.TransferLeadershipAsync(NodeId.None, _settings.ElectionTimeout);

@@ -41,6 +41,24 @@ public sealed class VitalsTests
         Assert.True(read.IsShortOfMemory);
     }
 
+    [Fact]
+    public void Leader_priority_follows_the_fields_that_the_previous_release_reads()
+    {
+        var (plain, extended) = (new PeerBuffer(), new PeerBuffer());
+        var candidacy = new Candidacy(Priority: 7, IsReady: true, IsYielding: false, [new NodeId(3)]);
+
+        Assert.True(PeerCodec.TryWriteVitals(plain, new NodeId(2), Sample));
+        Assert.True(PeerCodec.TryWriteVitals(extended, new NodeId(2), Sample with { Candidacy = candidacy }));
+
+        var body = extended.Written[PeerFrame.EnvelopeBytes..].ToArray();
+        byte[] added = [7, 0, 0, 0, 1, 0, 1, 3, 0, 0, 0, 0, 0, 0, 0];
+        Assert.Equal([.. plain.Written[PeerFrame.EnvelopeBytes..], 16, .. added], body);
+        Assert.True(PeerCodec.TryReadVitals(body, out var read));
+        Assert.Equivalent(candidacy, read.Candidacy);
+        Assert.DoesNotContain(
+            Enumerable.Range(1, added.Length), cut => PeerCodec.TryReadVitals(body.AsSpan(..^cut), out _));
+    }
+
     // Each character stands for one voter, starting with the local member. A letter is that voter's state hash. '?'
     // means that the voter has no hash for the compared log index, and '-' that it has sent no report.
     [Theory]

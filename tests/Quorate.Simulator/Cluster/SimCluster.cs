@@ -251,6 +251,7 @@ internal sealed class SimCluster : IDisposable
         HeartbeatInterval = TimeSpan.FromMilliseconds(10 * Plan.HeartbeatTicks),
         ElectionTimeout = TimeSpan.FromMilliseconds(10 * Plan.ElectionTicks),
         StaggersElections = _options.Workload.StaggersElections,
+        LeaderPriority = _options.Workload.LeaderPriorities.ElementAtOrDefault(number),
         ForwardGrace = TimeSpan.FromMilliseconds(10 * (_options.Workload.ForwardGraceTicks ?? Plan.ElectionTicks)),
         SnapshotCount = Plan.SnapshotCount,
         KeepEntries = Plan.KeepEntries,

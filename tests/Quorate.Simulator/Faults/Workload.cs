@@ -80,6 +80,9 @@ internal sealed class Workload
     /// </summary>
     public bool StaggersElections { get; init; }
 
+    /// <summary>The leader priorities of the first machines. The others have 0.</summary>
+    public IReadOnlyList<int> LeaderPriorities { get; init; } = [];
+
     /// <summary>Faults that are enabled in every seed.</summary>
     public IReadOnlyList<FaultKind> Always { get; init; } = [];
 

@@ -29,6 +29,8 @@ internal sealed class PolledMember(IHostedMember host, TimeProvider time) : IHos
 
     public bool HasLeft => host.HasLeft;
 
+    public DiskStall DiskStall => host.DiskStall;
+
     public int? ReplayPercent => host.ReplayPercent;
 
     public ConflictBook Conflicts => host.Conflicts;

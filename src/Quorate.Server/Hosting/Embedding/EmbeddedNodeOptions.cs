@@ -82,6 +82,11 @@ public sealed class EmbeddedNodeOptions
     /// <summary>Gets or sets the maximum election timeout. The default is twice the minimum.</summary>
     public TimeSpan? ElectionTimeoutMax { get; set; }
 
+    /// <summary>
+    /// Gets or sets the leader priority. Leadership moves to the stable voter with the highest one. The default is 0.
+    /// </summary>
+    public int LeaderPriority { get; set; }
+
     /// <summary>Gets or sets the number of applied entries between snapshots. The default is 100,000.</summary>
     public long SnapshotCount { get; set; } = Member.SnapshotCount;
 
@@ -306,6 +311,7 @@ public sealed class EmbeddedNodeOptions
         HeartbeatInterval = HeartbeatInterval,
         ElectionTimeout = ElectionTimeout,
         ElectionTimeoutMax = ElectionTimeoutMax,
+        LeaderPriority = LeaderPriority,
         SnapshotCount = SnapshotCount,
         QuotaBytes = QuotaBytes,
         HasDefaultQuota = HasDefaultQuota,

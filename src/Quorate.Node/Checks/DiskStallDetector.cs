@@ -1,0 +1,36 @@
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>Detects that WAL writes hang. Owned by the node loop; see docs/operations/streams.md.</summary>
+internal sealed class DiskStallDetector(
+    GroupContext context, StatusPublisher status, Func<(long Syncs, bool IsWriting, bool NoSpace)> readLog)
+{
+    private long _syncs;
+    private long _flowedAt;
+    private volatile DiskStall _stall;
+
+    /// <summary>Whether the disk is full, or has completed no pending write for half an election timeout.</summary>
+    public bool IsBlocked { get; private set; }
+
+    /// <summary>Whether the cluster continues without this member because its disk hangs. Thread-safe.</summary>
+    public DiskStall Stall => _stall;
+
+    /// <summary>Checks the WAL's progress.</summary>
+    /// <param name="leader">The health report of the leader, if that is another member.</param>
+    public void Tick(Vitals? leader)
+    {
+        var (raft, log) = (status.Raft, readLog());
+        var isWaiting = !log.NoSpace && log.Syncs == _syncs && (log.IsWriting || raft.Persisted < raft.Last.Index);
+        (_syncs, _flowedAt) = (log.Syncs, isWaiting ? _flowedAt : context.Clock.Now);
+        var waitingTicks = context.Clock.Now - _flowedAt;
+        IsBlocked = log.NoSpace || 2 * waitingTicks > context.Options.ElectionTicks;
+
+        // If the leader's disk hangs too, as when members share a disk, there is no better member for clients.
+        var isLeftBehind = leader is not (null or { Candidacy.IsYielding: true })
+            && LogIndex.Max(leader.Applied.Index, raft.Commit) > raft.Persisted;
+        _stall = !isWaiting || !IsBlocked || !isLeftBehind ? DiskStall.None
+            : waitingTicks < context.Options.ElectionTicks ? DiskStall.Brief
+            : DiskStall.Lasting;
+    }
+}

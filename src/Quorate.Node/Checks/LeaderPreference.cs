@@ -1,0 +1,233 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Moves leadership to the stable voter with the highest leader priority. Owned by the node loop; see
+/// docs/raft/elections.md.
+/// </summary>
+/// <remarks>
+/// Invariants: it only requests ordinary transfers, so it cannot prevent an election; each goes to a strictly higher
+/// priority; and a member that repeatedly fails to take or keep leadership waits exponentially longer.
+/// </remarks>
+internal sealed class LeaderPreference(
+    GroupContext context, CoreView core, StatusPublisher status, GroupLink link, ILogger logger)
+{
+    // In election timeouts: how long a member must be stable, how long an operator's transfer is respected, and how
+    // long a member must lead until its failures are forgotten.
+    private const int StableElections = 10, HoldElections = 300, ProvenElections = 600;
+    private const int DoublingsMax = 6;
+
+    private readonly int _electionTicks = context.Options.ElectionTicks;
+    private readonly List<Candidate> _peers = [];
+    private volatile (NodeId Member, int Priority)[] _priorities = [];
+    private (NodeId Id, long Since) _leader;
+    private (NodeId From, Term Term, long Until) _hold;
+    private (bool IsReady, bool IsYielding) _own, _reported;
+    private Candidate? _target;
+    private Lag _applyLag;
+    private bool _isStopping;
+
+    /// <summary>The priorities that peers have reported. Thread-safe.</summary>
+    public IReadOnlyList<(NodeId Member, int Priority)> Priorities => _priorities;
+
+    /// <summary>Whether peers need a new health report now.</summary>
+    public bool HasNews => _own != _reported;
+
+    private long Now => context.Clock.Now;
+
+    /// <summary>Returns this member's part of the health report that is about to be sent.</summary>
+    public Candidacy Report()
+    {
+        _reported = _own;
+        return new Candidacy(
+            context.Options.LeaderPriority, _own.IsReady, _own.IsYielding,
+            [.. context.Facts.Members.Select(static member => member.Id).Where(link.IsUp)]);
+    }
+
+    /// <summary>Records a member's health report.</summary>
+    public void OnVitals(Vitals vitals)
+    {
+        _peers.RemoveAll(known => !core.Config.Config.Contains(known.Id));
+        if (Find(vitals.Member) is not { } peer)
+        {
+            _peers.Add(peer = new Candidate(vitals.Member));
+        }
+
+        (peer.Report, peer.ReportedAt) = (vitals.Candidacy, Now);
+        _priorities = [.. _peers.Select(static known => (known.Id, known.Priority))];
+    }
+
+    /// <summary>Called when the link to a peer breaks.</summary>
+    public void OnLinkDown(NodeId id)
+    {
+        var peer = Find(id);
+        peer?.StableSince = null;
+
+        // A release without priorities does not say why it transferred leadership. It has turned out to be a shutdown.
+        if (id == _hold.From && peer?.Report is null)
+        {
+            _hold.Until = 0;
+        }
+    }
+
+    /// <summary>Called after the core has processed a leader's request to take over.</summary>
+    public void OnTimeoutNow(Message.TimeoutNow order)
+    {
+        if (core.Leader == NodeId.None && core.Term > order.Term && order.Term > _hold.Term)
+        {
+            var isByOperator = Find(order.From)?.Report is not { IsYielding: true };
+            _hold = (order.From, order.Term, isByOperator ? Now + Ticks(HoldElections) : 0);
+        }
+    }
+
+    /// <summary>Called when a graceful shutdown begins.</summary>
+    public void OnStopping() => (_isStopping, _own) = (true, (IsReady: false, IsYielding: true));
+
+    /// <summary>Picks the target of a transfer that names none. Returns none to leave the choice to the core.</summary>
+    public NodeId Choose(NodeId asked) => asked != NodeId.None ? asked : FindBest(above: 0, Now)?.Id ?? NodeId.None;
+
+    /// <summary>Tracks the stability of peers, and on the leader requests a transfer if one is due.</summary>
+    /// <param name="isImpaired">Whether this member has a fault for which a leader gives up leadership.</param>
+    /// <param name="isShort">Whether this member is low on disk space or memory.</param>
+    public void Tick(bool isImpaired, bool isShort)
+    {
+        TrackLeader();
+        foreach (var peer in _peers)
+        {
+            peer.StableSince = IsEligible(peer) ? peer.StableSince ?? Now : null;
+        }
+
+        // Wait for a better candidate that will be due soon, instead of transferring twice.
+        if (core.Leader == context.Self && core.TransferTarget == NodeId.None && !core.IsChanging && !_isStopping
+            && Now >= _hold.Until && FindBest(context.Options.LeaderPriority, Now + Ticks(StableElections)) is { } best
+            && DueAt(best) <= Now)
+        {
+            (_target, best.StableSince) = (best, null);
+            logger.PrefersLeader(context.Facts.NameOf(best.Id), best.Priority, context.Options.LeaderPriority);
+            context.Inbox.Post(new NodeInput.TransferWanted(best.Id));
+        }
+
+        var keepsUp = _applyLag.Measure(core.AppliedIndex, core.Commit, Now) < _electionTicks;
+        _own = (
+            IsReady: context.Options.LeaderPriority > 0 && keepsUp && !isImpaired && !isShort && !_isStopping,
+            IsYielding: isImpaired || _isStopping || _target is not null);
+    }
+
+    // Every member counts the failures of every other, because any of them may be the next leader.
+    private void TrackLeader()
+    {
+        var leader = core.Leader;
+        if (leader == NodeId.None)
+        {
+            return;
+        }
+
+        if (_target is not null && core.TransferTarget != _target.Id)
+        {
+            _target.Failures += leader == _target.Id ? 0 : 1;
+            _target = null;
+        }
+
+        if (leader != _leader.Id)
+        {
+            var priority = leader == context.Self ? context.Options.LeaderPriority : Find(leader)?.Priority ?? 0;
+            if (Find(_leader.Id) is { } previous && previous.Priority > priority)
+            {
+                previous.Failures = Now - _leader.Since >= Ticks(ProvenElections) ? 1 : previous.Failures + 1;
+            }
+
+            _leader = (leader, Now);
+        }
+
+        _hold.Until = leader == context.Self ? _hold.Until : 0;
+    }
+
+    private bool IsEligible(Candidate peer)
+    {
+        if (core.Leader != context.Self || peer.Report is not { IsReady: true } report
+            || Now - peer.ReportedAt > Ticks(2) || !link.IsUp(peer.Id) || !core.Config.Config.Voters.Contains(peer.Id))
+        {
+            return false;
+        }
+
+        var isCaughtUp = false;
+        foreach (var follower in status.Raft.Followers)
+        {
+            var responds = follower.TicksSinceContact >= 0 && follower.TicksSinceContact < _electionTicks;
+            if (follower.Id == peer.Id)
+            {
+                // A transfer blocks writes until its target has the whole log, and fails after an election timeout.
+                var lagTicks = peer.Lag.Measure(follower.Match, core.Commit, Now);
+                isCaughtUp = responds && 4 * lagTicks < Ticks(3);
+            }
+            else if (responds && link.IsUp(follower.Id) && !report.Connected.Contains(follower.Id))
+            {
+                // In this partial partition, the transfer would leave a member without a leader.
+                return false;
+            }
+        }
+
+        return isCaughtUp;
+    }
+
+    private Candidate? FindBest(int above, long dueBy)
+    {
+        Candidate? best = null;
+        foreach (var peer in _peers)
+        {
+            if (peer.Priority > above && DueAt(peer) <= dueBy
+                && (best is null || (peer.Priority, -DueAt(peer)).CompareTo((best.Priority, -DueAt(best))) > 0))
+            {
+                best = peer;
+            }
+        }
+
+        return best;
+    }
+
+    // A single failure, such as a restart, does not lengthen the wait.
+    private long DueAt(Candidate peer) =>
+        peer.StableSince + Ticks(StableElections << Math.Clamp(peer.Failures - 1, 0, DoublingsMax)) ?? long.MaxValue;
+
+    private long Ticks(int elections) => (long)elections * _electionTicks;
+
+    private Candidate? Find(NodeId id) => _peers.Find(peer => peer.Id == id);
+
+    private sealed class Candidate(NodeId id)
+    {
+        public Lag Lag;
+
+        public NodeId Id => id;
+
+        public Candidacy? Report { get; set; }
+
+        public long ReportedAt { get; set; }
+
+        public int Priority => Report?.Priority ?? 0;
+
+        /// <summary>The tick since which it has been eligible without interruption; null if it is not now.</summary>
+        public long? StableSince { get; set; }
+
+        /// <summary>How often it has failed to take over, or lost leadership to a lower priority.</summary>
+        public int Failures { get; set; }
+    }
+
+    /// <summary>Measures how many ticks one log index trails another that keeps advancing.</summary>
+    private struct Lag
+    {
+        private LogIndex _goal;
+        private long _since;
+
+        public long Measure(LogIndex reached, LogIndex goal, long now)
+        {
+            if (reached >= _goal)
+            {
+                (_goal, _since) = (goal, now);
+            }
+
+            return now - _since;
+        }
+    }
+}
