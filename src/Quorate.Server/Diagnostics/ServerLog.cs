@@ -121,6 +121,11 @@ internal static partial class ServerLog
     [LoggerMessage(2055, LogLevel.Warning, "A task failed with an unobserved exception. {Type}: {Cause}")]
     public static partial void TaskFailed(this ILogger logger, Exception exception, string type, string cause);
 
+    [LoggerMessage(
+        2141, LogLevel.Warning,
+        "Local disk is stalled; sending clients to other members until the pending WAL write completes.")]
+    public static partial void DiskStalled(this ILogger logger);
+
     [LoggerMessage(2006, LogLevel.Critical, "Fatal error; the node must stop.")]
     public static partial void MustStop(this ILogger logger, Exception exception);
 

@@ -21,10 +21,15 @@ internal static class AvailabilityMonitor
         var current = listener.Availability;
         while (!stopping.IsCancellationRequested)
         {
-            if (Compute(member) is var next && next != current)
+            var isStalled = member.DiskStall == DiskStall.Lasting;
+            if ((isStalled ? Availability.Excluded : Compute(member)) is var next && next != current)
             {
                 listener.SetAvailability(current = next);
-                if (next == Availability.Excluded)
+                if (isStalled)
+                {
+                    logger.DiskStalled();
+                }
+                else if (next == Availability.Excluded)
                 {
                     logger.GrpcClosed();
                 }

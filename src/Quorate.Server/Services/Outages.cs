@@ -80,6 +80,8 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
         NodeState.Unconfigured => new Outage(null, OfNoCluster(status.Name)),
         NodeState.FirstStart => AtFirstStart(status),
         _ when status.Raft.Leader == NodeId.None || status.Raft.Leader == status.Raft.Self => WithoutQuorum(status),
+        _ when member.CheckDisk() is { } stalled => new Outage(
+            stalled.Reason, $"the disk of \"{status.Name}\" is stalled: check that disk, and use another member"),
         _ => null,
     };
 

@@ -37,7 +37,7 @@ internal sealed class Proposer(
     /// <summary>Authorizes a command, and waits until it can be proposed.</summary>
     public async ValueTask<Outcome<Proposal>> PrepareAsync(ValidCommand valid, CallOptions options)
     {
-        if (await attempts.WaitUntilServingAsync(options) is { } unavailable)
+        if ((await attempts.WaitUntilServingAsync(options) ?? member.CheckDisk()) is { } unavailable)
         {
             return unavailable;
         }

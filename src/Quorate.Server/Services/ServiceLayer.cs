@@ -69,6 +69,7 @@ internal sealed class ServiceLayer : IDisposable
         Transactions = new TransactionCalls(member, Authorizer, Kv, attempts, commands, time);
         var locks = new LockQueue(Kv, UsualTimeout, time, Supervisor, _stopping.Token);
         Holders = new HolderCalls(Authorizer, Kv, locks, Leases, Watches, time);
+        ElectionTimeout = settings.ElectionTimeout;
         LongCalls = new LongCalls(new StreamMonitor(member, settings, UsualTimeout), time, _stopping.Token);
         Cluster = new ClusterCalls(member, Authorizer, attempts, outages, node.BeginStop);
         Reconfig = new ReconfigCalls(member, Cluster, Kv, options.Limits, time);
@@ -170,6 +171,9 @@ internal sealed class ServiceLayer : IDisposable
 
     /// <summary>The timeout of calls that do not specify one.</summary>
     public TimeSpan UsualTimeout { get; }
+
+    /// <summary>The minimum election timeout.</summary>
+    public TimeSpan ElectionTimeout { get; }
 
     /// <summary>Ends streams and blocking requests when this member can no longer serve them.</summary>
     public LongCalls LongCalls { get; }

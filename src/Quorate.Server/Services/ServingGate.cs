@@ -13,6 +13,18 @@ internal static class ServingGate
     /// </summary>
     public static readonly TimeSpan UsualWait = TimeSpan.FromSeconds(3);
 
+    /// <summary>The error of a follower that cannot write its log. The request has had no effect.</summary>
+    public static readonly Failure DiskStalled = new(
+        FailureCode.NoLeader,
+        "this member cannot follow the leader because its disk is full or stalled; use another member")
+    {
+        Reason = "disk_stalled",
+    };
+
+    /// <summary>Returns an error if a write or a linearizable read would only wait for a disk that hangs.</summary>
+    public static Failure? CheckDisk(this IHostedMember member) =>
+        member.DiskStall == DiskStall.Lasting ? DiskStalled : null;
+
     /// <summary>
     /// Returns null if this member has caught up and is still in the cluster, so that clients can rely on its keys,
     /// users and roles. Otherwise returns the error for the client.

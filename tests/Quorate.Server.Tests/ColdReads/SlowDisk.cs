@@ -6,7 +6,7 @@ namespace Quorate.Server.Tests.ColdReads;
 
 /// <summary>
 /// Wraps the real file system, and treats segment files as if they were never in the page cache. A test can make reads
-/// of those files block or fail.
+/// of those files block or fail, and fsyncs of all files block.
 /// </summary>
 internal sealed class SlowDisk : IFileSystem
 {
@@ -28,6 +28,9 @@ internal sealed class SlowDisk : IFileSystem
 
     /// <summary>Whether background reads fail with an I/O error.</summary>
     public bool FailsInBackground { get; set; }
+
+    /// <summary>Every fsync waits for this task.</summary>
+    public Task SyncsWaitFor { get; set; } = Task.CompletedTask;
 
     public void Hold() => _hold = new TaskCompletionSource();
 
@@ -53,8 +56,7 @@ internal sealed class SlowDisk : IFileSystem
 
     public IDisposable? TryLock(string path) => _files.TryLock(path);
 
-    private IFile Wrap(IFile file) =>
-        file.Path.Contains(".seg", StringComparison.Ordinal) ? new Segment(this, file) : file;
+    private SlowFile Wrap(IFile file) => new(this, file);
 
     private void OnRead(string path)
     {
@@ -77,7 +79,7 @@ internal sealed class SlowDisk : IFileSystem
         }
     }
 
-    private sealed class Segment(SlowDisk disk, IFile file) : IFile
+    private sealed class SlowFile(SlowDisk disk, IFile file) : IFile
     {
         public string Path => file.Path;
 
@@ -85,7 +87,11 @@ internal sealed class SlowDisk : IFileSystem
 
         public int Read(long offset, Span<byte> target)
         {
-            disk.OnRead(Path);
+            if (Path.Contains(".seg", StringComparison.Ordinal))
+            {
+                disk.OnRead(Path);
+            }
+
             return file.Read(offset, target);
         }
 
@@ -93,7 +99,11 @@ internal sealed class SlowDisk : IFileSystem
 
         public void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers) => file.Write(offset, buffers);
 
-        public void Sync() => file.Sync();
+        public void Sync()
+        {
+            disk.SyncsWaitFor.Wait();
+            file.Sync();
+        }
 
         public void SetLength(long length) => file.SetLength(length);
 

@@ -63,6 +63,19 @@ public sealed class LeaderRelayTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Keep_alive_stream_at_a_stalled_disk_ends_with_a_retryable_error_if_it_cannot_be_relayed()
+    {
+        _full.Member.DiskStall = DiskStall.Lasting;
+        _leader.Member.Status = FakeMember.StatusOf(leader: 0);
+
+        using var renewals = new Protocol.Lease.LeaseClient(_channel).LeaseKeepAlive([new("hasleader", "true")]);
+        await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = 7 });
+
+        var ended = await Assert.ThrowsAsync<RpcException>(() => renewals.ResponseStream.MoveNext(default));
+        Assert.Equal((StatusCode.Unavailable, "etcdserver: server stopped"), (ended.StatusCode, ended.Status.Detail));
+    }
+
+    [Fact]
     public async Task Write_relayed_to_the_leader_keeps_its_deduplication_id()
     {
         await Kv.PutAsync(Put, [new("quorate-write-id", $"{10:x16}{11:x16}{12:x16}")]);

@@ -86,7 +86,11 @@ internal sealed class FakeMember : IHostedMember, IDisposable
 
     public NodeMetrics Metrics { get; } = new(meterFactory: null);
 
-    public MemberFigures? FindFigures() => null;
+    public DiskStall DiskStall { get; set; }
+
+    public MemberFigures? Figures { get; set; }
+
+    public MemberFigures? FindFigures() => Figures;
 
     public long SecondsLeft(in Lease lease) => lease.TimeToLive;
 

@@ -1,4 +1,7 @@
 using System.Net;
+using Grpc.Net.Client;
+using Quorate.Client;
+using Quorate.Server.Tests.ColdReads;
 using Quorate.Server.Tests.Grpc;
 
 namespace Quorate.Server.Tests.Nodes;
@@ -43,6 +46,55 @@ public sealed class AvailabilityTests
         await SucceedsAsync(healthy, HttpMethod.Delete, $"/members/{victim.Server.Member.Self.Value:x}", "");
         await established.NextAsync(Http2Wire.GoAway);
         await AssertClosedAsync(victim, "removed");
+    }
+
+    [Fact]
+    public async Task Member_with_a_stalled_disk_keeps_leases_alive_and_sends_other_calls_elsewhere()
+    {
+        using var directory = new TempDirectory();
+        var (nodes, disk) = (RunningNode.Cluster(directory.Path, "n1", "n2", "n3"), new SlowDisk());
+        await using RunningNode healthy = nodes[0], second = nodes[1], victim = nodes[2];
+        (victim.Files, victim.RequestTimeout) = (disk, TimeSpan.FromMinutes(1));
+        await RunningNode.StartWithStableLeaderAsync(nodes, electionTimeout: TimeSpan.FromSeconds(4));
+        await SucceedsAsync(victim, HttpMethod.Post, "/v3/lease/grant", """{"ID":7,"TTL":600}""");
+        using var channel = GrpcChannel.ForAddress(victim.ClientUrl);
+        using var renewals = new Protocol.Lease.LeaseClient(channel).LeaseKeepAlive();
+        using var established = await Http2Wire.ConnectAsync(victim.ClientUrl);
+        await established.NextAsync(Http2Wire.Settings);
+        await using var client = new QuorateClient(victim.ClientUrl, healthy.ClientUrl);
+        var stall = new TaskCompletionSource();
+
+        disk.SyncsWaitFor = stall.Task;
+        try
+        {
+            await AssertRenewsAsync();
+            await established.NextAsync(Http2Wire.GoAway);
+            await AssertRenewsAsync();
+            await client.Kv.PutAsync("k", "v");
+            foreach (var path in new[] { "/v3/kv/put", "/v3/kv/range" })
+            {
+                var rejected = await victim.PostAsync(path, """{"key":"aw=="}""");
+                Assert.Contains("etcdserver: no leader", rejected.Text, StringComparison.Ordinal);
+            }
+
+            Assert.Equal(HttpStatusCode.OK, (await victim.GetAsync("/range?level=stale")).Status);
+            Assert.True((await victim.GetAsync("/status")).Json.GetProperty("diskStalled").GetBoolean());
+        }
+        finally
+        {
+            stall.SetResult();
+        }
+
+        await SucceedsAsync(victim, HttpMethod.Post, "/v3/kv/put", """{"key":"aw=="}""");
+        using var returning = await Http2Wire.ConnectAsync(victim.ClientUrl);
+        await returning.NextAsync(Http2Wire.Settings);
+
+        async Task AssertRenewsAsync()
+        {
+            await renewals.RequestStream.WriteAsync(new() { ID = 7 });
+            Assert.True(await renewals.ResponseStream.MoveNext(default));
+            Assert.Equal(600, renewals.ResponseStream.Current.TTL);
+        }
     }
 
     // Retries the request, because an election or a membership change may be in progress.

@@ -96,11 +96,12 @@ internal sealed class RunningNode(
     }
 
     /// <summary>Starts the nodes of a cluster, and waits until all are ready with the first one as leader.</summary>
-    public static async Task StartWithStableLeaderAsync(RunningNode[] nodes)
+    public static async Task StartWithStableLeaderAsync(RunningNode[] nodes, TimeSpan? electionTimeout = null)
     {
         foreach (var node in nodes)
         {
-            (node.ElectionTimeout, node._hastensFirstElection) = (StableElectionTimeout, node == nodes[0]);
+            node.ElectionTimeout = electionTimeout ?? StableElectionTimeout;
+            node._hastensFirstElection = node == nodes[0];
         }
 
         await Task.WhenAll(nodes.Select(static node => node.StartAsync()));

@@ -12,7 +12,7 @@ internal sealed class DiskFullException(Status status, Metadata trailers) : RpcE
 /// <summary>
 /// Forwards gRPC calls to the leader, with the caller's credentials, while this follower's disk is full. Such a
 /// follower cannot apply entries, so it cannot serve the calls itself. The HTTP API redirects its callers instead, but
-/// gRPC has no redirects.
+/// gRPC has no redirects. Lease renewals are also forwarded while the disk hangs.
 /// </summary>
 internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : IDisposable
 {
@@ -31,12 +31,14 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
         DiskFullException own, ServerCallContext context, Method<TRequest, TResponse> method, TRequest request)
         where TRequest : class
         where TResponse : class => AskAsync(
-            own, context, (leader, options) => leader.AsyncUnaryCall(method, null, options, request).ResponseAsync);
+            own, context, (leader, options) => leader.AsyncUnaryCall(method, null, options, request).ResponseAsync,
+            context.CancellationToken);
 
     /// <summary>Forwards one request to the leader.</summary>
     /// <exception cref="RpcException">The leader's error, or this member's if the leader cannot be reached.</exception>
     public async Task<T> AskAsync<T>(
-        DiskFullException own, ServerCallContext context, Func<CallInvoker, CallOptions, Task<T>> askAsync)
+        RpcException own, ServerCallContext context, Func<CallInvoker, CallOptions, Task<T>> askAsync,
+        CancellationToken cancellationToken)
     {
         if (!services.Cluster.FollowsAnother
             || services.Outgoing.Choose(LeaderInfo.Of(services.Cluster.Status)?.ClientUrls ?? []) is not { } url
@@ -48,7 +50,7 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
         using var channel = connection.CreateChannel();
         var options = new CallOptions(
             deadline: time.GetUtcNow().UtcDateTime + services.UsualTimeout,
-            cancellationToken: context.CancellationToken);
+            cancellationToken: cancellationToken);
         if (!await LeadsAsync(channel, options))
         {
             throw own;

@@ -122,7 +122,15 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
     // A lease that does not exist gets a response with a TTL of 0, not an error.
     private async Task<LeaseKeepAliveResponse> RenewAsync(long id, ServerCallContext context)
     {
-        var renewed = await services.Leases.RenewAsync(id, calls.OptionsOf(context));
+        var local = services.Leases.RenewAsync(id, calls.OptionsOf(context)).AsTask();
+        await ((Task)local).WaitAsync(services.LongCalls.Monitor.DiskStalled)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!IsServed(local) && await RenewDuringStallAsync(id, local, context) is { } forwarded)
+        {
+            return forwarded;
+        }
+
+        var renewed = await local;
         if (renewed.Refused is { Code: FailureCode.LeaseNotFound })
         {
             return new LeaseKeepAliveResponse { Header = calls.HeaderNow(), ID = id };
@@ -140,7 +148,7 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
         }
         catch (DiskFullException own)
         {
-            return await RenewAtLeaderAsync(id, own, context);
+            return await RenewAtLeaderAsync(id, own, context, context.CancellationToken);
         }
         catch (RpcException failed)
         {
@@ -149,13 +157,36 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
         }
     }
 
+    private static bool IsServed(Task<Outcome<LeaseFound>> local) =>
+        local.IsCompleted && !(local.IsCompletedSuccessfully && local.Result.Refused == ServingGate.DiskStalled);
+
+    // Forwards the renewal to the leader, which also helps a client that knows no other member. Returns null if only
+    // the local attempt completes in time. If neither does, the stream ends, and its client continues elsewhere.
+    private async Task<LeaseKeepAliveResponse?> RenewDuringStallAsync(
+        long id, Task<Outcome<LeaseFound>> local, ServerCallContext context)
+    {
+        // Not "no leader", on which etcd's Go client gives up the leases of callers that require a leader.
+        var stalled = GrpcErrors.Of(ServingGate.DiskStalled with { Code = FailureCode.ShuttingDown });
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+        limit.CancelAfter(services.ElectionTimeout / 2);
+        try
+        {
+            return await RenewAtLeaderAsync(id, stalled, context, limit.Token);
+        }
+        catch (RpcException)
+        {
+            await ((Task)local).WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return IsServed(local) ? null : throw stalled;
+        }
+    }
+
     private Task<LeaseKeepAliveResponse> RenewAtLeaderAsync(
-        long id, DiskFullException own, ServerCallContext context) =>
+        long id, RpcException own, ServerCallContext context, CancellationToken cancellationToken) =>
         relay.AskAsync(own, context, async (leader, options) =>
         {
             using var call = new Lease.LeaseClient(leader).LeaseKeepAlive(options);
             await call.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = id });
             await call.RequestStream.CompleteAsync();
             return await call.ResponseStream.ReadAllAsync().SingleAsync();
-        });
+        }, cancellationToken);
 }

@@ -16,6 +16,12 @@ internal sealed class ClusterCalls(
     /// <summary>The Raft part of the status, which is cheap to read.</summary>
     public RaftStatus Raft => member.Raft;
 
+    /// <summary>Whether this member sends its clients elsewhere because its disk hangs.</summary>
+    public bool IsDiskStalled => member.CheckDisk() is not null;
+
+    /// <inheritdoc cref="IHostedMember.FindFigures"/>
+    public MemberFigures? FindFigures() => member.FindFigures();
+
     /// <summary>Whether this member is the leader.</summary>
     public bool LeadsHere => member.Raft.Role == RaftRole.Leader;
 

@@ -22,6 +22,7 @@ internal sealed class ReadPipeline(
     Freshness freshness, ValueReads values)
 {
     private static readonly ReadOutcome Confirmed = new(Confirmed: true, Refused: null, LogIndex.Zero);
+    private static readonly ReadOutcome Skipped = new(Confirmed: false, RefusalReason.NoLeader, LogIndex.Zero);
 
     /// <summary>
     /// The component for the last step of a read: it reserves memory, and reads values inline or on a disk thread.
@@ -50,9 +51,9 @@ internal sealed class ReadPipeline(
     /// usually the only part that waits.
     /// </summary>
     public ValueTask<ReadOutcome> RequestReadIndexAsync(CallOptions options) =>
-        options.Level == ReadLevel.Stale || options.IsConfirmed
-            ? new(Confirmed)
-            : attempts.FirstAsync<ReadIndexRequest, ReadOutcome>(default, options);
+        options.Level == ReadLevel.Stale || options.IsConfirmed ? new(Confirmed)
+        : member.CheckDisk() is not null ? new(Skipped)
+        : attempts.FirstAsync<ReadIndexRequest, ReadOutcome>(default, options);
 
     /// <summary>
     /// The second half of a read, after the read index request. It completes synchronously for a small read of values
@@ -63,6 +64,11 @@ internal sealed class ReadPipeline(
     {
         if (!readIndex.Confirmed)
         {
+            if (member.CheckDisk() is { } stalled)
+            {
+                return stalled;
+            }
+
             readIndex = await attempts.SettleAsync(default(ReadIndexRequest), readIndex, options);
         }
 

@@ -59,6 +59,8 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
                 return outages.Explain(unavailable).Message;
             case HealthCheck.SerializableRead or HealthCheck.Liveness:
                 return FindReadFailure(allowsStartup: check == HealthCheck.Liveness);
+            case HealthCheck.LinearizableRead when member.CheckDisk() is { } stalled:
+                return stalled.Message;
             case HealthCheck.LinearizableRead:
                 return Failures.Of(await member.ReadIndexAsync(timeout)) is { } refused
                     ? outages.Explain(refused).Message

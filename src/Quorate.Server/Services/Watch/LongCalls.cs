@@ -70,12 +70,7 @@ internal sealed class LongCall(List<StreamSignal> signals, CancellationToken sto
         StreamEnd.Replaced => Replaced,
         StreamEnd.Removed => Failures.Of(RefusalReason.Removed),
         StreamEnd.Unconfigured => Failures.Of(RefusalReason.Unconfigured),
-        StreamEnd.DiskStalled => new Failure(
-            FailureCode.NoLeader,
-            "this member cannot follow the leader because its disk is full or stalled; use another member")
-        {
-            Reason = "disk_stalled",
-        },
+        StreamEnd.DiskStalled => ServingGate.DiskStalled,
         _ => Failures.Of(RefusalReason.NoLeader),
     };
 }
