@@ -27,6 +27,23 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task Status_shows_leader_priorities_and_round_trips()
+    {
+        await using var node = await FakeNode.StartAsync(
+            200,
+            """
+            {"me":{"id":"n1"},"role":"leader","leaderPriority":9,
+             "peers":[{"id":"n2","roundTripMs":0.31},{"id":"n3","roundTripMs":80.2},{"id":"n4"}]}
+            """);
+
+        var piped = await TestRun.OfAsync(["status", "--endpoints", node.Endpoint]);
+        var table = await TestRun.OfAsync(["status", "--endpoints", node.Endpoint, "-w", "table"]);
+
+        Assert.Contains(" priority=9 round-trips=n2:0.3ms,n3:80ms\n", piped.Out);
+        Assert.Matches("n1 +9 +0.3ms +80ms", table.Out);
+    }
+
+    [Fact]
     public async Task Status_shows_warnings_and_the_first_certificate_to_expire()
     {
         await using var node = await FakeNode.StartAsync(

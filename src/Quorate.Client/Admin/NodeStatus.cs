@@ -166,6 +166,26 @@ public sealed record NodeStatus
 
     /// <summary>The default request timeout in milliseconds.</summary>
     public long RequestTimeoutMs { get; init; }
+
+    /// <summary>The node's leader priority; null if its release has none.</summary>
+    public int? LeaderPriority { get; init; }
+
+    /// <summary>The members that the node is connected to.</summary>
+    public IReadOnlyList<PeerStatus> Peers { get => field ?? []; init; }
+}
+
+/// <summary>A member that a node is connected to.</summary>
+public sealed class PeerStatus
+{
+    /// <summary>The name.</summary>
+    [JsonPropertyName("id")]
+    public string? Name { get; init; }
+
+    /// <summary>The leader priority that it has reported, or 0.</summary>
+    public int LeaderPriority { get; init; }
+
+    /// <summary>The recent round-trip time in milliseconds; null until it has been measured.</summary>
+    public double? RoundTripMs { get; init; }
 }
 
 /// <summary>The name and peer address of a member.</summary>

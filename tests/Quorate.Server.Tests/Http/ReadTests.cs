@@ -188,6 +188,24 @@ public sealed class ReadTests
         Assert.Equal("00000000000000000000000000000007", json.GetProperty("clusterId").GetString());
     }
 
+    [Theory]
+    [InlineData(160, false)]
+    [InlineData(295, true)]
+    public async Task Status_reports_peers_and_warns_of_distance_but_not_of_a_pause(int ms, bool warns)
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        var peer = new PeerFigures(new NodeId(FakeMember.Other), null!);
+        peer.ProbeEchoed(TimeSpan.FromMilliseconds(ms));
+        peer.ProbeEchoed(TimeSpan.FromSeconds(5));
+        api.Member.Status = api.Member.Status with { Connected = [peer.Peer] };
+        api.Member.Figures = new([peer], default!, default!, 0, (0, 0), (0, 0)) { LeaderPriorities = [(peer.Peer, 7)] };
+
+        var json = (await api.GetAsync("/status")).Json;
+
+        Assert.Equal($$"""[{"id":"n2","leaderPriority":7,"roundTripMs":{{ms}}}]""", $"{json.GetProperty("peers")}");
+        Assert.Matches(warns ? "Set --election-timeout 3000 " : @"^\[\]$", $"{json.GetProperty("warnings")}");
+    }
+
     [Fact]
     public async Task Status_reports_the_election_state()
     {

@@ -18,6 +18,13 @@ test('the page of a follower transfers the leadership, by keyboard', async ({ pa
   expect((await cluster.leader()).name).toBe(target.name);
 });
 
+test('priorities and round trips are shown', async ({ page, cluster }) => {
+  await open(page, cluster.nodes[0], 'members');
+
+  await expect(memberRow(page, 'n2').getByRole('cell').nth(2)).toHaveText('0');
+  await expect(page.getByRole('table', { name: 'Round trips' }).getByText(/^[\d.]+ ms$/)).toHaveCount(6);
+});
+
 test('a member with markup in its name is added, promoted and removed', async ({ page, cluster }) => {
   const name = '<img src=x onerror=alert(1)>';
   const starting = cluster.startSpare(name);

@@ -76,6 +76,7 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
             }
         }
 
+        PeerReport.PrintTable(call, survey.Nodes);
         TableRow[] certificates =
         [
             .. from node in survey.Nodes
@@ -181,6 +182,7 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
             + $" version={Word(status.Version)} id={Word(status.MemberId)} cluster={Word(status.ClusterId)}"
             + $" size={status.StateBytes} quota={status.QuotaBytes?.ToString(Plain) ?? "none"}"
             + $" compacted={status.CompactRevision}"
+            + PeerReport.Fields(status)
             + (status.Alarms.Count > 0 ? $" alarms={Word(string.Join(',', status.Alarms))}" : "")
             + (status.Damaged is { } damaged ? $" damaged={damaged.Files}" : "")
             + (status.Certificates.MinBy(file => file.NotAfter) is { } first ? $" cert-expires={Date(first)}" : "")

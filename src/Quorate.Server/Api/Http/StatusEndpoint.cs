@@ -32,6 +32,7 @@ internal sealed class StatusEndpoint(
     /// <summary>Writes the status as an object.</summary>
     public void Write(Utf8JsonWriter json, MemberStatus status)
     {
+        var peers = new PeerStatusJson(status, cluster.FindFigures(), settings);
         json.WriteStartObject();
         WriteMembers(json, status);
         WriteLog(json, status);
@@ -41,7 +42,8 @@ internal sealed class StatusEndpoint(
         WriteNode(json, status);
         BackupStatusJson.Write(json, backups);
         WriteCertificates(json);
-        WriteWarnings(json, status.Memory);
+        peers.Write(json);
+        WriteWarnings(json, status.Memory, peers);
         json.WriteEndObject();
     }
 
@@ -214,6 +216,7 @@ internal sealed class StatusEndpoint(
             "electionMaxMs"u8, (long)(settings.ElectionTimeoutMax ?? 2 * settings.ElectionTimeout).TotalMilliseconds);
         json.WriteNumber("requestTimeoutMs"u8, (long)usualTimeout.TotalMilliseconds);
         json.WriteBoolean("noSpace"u8, status.NoSpace);
+        json.WriteBoolean("diskStalled"u8, cluster.IsDiskStalled);
         json.WriteBoolean("corrupt"u8, status.IsCorrupt);
         json.WriteBoolean("insecureAdmin"u8, options.InsecureAdmin);
         json.WriteBoolean("inMemory"u8, status.InMemory);
@@ -244,7 +247,7 @@ internal sealed class StatusEndpoint(
         json.WriteEndArray();
     }
 
-    private void WriteWarnings(Utf8JsonWriter json, StoreMemory? memory)
+    private void WriteWarnings(Utf8JsonWriter json, StoreMemory? memory, PeerStatusJson peers)
     {
         json.WriteStartArray("warnings"u8);
         if (memory is { IsHigh: true })
@@ -255,6 +258,7 @@ internal sealed class StatusEndpoint(
                 + $"{StoreMemory.Remedy}.");
         }
 
+        peers.WriteWarning(json);
         BackupStatusJson.WriteWarning(json, backups);
         foreach (var warning in security?.Warnings ?? [])
         {

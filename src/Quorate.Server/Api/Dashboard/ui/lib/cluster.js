@@ -17,6 +17,8 @@ import { onEvent } from './stream.js';
  * @property {number | null} quotaBytes
  * @property {number} termMs
  * @property {number} electionMs
+ * @property {number} [leaderPriority]
+ * @property {{id: string, leaderPriority: number, roundTripMs?: number}[]} [peers]
  * @property {string} nodeState
  * @property {string | null} trouble
  * @property {string[]} warnings
@@ -25,6 +27,7 @@ import { onEvent } from './stream.js';
  *   latest: {ageSeconds: number, revision: number, bytes: number} | null} | null} [backup]
  * @property {boolean} changing
  * @property {boolean} noSpace
+ * @property {boolean} [diskStalled]
  * @property {string} version
  * @property {string} clusterId
  * @property {string} memberId

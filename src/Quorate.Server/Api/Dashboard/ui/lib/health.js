@@ -53,8 +53,9 @@ export function assess({ self, members, leader, alarms }) {
     return { tone: 'warn', label: 'Degraded', summary: `${who} unreachable; ${tolerance}` };
   }
 
-  const troubled = members.find((member) => member.status?.noSpace);
+  const troubled = members.find(({ status }) => status?.noSpace || status?.diskStalled);
+  const fault = troubled?.status?.noSpace ? 'full' : 'stalled';
   return troubled
-    ? { tone: 'warn', label: 'Degraded', summary: `the disk of ${troubled.label} is full` }
+    ? { tone: 'warn', label: 'Degraded', summary: `the disk of ${troubled.label} is ${fault}` }
     : { tone: 'ok', label: 'Healthy', summary: tolerance };
 }

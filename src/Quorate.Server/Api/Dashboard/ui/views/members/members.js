@@ -5,6 +5,7 @@ import { messageOf, plural } from '../../lib/format.js';
 import { isVoter, quorumOf } from '../../lib/health.js';
 import { nameCell, orDash, roleBadge } from '../../lib/member-cells.js';
 import { addMember, promoteMember, removeMember, transferLeadership } from './changes.js';
+import { distances, peerOf } from './distances.js';
 import { quorumSummary } from './quorum.js';
 
 await loadStyles(import.meta.resolve('./members.css'));
@@ -20,7 +21,7 @@ export function mount({ root, signal }) {
         && button('Add member', { kind: 'primary', icon: 'plus', disabled: !cluster.leader, onclick: addMember })),
     h('div', { class: 'stack' }, notices(cluster),
       cluster.members.length > 0
-        ? [card({}, quorumSummary(cluster.members)), card({ flush: true }, list(cluster))]
+        ? [card({}, quorumSummary(cluster.members)), card({ flush: true }, list(cluster)), distances(cluster)]
         : card({}, emptyState('server', 'This node belongs to no cluster',
           'Open the dashboard of a member, and add this node there.')))), signal);
 }
@@ -54,6 +55,11 @@ function list(cluster) {
   const columns = [
     { title: 'Member', cell: (member) => nameCell(member, member.id) },
     { title: 'Role', cell: (member) => [roleBadge(member), progress(member)] },
+    {
+      title: 'Priority',
+      kind: 'number',
+      cell: (member) => orDash((member.status ?? peerOf(cluster.self, member))?.leaderPriority?.toString()),
+    },
     { title: 'Peer URLs', cell: (member) => urls(member.peerUrls) },
     { title: 'Client URLs', cell: (member) => urls(member.clientUrls, member.isSelf ? null : member.dashboardUrl) },
     { title: 'Actions', kind: 'actions', cell: (member) => actions(member, cluster) },

@@ -18,6 +18,8 @@ export function alarmNotices(cluster) {
     members.map(({ label, status }) => [
       status?.noSpace && notice('warn', `The disk of ${label} is full`,
         h('p', {}, 'Free up space in its data directory. The member then catches up by itself.')),
+      status?.diskStalled && notice('warn', `The disk of ${label} is stalled`,
+        h('p', {}, 'Check that disk. Until it responds, the member sends its clients to the others.')),
       status?.damaged && notice('warn', `${label} has found ${plural(status.damaged.files, 'damaged file')}`,
         h('p', {}, `Check its disk. The latest was ${status.damaged.latest}.`)),
     ]),
