@@ -113,7 +113,7 @@ internal sealed class RaftGroup : IDisposable
             QuotaBytes = process.QuotaBytes,
             Disk = _space,
             Stalls = new DiskStallDetector(
-                _context, Status, () => (process.Log.Syncs, process.Log.IsWriting, process.Log.NoSpace)),
+                _context, Status, () => (process.Log.Syncs, process.Log.WritingBytes, process.Log.NoSpace)),
             Preference = new LeaderPreference(_context, view, Status, link, process.Logger),
             Memory = new MemoryMonitor(options, process.Seams.MemoryLimitBytes, process.Logger),
             Withdraw = () =>

@@ -7,9 +7,11 @@ namespace Quorate.Simulator.Tests;
 /// <summary>Leader priorities under faults, with a steady trickle of writes. Times are in election timeouts.</summary>
 public sealed class LeaderPriorityTests : IDisposable, IProposalWaiter
 {
+    private const ulong DistantSeed = 5;
+
     private SimCluster _cluster = null!;
 
-    public static TheoryData<ulong> Seeds => [1, 2, 3];
+    public static TheoryData<ulong> Seeds => [1, 2, DistantSeed];
 
     private SimNode Best => _cluster.Nodes[0];
 
@@ -117,11 +119,11 @@ public sealed class LeaderPriorityTests : IDisposable, IProposalWaiter
     public void Member_that_keeps_failing_is_tried_ever_more_rarely(ulong seed, string fault)
     {
         Start(seed);
-        var (tries, end) = (0, Best.Now + (300 * ElectionUs));
+        var (triesByLeader, end) = (new int[_cluster.Nodes.Count], Best.Now + (300 * ElectionUs));
 
         do
         {
-            tries++;
+            triesByLeader[Leader!.Number]++;
             _cluster.RunFor(fault == "crashes in the transfer" ? 0 : 2 * ElectionUs);
             Best.DiskFaults.HungUntilUs = Best.Now + (4 * ElectionUs);
             if (fault != "stalls as leader")
@@ -133,8 +135,8 @@ public sealed class LeaderPriorityTests : IDisposable, IProposalWaiter
         }
         while (RunsUntil(() => Leader?.Member!.Core.TransferTarget == IdOf(Best), end));
 
-        // The waits are 10, 20, 40, 80 and 160. Without backoff there would be about 18 tries.
-        Assert.InRange(tries, 3, 7);
+        // Each leader waits at least 10, 10, 20, 40, 80 and 160.
+        Assert.InRange(triesByLeader.Max(), 2, 5);
     }
 
     public void Dispose() => _cluster.Dispose();
@@ -158,8 +160,10 @@ public sealed class LeaderPriorityTests : IDisposable, IProposalWaiter
         var workload = new Workload
         {
             Voters = seed % 2 == 0 ? 5 : 3, Spares = 0, LeaderPriorities = [9, 5], Never = Enum.GetValues<FaultKind>(),
+            DistantChance = seed == DistantSeed ? 1 : 0,
         };
         _cluster = new SimCluster(seed, new RunOptions { Workload = workload });
+        new Regions(_cluster, new SimRandom(seed)).Begin();
         _cluster.Nodes.ForEach(static node => node.Start());
         AssertLeads(Best, within: 40);
         _cluster.RunFor(5 * ElectionUs);

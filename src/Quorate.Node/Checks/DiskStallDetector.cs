@@ -4,8 +4,11 @@ namespace Quorate.Node;
 
 /// <summary>Detects that WAL writes hang. Owned by the node loop; see docs/operations/streams.md.</summary>
 internal sealed class DiskStallDetector(
-    GroupContext context, StatusPublisher status, Func<(long Syncs, bool IsWriting, bool NoSpace)> readLog)
+    GroupContext context, StatusPublisher status, Func<(long Syncs, long WritingBytes, bool NoSpace)> readLog)
 {
+    // A large write gets another election timeout for each block of this size.
+    private const long BytesPerTimeout = 16 * 1024 * 1024;
+
     private long _syncs;
     private long _flowedAt;
     private volatile DiskStall _stall;
@@ -21,7 +24,8 @@ internal sealed class DiskStallDetector(
     public void Tick(Vitals? leader)
     {
         var (raft, log) = (status.Raft, readLog());
-        var isWaiting = !log.NoSpace && log.Syncs == _syncs && (log.IsWriting || raft.Persisted < raft.Last.Index);
+        var isWaiting = !log.NoSpace && log.Syncs == _syncs
+            && (log.WritingBytes > 0 || raft.Persisted < raft.Last.Index);
         (_syncs, _flowedAt) = (log.Syncs, isWaiting ? _flowedAt : context.Clock.Now);
         var waitingTicks = context.Clock.Now - _flowedAt;
         IsBlocked = log.NoSpace || 2 * waitingTicks > context.Options.ElectionTicks;
@@ -30,7 +34,7 @@ internal sealed class DiskStallDetector(
         var isLeftBehind = leader is not (null or { Candidacy.IsYielding: true })
             && LogIndex.Max(leader.Applied.Index, raft.Commit) > raft.Persisted;
         _stall = !isWaiting || !IsBlocked || !isLeftBehind ? DiskStall.None
-            : waitingTicks < context.Options.ElectionTicks ? DiskStall.Brief
+            : waitingTicks < context.Options.ElectionTicks * (1 + (log.WritingBytes / BytesPerTimeout)) ? DiskStall.Brief
             : DiskStall.Lasting;
     }
 }

@@ -23,7 +23,7 @@ internal sealed class LeaderPreference(
     private readonly List<Candidate> _peers = [];
     private volatile (NodeId Member, int Priority)[] _priorities = [];
     private (NodeId Id, long Since) _leader;
-    private (NodeId From, Term Term, long Until) _hold;
+    private (NodeId From, Term Term, long Since, bool IsActive) _hold;
     private (bool IsReady, bool IsYielding) _own, _reported;
     private Candidate? _target;
     private Lag _applyLag;
@@ -36,6 +36,8 @@ internal sealed class LeaderPreference(
     public bool HasNews => _own != _reported;
 
     private long Now => context.Clock.Now;
+
+    private bool Leads => core.Leader == context.Self;
 
     /// <summary>Returns this member's part of the health report that is about to be sent.</summary>
     public Candidacy Report()
@@ -57,6 +59,12 @@ internal sealed class LeaderPreference(
 
         (peer.Report, peer.ReportedAt) = (vitals.Candidacy, Now);
         _priorities = [.. _peers.Select(static known => (known.Id, known.Priority))];
+
+        // The request to take over uses another connection, and can overtake the report that gives its reason.
+        if (peer.Id == _hold.From && peer.Report is { IsYielding: true } && Now - _hold.Since < _electionTicks)
+        {
+            _hold.IsActive = false;
+        }
     }
 
     /// <summary>Called when the link to a peer breaks.</summary>
@@ -68,7 +76,7 @@ internal sealed class LeaderPreference(
         // A release without priorities does not say why it transferred leadership. It has turned out to be a shutdown.
         if (id == _hold.From && peer?.Report is null)
         {
-            _hold.Until = 0;
+            _hold.IsActive = false;
         }
     }
 
@@ -78,12 +86,12 @@ internal sealed class LeaderPreference(
         if (core.Leader == NodeId.None && core.Term > order.Term && order.Term > _hold.Term)
         {
             var isByOperator = Find(order.From)?.Report is not { IsYielding: true };
-            _hold = (order.From, order.Term, isByOperator ? Now + Ticks(HoldElections) : 0);
+            _hold = (order.From, order.Term, Now, isByOperator);
         }
     }
 
     /// <summary>Called when a graceful shutdown begins.</summary>
-    public void OnStopping() => (_isStopping, _own) = (true, (IsReady: false, IsYielding: true));
+    public void OnStopping() => (_isStopping, _own) = (true, (IsReady: false, IsYielding: Leads));
 
     /// <summary>Picks the target of a transfer that names none. Returns none to leave the choice to the core.</summary>
     public NodeId Choose(NodeId asked) => asked != NodeId.None ? asked : FindBest(above: 0, Now)?.Id ?? NodeId.None;
@@ -100,8 +108,8 @@ internal sealed class LeaderPreference(
         }
 
         // Wait for a better candidate that will be due soon, instead of transferring twice.
-        if (core.Leader == context.Self && core.TransferTarget == NodeId.None && !core.IsChanging && !_isStopping
-            && Now >= _hold.Until && FindBest(context.Options.LeaderPriority, Now + Ticks(StableElections)) is { } best
+        if (Leads && core.TransferTarget == NodeId.None && !core.IsChanging && !_isStopping
+            && !_hold.IsActive && FindBest(context.Options.LeaderPriority, Now + Ticks(StableElections)) is { } best
             && DueAt(best) <= Now)
         {
             (_target, best.StableSince) = (best, null);
@@ -112,7 +120,7 @@ internal sealed class LeaderPreference(
         var keepsUp = _applyLag.Measure(core.AppliedIndex, core.Commit, Now) < _electionTicks;
         _own = (
             IsReady: context.Options.LeaderPriority > 0 && keepsUp && !isImpaired && !isShort && !_isStopping,
-            IsYielding: isImpaired || _isStopping || _target is not null);
+            IsYielding: isImpaired || (_isStopping && Leads) || _target is not null);
     }
 
     // Every member counts the failures of every other, because any of them may be the next leader.
@@ -141,12 +149,12 @@ internal sealed class LeaderPreference(
             _leader = (leader, Now);
         }
 
-        _hold.Until = leader == context.Self ? _hold.Until : 0;
+        _hold.IsActive &= leader == context.Self && Now - _hold.Since < Ticks(HoldElections);
     }
 
     private bool IsEligible(Candidate peer)
     {
-        if (core.Leader != context.Self || peer.Report is not { IsReady: true } report
+        if (!Leads || peer.Report is not { IsReady: true } report
             || Now - peer.ReportedAt > Ticks(2) || !link.IsUp(peer.Id) || !core.Config.Config.Voters.Contains(peer.Id))
         {
             return false;

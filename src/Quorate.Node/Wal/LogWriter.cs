@@ -27,6 +27,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     private int _stalledTicks;
     private long _syncs;
     private long _submittedAt;
+    private long _submittedBytes;
 
     public LogWriter(Wal wal, Func<ILogDiskListener, ILogDisk> newDisk, NodeMetrics metrics)
     {
@@ -44,8 +45,8 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     /// <summary>Writes synced since the start of the process.</summary>
     public long Syncs => Interlocked.Read(ref _syncs);
 
-    /// <summary>Whether a write has been submitted and is not durable yet.</summary>
-    public bool IsWriting => Volatile.Read(ref _writing);
+    /// <summary>The size of the write that is in progress, or 0.</summary>
+    public long WritingBytes => Volatile.Read(ref _writing) ? Volatile.Read(ref _submittedBytes) : 0;
 
     /// <summary>Writes are waiting for free disk space: proposals are rejected until there is some.</summary>
     public bool NoSpace => _noRoom && _wal.NoRoom;
@@ -197,7 +198,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
 
     private void Submit(DiskWrite write)
     {
-        _writing = true;
+        (_submittedBytes, _writing) = (write.Bytes, true);
         if (write.BeginsSegment)
         {
             SegmentWanted?.Invoke();
