@@ -58,6 +58,20 @@ public sealed class DistanceTests
         Assert.Equal(term, cluster[0].Raft.HardState.Term);
     }
 
+    [Fact]
+    public void Very_large_entry_is_encoded_for_one_follower_per_tick()
+    {
+        using var cluster = new DistantCluster(members: 3, roundTripMs: 100);
+        var last = cluster[0].Raft.Last.Index.Next;
+
+        cluster.Put(cluster.Leader, bytes: 9 << 20);
+
+        Assert.InRange(cluster.RunUntil(() => CountCopies() >= 2), 50, 80);
+        Assert.Equal(10, cluster.RunUntil(() => CountCopies() == 3));
+
+        int CountCopies() => Enumerable.Range(0, 3).Count(member => cluster[member].Raft.Last.Index == last);
+    }
+
     [Theory]
     [InlineData(100_000, 3)]
     [InlineData(20, 6)]

@@ -15,6 +15,7 @@ internal readonly record struct InboxBounds(int RequestsMax, long RequestBytesMa
 internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatcher = null)
 {
     private const int CountedBytesMax = 20 * 1024 * 1024;
+    private const int InlineBytesMax = 2 * 1024 * 1024;
 
     private readonly Lock _gate = new();
     private readonly Queue<NodeInput> _inputs = new();
@@ -269,7 +270,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
             lane.Enqueue(frame);
         }
 
-        Wake();
+        // The I/O thread must keep reading heartbeats while the node loop verifies and copies a large entry.
+        Wake(mayRunLoop: frame.Length <= InlineBytesMax);
         return true;
     }
 

@@ -11,35 +11,41 @@ namespace Quorate.Node;
 internal sealed class AppendSender(
     NodeId self, CoreView core, EntryRecords entries, GroupLink link, GroupBackground background)
 {
+    // Encoding an entry above this size for all peers at once would hold up the node loop, and so its heartbeats.
+    private const int LargeBytes = 8 * 1024 * 1024;
+
     private readonly List<ReadOnlyMemory<byte>> _records = [];
 
     // The receivers of the reads in progress, which end in this order.
     private readonly Queue<NodeId> _reading = new();
 
-    // Appends that wait for their receiver's reads. The core's window of appends in flight limits them.
+    // Appends that wait for a read or a large entry. The core's window of appends in flight limits them.
     private readonly List<AppendToSend> _waiting = [];
+    private bool _maySendLarge;
 
     public void Send(in AppendToSend append)
     {
-        var isCached = entries.TryResolve(append.Range, _records);
-        if (_reading.Contains(append.To) && (isCached || HasWaiting(append.To)))
+        if (IsWaiting(append.To, _waiting.Count) || !TryStart(append))
         {
             _waiting.Add(append);
         }
-        else if (isCached)
+    }
+
+    /// <summary>Sends one waiting large entry to one peer. Call it after a tick, once heartbeats have left.</summary>
+    public void SendLarge()
+    {
+        if (_waiting.Count > 0)
         {
-            link.SendAppend(append, _records);
-        }
-        else
-        {
-            _reading.Enqueue(append.To);
-            background.ReadRange(append);
+            _maySendLarge = true;
+            SendWaiting();
+            _maySendLarge = false;
+            link.FlushTurn();
         }
     }
 
-    /// <summary>Keeps a heartbeat from naming entries as sent that are still being read, and would seem lost.</summary>
+    /// <summary>Keeps a heartbeat from naming entries as sent that have not left yet, and would seem lost.</summary>
     public Message WithoutUnsent(Message message) =>
-        message is Message.HeartbeatRequest beat && _reading.Contains(beat.To)
+        message is Message.HeartbeatRequest beat && (_reading.Contains(beat.To) || IsWaiting(beat.To, _waiting.Count))
             ? beat with { Sent = beat.Commit }
             : message;
 
@@ -76,18 +82,59 @@ internal sealed class AppendSender(
     /// <summary>Called after each read, whatever its result. Sends the appends that waited for it.</summary>
     public void OnReadEnded()
     {
-        var peer = _reading.Dequeue();
-        if (_reading.Contains(peer))
+        if (!_reading.Contains(_reading.Dequeue()))
         {
-            return;
+            SendWaiting();
         }
-
-        var due = _waiting.FindAll(append => append.To == peer && Leads(append.Term));
-        _waiting.RemoveAll(append => append.To == peer);
-        due.ForEach(append => Send(append));
     }
 
-    private bool HasWaiting(NodeId peer) => _waiting.Exists(append => append.To == peer);
+    private void SendWaiting()
+    {
+        var kept = 0;
+        for (var i = 0; i < _waiting.Count; i++)
+        {
+            var append = _waiting[i];
+            if (Leads(append.Term) && (IsWaiting(append.To, kept) || !TryStart(append)))
+            {
+                _waiting[kept++] = append;
+            }
+        }
+
+        _waiting.RemoveRange(kept, _waiting.Count - kept);
+    }
+
+    private bool TryStart(in AppendToSend append)
+    {
+        if (!entries.TryResolve(append.Range, _records))
+        {
+            _reading.Enqueue(append.To);
+            background.ReadRange(append);
+            return true;
+        }
+
+        var isLarge = _records is [{ Length: > LargeBytes }];
+        if (_reading.Contains(append.To) || (isLarge && !_maySendLarge))
+        {
+            return false;
+        }
+
+        _maySendLarge &= !isLarge;
+        link.SendAppend(append, _records);
+        return true;
+    }
+
+    private bool IsWaiting(NodeId peer, int amongFirst)
+    {
+        for (var i = amongFirst - 1; i >= 0; i--)
+        {
+            if (_waiting[i].To == peer)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private bool Leads(Term term) => core.Term == term && core.Leader == self;
 }

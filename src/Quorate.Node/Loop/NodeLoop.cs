@@ -100,6 +100,11 @@ internal sealed partial class NodeLoop
         _membership.EndTurn();
         _requests.EndTurn();
         _link.FlushTurn();
+        if (_turn.Ticks > 0)
+        {
+            _ready.Appends.SendLarge();
+        }
+
         _context.Options.Observer?.OnTurnEnded(new CoreView(_core));
         _context.Completions.Tell();
     }

@@ -8,7 +8,9 @@ namespace Quorate.Node;
 /// <summary>A reusable, growable write buffer. Clearing it releases a large array.</summary>
 internal sealed class PeerBuffer
 {
-    private const int KeptBytesMax = 1024 * 1024;
+    /// <summary>The largest array that is reused.</summary>
+    public const int KeptBytesMax = 1024 * 1024;
+
     private byte[] _bytes = [];
 
     public int Length { get; private set; }

@@ -84,7 +84,7 @@ public sealed class PeerHubOptions
     /// </summary>
     public int PatienceTicks { get; init; } = 1000;
 
-    /// <summary>The timeout for connecting and completing the handshake. Default 300.</summary>
+    /// <summary>The timeout for connecting, and then again for the handshake. Default 300.</summary>
     public int HandshakeTicksMax { get; init; } = UsualHandshakeTicks;
 
     /// <summary>A keep-alive is sent after this long without other outgoing data. Default 50.</summary>

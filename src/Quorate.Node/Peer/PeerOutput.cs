@@ -49,8 +49,10 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return _data.HasRoom()
-                && _data.Added(PeerCodec.TryWriteAppend(_data.BufferOf(group), from, append, records));
+            // Send a large buffer at once, because the next frame would make it double in size.
+            var buffer = _data.BufferOf(group);
+            return _data.HasRoom() && _data.Added(PeerCodec.TryWriteAppend(buffer, from, append, records))
+                && (buffer.Length <= PeerBuffer.KeptBytesMax || _data.Flush());
         }
     }
 

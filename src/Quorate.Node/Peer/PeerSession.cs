@@ -26,6 +26,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private volatile bool _hasEchoed;
     private volatile bool _isMidFrame;
     private volatile int _slowProbes;
+    private int _dialTicks;
     private int _silentTicks;
     private int _quietTicks;
 
@@ -202,7 +203,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         {
             TickUp();
         }
-        else if (++_silentTicks > _options.HandshakeTicksMax)
+        else if ((_phase == Phase.Dialing ? ++_dialTicks : ++_silentTicks) > _options.HandshakeTicksMax)
         {
             End(refused: false, _phase == Phase.Dialing ? "connection timed out" : "handshake timed out");
         }

@@ -65,7 +65,7 @@ internal sealed class SnapshotSender(
             }
             else if (transfer.Sent > transfer.Acknowledged && transfer.QuietTicks % options.ElectionTicks == 0)
             {
-                // The chunks may be lost or only slow. An empty chunk follows them, and its acknowledgement tells which.
+                // The chunks may be lost or only slow. The response to an empty chunk after them shows which.
                 var total = (ulong)transfer.Source!.Length;
                 transfer.IsProbing |= link.TrySend(transfer.To, new SnapshotChunk(transfer.Id, total, total, null, []));
             }

@@ -12,6 +12,9 @@ internal sealed class MemoryNetwork
     /// <summary>While set, data is dropped and dials hang.</summary>
     public bool IsCut { get; set; }
 
+    /// <summary>While set, data arrives only through <see cref="Trickle"/>.</summary>
+    public bool IsSlow { get; set; }
+
     /// <summary>The number of connection attempts so far.</summary>
     public int Dials { get; private set; }
 
@@ -24,6 +27,13 @@ internal sealed class MemoryNetwork
 
     /// <summary>Makes further dials to an address hang.</summary>
     public void Silence(string url) => _silent.Add(url);
+
+    /// <summary>Delivers up to this many waiting bytes in each direction of each connection.</summary>
+    public void Trickle(int bytes) => Connections.ForEach(connection =>
+    {
+        connection.Dialer.Deliver(bytes);
+        connection.Listener.Deliver(bytes);
+    });
 
     public void Post(Action step) => _steps.Enqueue(step);
 
@@ -96,6 +106,7 @@ internal sealed class MemoryNetwork
     public sealed class End(MemoryNetwork network, string remote) : IPeerConnection
     {
         private readonly List<byte> _arrived = [];
+        private readonly List<byte> _unsent = [];
         private bool _isClosed;
 
         public string Remote { get; } = remote;
@@ -122,11 +133,18 @@ internal sealed class MemoryNetwork
             Sends++;
             if (!network.IsCut)
             {
-                var copy = bytes.ToArray();
-                network.Post(() => Other.Arrive(copy));
+                _unsent.AddRange(bytes);
+                Deliver(network.IsSlow ? 0 : int.MaxValue);
             }
 
             return true;
+        }
+
+        public void Deliver(int bytesMax)
+        {
+            var copy = _unsent.Take(bytesMax).ToArray();
+            _unsent.RemoveRange(0, copy.Length);
+            network.Post(() => Other.Arrive(copy));
         }
 
         public bool TrySendRequest(ReadOnlySpan<byte> bytes) => TrySend(bytes);

@@ -44,6 +44,25 @@ public sealed class PeerHubTests
     }
 
     [Fact]
+    public void Slow_dial_does_not_shorten_the_time_for_the_handshake()
+    {
+        var (one, _) = Pair();
+        _network.IsSlow = true;
+        for (var tick = 0; tick < 200; tick++)
+        {
+            one.Hub.Tick();
+        }
+
+        _network.Tick(200, one);
+        _network.IsSlow = false;
+        _network.Trickle(int.MaxValue);
+        _network.Run();
+
+        Assert.Equal(["n2 up"], one.News);
+        Assert.Equal(1, _network.Dials);
+    }
+
+    [Fact]
     public void Flush_sends_all_buffered_messages_for_a_peer_in_one_write()
     {
         var (one, two) = Pair();

@@ -32,6 +32,27 @@ public sealed class ValueRepairTests
     }
 
     [Fact]
+    public void Copy_that_takes_several_timeouts_to_arrive_is_accepted()
+    {
+        const int valueBytes = 16_000, bytesPerTick = 60;
+        using var cluster = Start(3);
+        Run(cluster, PutOf(100, valueBytes));
+        Fill(cluster, Keys);
+        cluster.Tick(300);
+        Damage(cluster.Follower, key: 100);
+        cluster.Network.IsSlow = true;
+
+        var write = cluster.Follower.Propose(CommandCodec.ToBytes(KeepValue with { Key = PutOf(100).Key }));
+        for (var tick = 0; tick < (valueBytes / bytesPerTick) + 30; tick++)
+        {
+            cluster.Network.Trickle(bytesPerTick);
+            cluster.Tick();
+        }
+
+        Assert.True(write.IsTold && write.Outcome.IsDone);
+    }
+
+    [Fact]
     public void Transaction_that_needs_a_damaged_value_blocks_later_entries_until_the_value_is_repaired()
     {
         using var cluster = Filled(3);
