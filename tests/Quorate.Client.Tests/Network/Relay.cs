@@ -27,9 +27,11 @@ internal sealed class Relay : IDisposable
     public double BytesPerSecond { get; set; } = double.PositiveInfinity;
 
     /// <summary>The step at which to reset. Each new connection is a step, and so is each chunk of data.</summary>
-    public int ResetAt { get; init; }
+    public int ResetAt { get; set; }
 
-    public bool HasReset => Volatile.Read(ref _steps) >= ResetAt;
+    public int Steps => Volatile.Read(ref _steps);
+
+    public bool HasReset => Steps >= ResetAt;
 
     public void Dispose()
     {

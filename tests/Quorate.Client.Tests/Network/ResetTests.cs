@@ -87,6 +87,23 @@ public sealed class ResetTests(SecureNode node) : IClassFixture<SecureNode>, IAs
         await Eventually.IsRenewedAsync(await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(12))));
 
     [Fact]
+    public Task Kept_leases_survive_a_reset_during_a_burst_of_renewals() => Task.WhenAll(
+        Enumerable.Range(0, 16).Select(async i =>
+        {
+            using var relay = new Relay(node.Plain);
+            await using var client = new QuorateClient(OptionsFor(relay.Endpoint));
+            var leases = await Task.WhenAll(
+                Enumerable.Range(0, 50).Select(_ => client.Lease.KeepNewAsync(TimeSpan.FromSeconds(15))));
+
+            // Renew once by hand, which gives the keep-alive stream time to open.
+            await client.Lease.RenewAsync(leases[0].Id);
+            relay.ResetAt = relay.Steps + 1 + (i % 4);
+
+            await Task.WhenAll(leases.Select(Eventually.IsRenewedAsync));
+            Assert.Empty(LeaseClient.SupervisorOf(client.Lease).Failures);
+        }));
+
+    [Fact]
     public Task Lock_is_awaited_acquired_and_released() => AtEachStepAsync(async (client, key) =>
     {
         var first = await _direct.Lock.AcquireAsync(key);

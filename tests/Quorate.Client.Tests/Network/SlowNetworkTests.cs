@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Quorate.Client.Tests.Nodes;
@@ -71,12 +72,14 @@ public sealed class SlowNetworkTests(SecureNode node) : IClassFixture<SecureNode
         {
             StallTimeout = TimeSpan.FromSeconds(3), LoggerFactory = log,
         });
-        var lease = await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(18));
+        var lease = (KeptLease)await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(18));
+        var grantedAt = lease.RenewedAt;
         (_relay.RoundTrip, _relay.BytesPerSecond) = (Far, 32_000);
 
         var upload = client.Kv.PutAsync("upload", new byte[1_400_000]);
         await Eventually.IsRenewedAsync(lease);
 
+        Assert.True(Stopwatch.GetElapsedTime(grantedAt, lease.RenewedAt) < 2 * lease.Interval, "it was sent twice");
         Assert.False(upload.IsCompleted);
         Assert.Empty(log.Lines);
     }
