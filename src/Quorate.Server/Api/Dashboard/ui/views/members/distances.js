@@ -27,7 +27,7 @@ export function distances({ members }) {
  * @param {Member} to
  */
 function roundTrip(from, to) {
-  const ms = (from.status ? peerOf(from.status, to) : peerOf(to.status, from))?.roundTripMs;
+  const ms = (peerOf(from.status, to) ?? peerOf(to.status, from))?.roundTripMs;
   return ms === undefined ? null : `${ms.toFixed(ms < 10 ? 1 : 0)} ms`;
 }
 
