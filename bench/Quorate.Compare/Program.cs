@@ -19,7 +19,12 @@ catch (ArgumentException e)
     return 2;
 }
 
-if (settings.LoadExecutable is null)
+if (settings.Subject == Subject.Distance && !Distance.IsIsolated)
+{
+    return await Distance.RunIsolatedAsync(args) ? 0 : 1;
+}
+
+if (settings.LoadExecutable is null && settings.Subject != Subject.Distance)
 {
     // A Native AOT load generator needs no warm-up and leaves more CPU for the nodes.
     await Checkout.RunAsync(
@@ -32,6 +37,7 @@ var (page, title, nodes) = settings.Subject switch
     Subject.LargeStore => ("beside-etcd-large", $"Beside etcd, with {settings.Keys:N0} keys", "Three nodes of each"),
     Subject.Growth => ("growth", "As the store grows", "The node"),
     Subject.TlsCost => ("tls", "Beside plaintext", "Three nodes of each"),
+    Subject.Distance => ("beside-etcd-distance", "Beside etcd, across regions", "Three nodes of each"),
     _ => ("beside-etcd", "Beside etcd", "Three nodes of each"),
 };
 var baseline = settings.Contenders[0];
@@ -62,6 +68,7 @@ var isClean = await (settings.Subject switch
     Subject.LargeStore => new LargeStore(settings, report).MeasureAsync(),
     Subject.Growth => new Growth(settings, report).MeasureAsync(),
     Subject.TlsCost => new TlsCost(settings, report).MeasureAsync(),
+    Subject.Distance => new Distance(settings, report).MeasureAsync(),
     _ => new Throughput(settings, report).MeasureAsync(),
 });
 report.End();

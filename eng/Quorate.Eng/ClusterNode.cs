@@ -17,7 +17,7 @@ public sealed class ClusterNode(
 
     public string Url { get; } = $"{scheme}://127.0.0.1:{clientPort}";
 
-    public string PeerUrl { get; } = $"{scheme}://127.0.0.1:{peerPort}";
+    public string PeerUrl { get; set; } = $"{scheme}://127.0.0.1:{peerPort}";
 
     /// <summary>
     /// The URL on which the node listens for peers when a test proxy listens on <see cref="PeerUrl"/> in its place.
