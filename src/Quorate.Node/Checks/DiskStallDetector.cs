@@ -33,8 +33,9 @@ internal sealed class DiskStallDetector(
         // If the leader's disk hangs too, as when members share a disk, there is no better member for clients.
         var isLeftBehind = leader is not (null or { Candidacy.IsYielding: true })
             && LogIndex.Max(leader.Applied.Index, raft.Commit) > raft.Persisted;
+        var briefTicksMax = context.Options.ElectionTicks * (1 + (log.WritingBytes / BytesPerTimeout));
         _stall = !isWaiting || !IsBlocked || !isLeftBehind ? DiskStall.None
-            : waitingTicks < context.Options.ElectionTicks * (1 + (log.WritingBytes / BytesPerTimeout)) ? DiskStall.Brief
+            : waitingTicks < briefTicksMax ? DiskStall.Brief
             : DiskStall.Lasting;
     }
 }
