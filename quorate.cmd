@@ -21,16 +21,16 @@ if exist "%builds%\%stamp%\quorate.dll" goto run
 
 if not exist "%builds%" mkdir "%builds%"
 set "work=%root%artifacts\build.%random%%random%"
-pushd "%root%"
-dotnet build src\Quorate.Cli -c Release -v quiet --nologo -o "%work%" -nodeReuse:false -p:UseSharedCompilation=false >"%work%.log" 2>&1 <nul
+echo quorate: building from source, which takes about a minute on two cores ... 1>&2
+setlocal
+cd /d "%root%"
+set "DOTNET_TieredPGO=0"
+dotnet build src\Quorate.Cli -o "%work%" @eng\launcher.rsp 1>&2 <nul
 if errorlevel 1 (
-  popd
-  type "%work%.log" 1>&2
-  echo quorate: the build failed; its output is above and in %work%.log 1>&2
+  echo quorate: the build failed; its output is above 1>&2
   exit /b 1
 )
-popd
-del "%work%.log" >nul 2>nul
+endlocal
 rem A start beside this one may have been first; then its build serves as well.
 move "%work%" "%builds%\%stamp%" >nul 2>nul
 if exist "%work%" rmdir /s /q "%work%"
