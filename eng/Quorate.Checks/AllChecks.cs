@@ -21,10 +21,16 @@ internal sealed class AllChecks(CheckContext context) : ICheck
                    where _names.Contains(command.Name)
                    from options in VariantsOf(command)
                    select (Command: command, Options: options);
-        await Parallel.ForEachAsync(
-            runs.Index(),
-            new ParallelOptions { MaxDegreeOfParallelism = _parallel },
-            async (run, _) => Console.WriteLine(await RunAsync(run.Item.Command, run.Item.Options, run.Index)));
+
+        // The soak check keeps the default timeouts in its short form too, so it runs alone.
+        foreach (var group in runs.Index().GroupBy(run => run.Item.Command.Name == "soak" ? 1 : _parallel))
+        {
+            await Parallel.ForEachAsync(
+                group,
+                new ParallelOptions { MaxDegreeOfParallelism = group.Key },
+                async (run, _) => Console.WriteLine(await RunAsync(run.Item.Command, run.Item.Options, run.Index)));
+        }
+
         Console.WriteLine($"{_passed} passed, {_failed} failed, {_skipped} skipped");
         return _failed == 0;
     }
@@ -34,6 +40,11 @@ internal sealed class AllChecks(CheckContext context) : ICheck
         "upgrade" when _old.Length > 0 => [["--old", _old]],
         "rot" => [["--lone"], ["--cluster"]],
         "full-disk" => [[], ["--leader"]],
+        "soak" when !context.IsShort => [[], ["--nodes", "5", "--round-trip-ms", "160"]],
+
+        // Without their time limits, these two add nothing to the leader kills and restarts of the soak check.
+        "kill-leader" when context.IsShort && _names.Contains("soak") => [],
+        "locks" when context.IsShort && _names.Contains("soak") => [["--only", "pause"]],
         "kill-leader" => [[], ["--in-order"]],
         "large-store" => [["--restore"]],
         _ => [[]],

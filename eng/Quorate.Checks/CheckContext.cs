@@ -7,11 +7,12 @@ internal sealed class CheckContext : Arguments
 {
     private readonly ConcurrentQueue<Cluster> _clusters = [];
     private readonly bool _mustBuild;
+    private readonly string _name;
 
     public CheckContext(Command command, string[] words)
         : base(words)
     {
-        Words = words;
+        (_name, Words) = (command.Name, words);
         Folder = Path.Combine(Checkout.Root, "artifacts", command.Name, $"{Environment.ProcessId}");
         IsShort = (command.Name == "all" || Commands.FaultChecks.Contains(command)) && Switch("--short");
         if (command.PortBase != 0)
@@ -69,6 +70,13 @@ internal sealed class CheckContext : Arguments
             Path.Combine(Folder, subfolder), PortBase + portOffset, nodes, build ?? Build, certificates);
         _clusters.Enqueue(cluster);
         return cluster;
+    }
+
+    /// <summary>Runs the same check in a child process, under a command such as <c>unshare</c>.</summary>
+    public Task<bool> RerunUnderAsync(string[] wrapper)
+    {
+        string[] built = _mustBuild ? ["--build", Build.Executable] : [];
+        return Checkout.RunAttachedAsync([.. wrapper, .. Commands.Self, _name, .. Words, .. built]);
     }
 
     public async Task<bool> RunAsync(ICheck check)

@@ -6,6 +6,7 @@ public static class Commands
     /// <summary>The checks that <c>all</c> runs, slowest first. Each does less work with <c>--short</c>.</summary>
     internal static readonly Command[] FaultChecks =
     [
+        new("soak", 27_300, c => new Soak(c), "Run a production setup over slow links, through faults."),
         new("upgrade", 26_900, c => new Upgrade(c), "Upgrade a cluster from the previous release under load."),
         new("rot", 25_090, c => new Rot(c), "Damage each kind of file, in a cluster and on a lone node."),
         new("repair", 25_070, c => new Repair(c), "Repair one value of a large store, and measure the traffic."),

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quorate.Eng;
 
 /// <summary>
-/// A directory from <c>quorate cert</c>: a CA, a server and a peer certificate for each of three nodes, and a client
+/// A directory from <c>quorate cert</c>: a CA, a server and a peer certificate for each node, and a client
 /// certificate. The client certificate names no user, so with authentication on, a request needs a token.
 /// </summary>
 public sealed class Certificates(Build quorate, string folder)
@@ -15,6 +15,9 @@ public sealed class Certificates(Build quorate, string folder)
     /// <summary>The names of all key pairs but the CA's, without the extension.</summary>
     public static IReadOnlyList<string> Stems { get; } =
         [.. NodeNames.SelectMany(name => (string[])[ServerStem(name), PeerStem(name)]), ClientStem];
+
+    /// <summary>The host name of each node. The default is three nodes on localhost.</summary>
+    public Dictionary<string, string> Hosts { get; init; } = NodeNames.ToDictionary(name => name, _ => "localhost");
 
     public string CaFile => CertFile("ca");
 
@@ -34,8 +37,8 @@ public sealed class Certificates(Build quorate, string folder)
     /// <summary>Runs <c>quorate cert</c>, which creates what is missing and reuses an existing CA.</summary>
     public async Task<Certificates> IssueAsync(params string[] flags)
     {
-        var nodes = NodeNames.SelectMany(
-            name => (string[])["--node", $"{name}=localhost", "--node", $"{name}-peer=localhost"]);
+        var nodes = Hosts.SelectMany(
+            host => (string[])["--node", $"{host.Key}={host.Value}", "--node", $"{host.Key}-peer={host.Value}"]);
         await Checkout.RunAsync(
             quorate.Command[0],
             [.. quorate.Command.Skip(1).SkipLast(1), "cert", "--dir", folder, .. nodes, "--client", "load", .. flags]);

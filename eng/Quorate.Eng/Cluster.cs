@@ -10,7 +10,7 @@ public sealed class Cluster : IAsyncDisposable
     private readonly string _folder;
     private readonly int _portBase;
     private readonly Build _build;
-    private readonly string _initialCluster;
+    private readonly IReadOnlyList<ClusterNode> _initialNodes;
     private volatile IReadOnlyList<ClusterNode> _nodes;
     private readonly List<ClusterNode> _made = [];
 
@@ -19,8 +19,7 @@ public sealed class Cluster : IAsyncDisposable
     {
         (_folder, _portBase, _build, Certificates) = (folder, portBase, build, certificates);
         Client = new Client(TimeSpan.FromSeconds(15), certificates?.ClientOptions());
-        _nodes = [.. Enumerable.Range(0, nodes).Select(_ => MakeSpare())];
-        _initialCluster = string.Join(',', Nodes.Select(node => $"{node.Name}={node.PeerUrl}"));
+        _nodes = _initialNodes = [.. Enumerable.Range(0, nodes).Select(_ => MakeSpare())];
         AppDomain.CurrentDomain.ProcessExit += (_, _) => KillAll();
     }
 
@@ -44,8 +43,11 @@ public sealed class Cluster : IAsyncDisposable
     /// <summary>Processor time of all nodes so far.</summary>
     public TimeSpan ProcessorTime => Nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + node.ProcessorTime);
 
-    public ChildProcess Start(ClusterNode node) =>
-        node.Start(["--initial-cluster", _initialCluster, .. Certificates?.FlagsFor(node.Name) ?? [], .. Flags]);
+    public ChildProcess Start(ClusterNode node, params string[] flags) => node.Start(
+    [
+        "--initial-cluster", string.Join(',', _initialNodes.Select(member => $"{member.Name}={member.PeerUrl}")),
+        .. Certificates?.FlagsFor(node.Name) ?? [], .. Flags, .. flags,
+    ]);
 
     /// <summary>A gRPC channel to one node, with a connection of its own.</summary>
     public GrpcChannel OpenChannel(ClusterNode node, SslClientAuthenticationOptions? tls = null) =>

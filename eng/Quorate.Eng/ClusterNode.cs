@@ -36,7 +36,7 @@ public sealed class ClusterNode(
     public bool IsRunning => _process is { IsRunning: true };
 
     /// <summary>The id of the process that was started last.</summary>
-    public int Pid => _process!.Pid;
+    public int Pid { get; private set; }
 
     /// <summary>Starts the node with flags for its name, directory and addresses, plus the given flags.</summary>
     public ChildProcess Start(IEnumerable<string> more)
@@ -50,7 +50,9 @@ public sealed class ClusterNode(
 
         ReleaseProcess();
         Directory.CreateDirectory(folder);
-        return _process = new ChildProcess([.. Build.Command, .. arguments], logFile: _log);
+        _process = new ChildProcess([.. Build.Command, .. arguments], logFile: _log);
+        Pid = _process.Pid;
+        return _process;
     }
 
     /// <summary>Kills the node, like <c>kill -9</c>.</summary>

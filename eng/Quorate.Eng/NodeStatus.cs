@@ -14,7 +14,8 @@ public sealed record NodeStatus(
     long HashIndex,
     long Syncs,
     bool NoSpace,
-    long Damaged)
+    long Damaged,
+    long Term)
 {
     public bool IsLeader => Role == "leader";
 
@@ -33,5 +34,6 @@ public sealed record NodeStatus(
         json.TryGetProperty("noSpace", out var noSpace) && noSpace.GetBoolean(),
         json.TryGetProperty("damaged", out var damaged) && damaged.ValueKind == JsonValueKind.Object
             ? damaged.GetProperty("files").GetInt64()
-            : 0);
+            : 0,
+        json.GetProperty("term").GetInt64());
 }

@@ -16,6 +16,8 @@ public sealed class S3Server(string folder, int firstPort) : IDisposable
     private readonly DirectoryInfo _sockets = Directory.CreateTempSubdirectory("quorate-s3-");
     private ChildProcess? _storage, _gateway;
 
+    public int GatewayPort => firstPort + 6;
+
     /// <summary>The variables for a client of this server.</summary>
     public string[] Variables => VariablesFor(UrlOf(6));
 
@@ -49,18 +51,21 @@ public sealed class S3Server(string folder, int firstPort) : IDisposable
             $"-filer.localSocket={_sockets.FullName}/filer");
 
         // Storing a file under /buckets/NAME creates the bucket, and also proves that the volumes are ready.
-        await WaitAsync(_storage, async () =>
-        {
-            using var response = await _http.PutAsync($"{UrlOf(4)}/buckets/{Bucket}/ready", new StringContent("1"));
-            response.EnsureSuccessStatusCode();
-        });
+        await WaitAsync(_storage, () => AddObjectAsync("ready"));
         await StartGatewayAsync();
+    }
+
+    /// <summary>Stores an object of one byte in the bucket.</summary>
+    public async Task AddObjectAsync(string key)
+    {
+        using var response = await _http.PutAsync($"{UrlOf(4)}/buckets/{Bucket}/{key}", new StringContent("1"));
+        response.EnsureSuccessStatusCode();
     }
 
     public Task StartGatewayAsync()
     {
         _gateway = Start(
-            "s3", "-ip.bind=127.0.0.1", $"-port={firstPort + 6}", $"-port.grpc={firstPort + 7}", "-port.iceberg=0",
+            "s3", "-ip.bind=127.0.0.1", $"-port={GatewayPort}", $"-port.grpc={firstPort + 7}", "-port.iceberg=0",
             $"-filer=127.0.0.1:{firstPort + 4}.{firstPort + 5}", $"-config={folder}/s3.json",
             $"-localSocket={_sockets.FullName}/s3");
         return WaitAsync(_gateway, () => _http.GetStringAsync($"{UrlOf(6)}/healthz"));

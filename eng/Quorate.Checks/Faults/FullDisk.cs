@@ -38,9 +38,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         if (!Environment.IsPrivilegedProcess)
         {
             // A non-root user can mount a tmpfs only in a new namespace, so rerun the check in one.
-            string[] built = context.Words.Contains("--build") ? [] : ["--build", context.Build.Executable];
-            return await Checkout.RunAttachedAsync(
-                [.. Unshare, .. Commands.Self, "full-disk", .. context.Words, .. built]);
+            return await context.RerunUnderAsync(Unshare);
         }
 
         return await OnSmallDiskAsync(_cluster, RunClusterAsync) & await OnSmallDiskAsync(_lone, RunLoneAsync);

@@ -1,0 +1,182 @@
+using Quorate.Client;
+
+namespace Quorate.Checks;
+
+/// <summary>
+/// The steps of a soak run. After the first rolling restart, the first node is never restarted, so that leaks show.
+/// </summary>
+internal sealed class Scenarios(Deployment deployment, IQuorateClient admin, Tenant[] tenants, Random random)
+{
+    private const int ImportedKeys = 500;
+
+    private Cluster Cluster => deployment.Cluster;
+
+    private string[] Nodes => deployment.NodeHosts;
+
+    private List<SlowLink> ServiceLinks =>
+        deployment.Network.Between(Nodes, [Deployment.S3Host, Deployment.TraceHost]);
+
+    /// <summary>Every scenario once, in seeded order. Each function takes the leader at the time of its step.</summary>
+    public Func<ClusterNode, Scenario>[] NextRound(bool isFirst)
+    {
+        Func<ClusterNode, Scenario>[] round =
+        [
+            _ => new("restart members in turn", Impact.Leader, () => RestartInTurnAsync(isFirst), IsFault: false),
+            _ => new("import and revert", Impact.None, ImportAndRevertAsync, IsFault: false),
+            _ => new("compact", Impact.None, CompactAsync, IsFault: false),
+            _ => new("renew certificates", Impact.None, RenewCertificatesAsync, IsFault: false),
+            leader => On(Pick(Cluster.Nodes.Skip(1)), leader, "replace", ReplaceAsync) with { IsFault = false },
+            leader => new("kill the leader", Impact.Leader, () => KillLeaderAsync(leader)),
+            leader => On(Pick(Cluster.Nodes.Skip(1).Except([leader])), leader, "kill", KillAsync),
+            leader => On(PickFavoring(leader), leader, "pause", PauseAsync),
+            leader => On(PickFavoring(leader), leader, "partition", node => CutAsync(node, Nodes)),
+            leader => On(PickFavoring(leader), leader, "cut clients off", node => CutAsync(node, Deployment.ClientHost))
+                with { Impact = Impact.Calls },
+            _ => new("reset connections", Impact.Calls, ResetConnectionsAsync),
+            _ => new("slow S3 and traces", Impact.None, SlowDownServicesAsync),
+            _ => new("stop S3 and traces", Impact.None, StopServicesAsync),
+        ];
+        random.Shuffle(round.AsSpan(isFirst ? 1 : 0));
+        return round;
+    }
+
+    private static Scenario On(ClusterNode node, ClusterNode leader, string verb, Func<ClusterNode, Task> run) =>
+        node == leader
+            ? new($"{verb} leader {node.Name}", Impact.Leader, () => run(node))
+            : new($"{verb} follower {node.Name}", Impact.Calls, () => run(node));
+
+    private ClusterNode Pick(IEnumerable<ClusterNode> nodes) => nodes.ElementAt(random.Next(nodes.Count()));
+
+    private ClusterNode PickFavoring(ClusterNode leader) => Pick([leader, Pick(Cluster.Nodes.Except([leader]))]);
+
+    // A fault outlasts the longest election timeout.
+    private Task HoldFaultAsync() => Task.Delay(random.Next(2500, 6000));
+
+    private async Task RestartInTurnAsync(bool includesFirst)
+    {
+        foreach (var node in Cluster.Nodes.Skip(includesFirst ? 0 : 1))
+        {
+            if (!await node.StopAsync())
+            {
+                throw new InvalidOperationException($"{node.Name} did not shut down cleanly.");
+            }
+
+            Cluster.Start(node);
+            await Cluster.WaitForHealthAsync(Deployment.RecoveryLimit);
+        }
+    }
+
+    // Imports settings, overwrites them by mistake, and reverts the mistake in one large entry.
+    private async Task ImportAndRevertAsync()
+    {
+        var good = await ImportAsync(new string((char)('a' + random.Next(26)), 8000));
+        await ImportAsync("wrong");
+        await deployment.AdministerAsync("revert", "imported/", "--to", $"{good.Header.Revision}", "--yes");
+        var reverted = await admin.Kv.GetAsync(KeyRange.Prefix("imported/"));
+        if (reverted.KeyValues.Count(pair => pair.Value == good.First!.Value) != ImportedKeys)
+        {
+            throw new InvalidOperationException("The revert did not restore the imported values.");
+        }
+    }
+
+    private async Task<GetAnswer> ImportAsync(string value)
+    {
+        var file = deployment.PathOf("import.env");
+        await File.WriteAllLinesAsync(file, Enumerable.Range(0, ImportedKeys).Select(key => $"KEY{key}={value}"));
+        await deployment.AdministerAsync("import", file, "--prefix", "imported/");
+        var imported = await admin.Kv.GetAsync("imported/KEY0");
+        return imported.First?.Value == value ? imported : throw new InvalidOperationException("The import is lost.");
+    }
+
+    private Task CompactAsync() =>
+        deployment.AdministerAsync("compact", $"{tenants.Min(tenant => tenant.WatchedRevision)}");
+
+    private async Task RenewCertificatesAsync()
+    {
+        await deployment.IssueCertificatesAsync("--renew");
+        foreach (var node in Cluster.Nodes)
+        {
+            var expiry = deployment.Certificates.Load(Certificates.ServerStem(node.Name)).TargetCertificate.NotAfter;
+            await using var client = deployment.NewAdminClient(node.Url);
+            await Cluster.WaitAsync($"new certificate at {node.Name}", Deployment.RecoveryLimit, async () =>
+                (await client.Admin.GetStatusAsync()).Certificates.Any(loaded => loaded.NotAfter == expiry));
+        }
+    }
+
+    // Follows the manual's steps for a member that has lost its disk.
+    private async Task ReplaceAsync(ClusterNode node)
+    {
+        await node.KillAsync();
+        Directory.Delete(node.Data, recursive: true);
+        Cluster.Start(node, "--bootstrap", "never");
+        await Cluster.WaitForStatusAsync(node);
+        await deployment.AdministerAsync("member", "replace", node.Name, "--peer-urls", node.PeerUrl);
+    }
+
+    private async Task KillLeaderAsync(ClusterNode leader)
+    {
+        var other = Pick(Cluster.Nodes.Skip(1));
+        if (leader == Cluster.Nodes[0])
+        {
+            await deployment.AdministerAsync("leader", "transfer", other.Name);
+            leader = other;
+        }
+
+        await KillAsync(leader);
+    }
+
+    private async Task KillAsync(ClusterNode node)
+    {
+        await node.KillAsync();
+        await Task.WhenAll(HoldFaultAsync(), Cluster.WaitForLeaderAsync(Deployment.RecoveryLimit));
+        Cluster.Start(node);
+    }
+
+    private async Task PauseAsync(ClusterNode node)
+    {
+        node.Pause();
+        await HoldFaultAsync();
+        node.Continue();
+    }
+
+    private async Task CutAsync(ClusterNode node, params string[] from)
+    {
+        var links = deployment.Network.Between([deployment.HostOf(node)], from);
+        links.ForEach(link => link.IsCut = true);
+        await HoldFaultAsync();
+        links.ForEach(link => link.IsCut = false);
+    }
+
+    // The intervals vary, so that the resets hit handshakes, logins, calls and open streams.
+    private async Task ResetConnectionsAsync()
+    {
+        ServiceLinks.ForEach(link => link.Reset());
+        var links = deployment.Network.Between([Deployment.ClientHost], Nodes);
+        for (var reset = 0; reset < 20; reset++)
+        {
+            links.ForEach(link => link.Reset());
+            await Task.Delay(random.Next(50, 700));
+        }
+    }
+
+    private async Task SlowDownServicesAsync()
+    {
+        var delay = TimeSpan.FromSeconds(1);
+        ServiceLinks.ForEach(link => (link.RoundTrip, link.BytesPerSecond) = (link.RoundTrip + delay, 50_000));
+        await Task.Delay(Deployment.BackupInterval);
+        ServiceLinks.ForEach(link =>
+            (link.RoundTrip, link.BytesPerSecond) = (link.RoundTrip - delay, SlowLink.NormalBytesPerSecond));
+        await deployment.WaitForBackupAndTracesAsync();
+    }
+
+    private async Task StopServicesAsync()
+    {
+        var traces = deployment.Network.Between(Nodes, [Deployment.TraceHost]);
+        traces.ForEach(link => link.IsCut = true);
+        deployment.S3.KillGateway();
+        await Task.Delay(Deployment.BackupInterval);
+        traces.ForEach(link => link.IsCut = false);
+        await deployment.S3.StartGatewayAsync();
+        await deployment.WaitForBackupAndTracesAsync();
+    }
+}

@@ -1,0 +1,218 @@
+using System.Text.Json.Nodes;
+using Quorate.Client;
+
+namespace Quorate.Checks;
+
+/// <summary>
+/// Runs a production setup with long-lived clients through rounds of faults and administrative tasks, and checks safety
+/// and recovery; see docs/checks.md. The seed determines the links and the steps, but not the timing of the processes.
+/// </summary>
+internal sealed class Soak(CheckContext context) : ICheck
+{
+    private const int ClientsPerTenant = 5;
+    private readonly int _seed = context.Number("--seed", 1);
+    private readonly int _minutes = context.Number("--minutes", 30, whenShort: 0);
+    private readonly int _nodes = context.Number("--nodes", 3) is (3 or 5) and var nodes
+        ? nodes
+        : throw new ArgumentException("--nodes accepts 3 or 5.");
+
+    private readonly int _clients = Math.Max(1, context.Number("--clients", 20));
+    private readonly int _roundTripMs = context.Number("--round-trip-ms", 20);
+    private readonly string _report =
+        Path.Combine(Checkout.Root, context.Text("--report", "artifacts/soak/report.html"));
+
+    private readonly Timeline _timeline = new();
+    private readonly List<string> _summary = [];
+
+    public async Task<string?> FindSkipReasonAsync() =>
+        await Prerequisites.CommandAsync([.. SlowNetwork.Unshare, "true"], "needs ip, and root or user namespaces.")
+        ?? await Prerequisites.CommandAsync([S3Server.Program, "version"], "needs SeaweedFS's weed on PATH.")
+        ?? await Prerequisites.CommandAsync([GoClient.Program, "version"], "needs etcdctl on PATH.");
+
+    public async Task<bool> RunAsync()
+    {
+        if (!SlowNetwork.IsInNamespace)
+        {
+            return await context.RerunUnderAsync(SlowNetwork.Unshare);
+        }
+
+        // The links share the thread pool with the clients, whose TLS handshakes must not delay the peers' traffic.
+        ThreadPool.SetMinThreads(16, 16);
+        Directory.CreateDirectory(Path.GetDirectoryName(_report)!);
+        Summarize($"Seed {_seed}: {_nodes} nodes, {_clients} .NET clients and etcdctl, "
+            + $"with round trips of {_roundTripMs / 2} to {_roundTripMs} ms. Started at {DateTime.UtcNow:u}.");
+        try
+        {
+            await using var deployment = new Deployment(context, _nodes);
+            await RunAsync(deployment, new Random(_seed));
+        }
+        catch (Exception e)
+        {
+            _timeline.Fail(e is TimeoutException or InvalidOperationException ? e.Message : e.ToString());
+        }
+
+        await File.WriteAllTextAsync(_report, new SoakReport(_timeline).Render(_summary));
+        Console.WriteLine($"{_timeline.Violations.Count} violations. The report is {_report}");
+        return _timeline.Violations.IsEmpty;
+    }
+
+    private async Task RunAsync(Deployment deployment, Random random)
+    {
+        await deployment.StartAsync(TimeSpan.FromMilliseconds(_roundTripMs), random);
+        await using var admin = deployment.NewAdminClient(deployment.Endpoints);
+        var tenants = await CreateUsersAsync(admin);
+        var applications = Enumerable.Range(0, _clients).Select(number =>
+            new Application(number, tenants[number / ClientsPerTenant], deployment, _timeline, random.Next())).ToList();
+        var monitor = new ResourceMonitor(deployment, _timeline);
+        try
+        {
+            await using var workloads = new Workloads(_timeline);
+            workloads.Run("The resource monitor", monitor.SampleAsync);
+            workloads.Run("The stall detector", monitor.DetectStallsAsync);
+            await Parallel.ForEachAsync(
+                applications, new ParallelOptions { MaxDegreeOfParallelism = ClientsPerTenant },
+                async (application, _) => await application.StartAsync(workloads));
+            await new GoClient(tenants[0], deployment).StartAsync(workloads, random);
+            await workloads.WaitForRecoveryAsync();
+            await RunRoundsAsync(deployment.Cluster, new Scenarios(deployment, admin, tenants, random), workloads);
+            await deployment.WaitForBackupAndTracesAsync();
+        }
+        finally
+        {
+            await Task.WhenAll(applications.Select(application => application.DisposeAsync().AsTask()));
+        }
+
+        monitor.Verify();
+        await VerifyNodesAsync(deployment, tenants);
+        await VerifyLastBackupAsync(deployment, tenants);
+        Summarize($"{_timeline.Steps.Count} steps, {_timeline.Calls.Count:N0} calls "
+            + $"({_timeline.Calls.Count(call => call.Error is not null):N0} failed), "
+            + $"{tenants.Sum(tenant => tenant.Acknowledged):N0} writes verified, {deployment.CountBackups()} backups, "
+            + $"{deployment.Traces.Exports} trace exports, {_timeline.MachineStalls.Count} machine stalls.");
+    }
+
+    private async Task<Tenant[]> CreateUsersAsync(QuorateClient admin)
+    {
+        var tenants = Enumerable.Range(0, ((_clients - 1) / ClientsPerTenant) + 1)
+            .Select(number => new Tenant($"team{number}", _timeline)).ToArray();
+        await Task.WhenAll(tenants.Select(tenant => tenant.CreateAsync(admin)));
+        foreach (var user in (string[])["root", "load"])
+        {
+            await admin.Auth.AddUserAsync(user, password: null);
+            await admin.Auth.GrantRoleAsync(user, "root");
+        }
+
+        await admin.Auth.EnableAsync();
+        return tenants;
+    }
+
+    // Runs one whole round, and then more steps until the time is up. It stops after a step with a violation.
+    private async Task RunRoundsAsync(Cluster cluster, Scenarios scenarios, Workloads workloads)
+    {
+        var end = _timeline.Now + (60 * _minutes);
+        var leadership = await FindLeaderAsync(cluster);
+        for (var isFirst = true; ; isFirst = false)
+        {
+            foreach (var scenario in scenarios.NextRound(isFirst))
+            {
+                if (!_timeline.Violations.IsEmpty || (!isFirst && _timeline.Now > end))
+                {
+                    return;
+                }
+
+                leadership = await RunStepAsync(cluster, scenario(leadership.Leader), workloads, leadership.Term);
+            }
+        }
+    }
+
+    private async Task<(ClusterNode Leader, long Term)> RunStepAsync(
+        Cluster cluster, Scenario scenario, Workloads workloads, long termBefore)
+    {
+        var (steps, start) = (_timeline.Steps, _timeline.Now);
+        Console.WriteLine($"{start,6:F0} s  {scenario.Name}");
+        steps.Add(new(scenario.Name, scenario.IsFault, start, End: start, Recovered: null, NewTerms: 0));
+        await scenario.Run();
+        steps[^1] = steps[^1] with { End = _timeline.Now };
+        await cluster.WaitForHealthAsync(Deployment.RecoveryLimit);
+        await workloads.WaitForRecoveryAsync();
+        var (leader, term) = await FindLeaderAsync(cluster);
+        steps[^1] = steps[^1] with { Recovered = _timeline.Now, NewTerms = term - termBefore };
+
+        var failed = _timeline.Calls.FirstOrDefault(call => call.Start >= start && call.Error is not null);
+        var excess = scenario.Impact < Impact.Leader && term > termBefore ? $"the term rose to {term}"
+            : scenario.Impact < Impact.Calls && failed.Error is not null ? $"{failed.Feature} failed: {failed.Error}"
+            : null;
+        if (excess is not null && _timeline.MachineStalls.Any(time => time > start - 2))
+        {
+            Summarize($"The test machine stalled during \"{scenario.Name}\" at {start:F0} s, and {excess}.");
+        }
+        else
+        {
+            _timeline.Require(excess is null, $"Without a cause, during \"{scenario.Name}\", {excess}.");
+        }
+
+        return (leader, term);
+    }
+
+    private static async Task<(ClusterNode Leader, long Term)> FindLeaderAsync(Cluster cluster)
+    {
+        var leader = await cluster.WaitForLeaderAsync(Deployment.RecoveryLimit);
+        return (leader, (await cluster.WaitForStatusAsync(leader)).Term);
+    }
+
+    private async Task VerifyNodesAsync(Deployment deployment, Tenant[] tenants)
+    {
+        var cluster = deployment.Cluster;
+        _timeline.Require(await cluster.HashesAgreeAsync(Deployment.RecoveryLimit), "The members' hashes differ.");
+        foreach (var node in cluster.Nodes)
+        {
+            await using var client = deployment.NewAdminClient(node.Url);
+            await Task.WhenAll(tenants.Select(tenant => tenant.VerifyAsync(node.Name, client, long.MaxValue)));
+            var error = node.ReadLog().FirstOrDefault(IsUnexpected);
+            _timeline.Require(error is null, $"{node.Name} logged: {error}");
+        }
+
+        var audited = cluster.Nodes.Select(deployment.AuditLogOf).Where(File.Exists).SelectMany(File.ReadLines)
+            .Select(line => JsonNode.Parse(line)!).Where(record => (string?)record["user"] == "load")
+            .Select(record => (string)record["action"]!).ToList();
+        foreach (var action in (string[])["revert", "compact", "replace"])
+        {
+            _timeline.Require(
+                audited.Exists(name => name.Contains(action, StringComparison.OrdinalIgnoreCase))
+                    || !_timeline.Steps.Exists(step => step.Name.Contains(action)),
+                $"The audit logs have no {action}.");
+        }
+    }
+
+    private static bool IsUnexpected(string logLine) =>
+        logLine.Split(' ', 3) is [_, "error" or "fatal", var message] && !message.Contains("backup failed");
+
+    private async Task VerifyLastBackupAsync(Deployment deployment, Tenant[] tenants)
+    {
+        _timeline.Require(await deployment.Cluster.StopAllAsync(), "A node did not shut down cleanly.");
+        var backups = await deployment.ListBackupsAsync();
+        _timeline.Require(
+            backups.Count(url => url.Contains(Deployment.OldBackupPrefix)) == Deployment.OldBackups,
+            "Retention deleted backups of a former member.");
+
+        var restored = context.NewCluster(nodes: 1, "restored", portOffset: 120, certificates: deployment.Certificates);
+        var node = restored.Nodes[0];
+        await deployment.RunAsync(
+            "snapshot", "restore", backups[^1], "--name", node.Name, "--data-dir", node.Data,
+            "--initial-cluster", $"{node.Name}={node.PeerUrl}");
+        await restored.StartAllAsync();
+
+        var revision = long.Parse(backups[^1].Split("-r")[^1][..^".db".Length]);
+        await using var client = deployment.NewAdminClient(node.Url);
+        await Task.WhenAll(tenants.Select(tenant => tenant.VerifyAsync("the restored backup", client, revision)));
+        _timeline.Require(
+            (await client.Policies.ListAsync()).Users.Count == tenants.Length, "The restored backup lacks policies.");
+        Summarize($"Restored the last backup, of revision {revision:N0}.");
+    }
+
+    private void Summarize(string line)
+    {
+        _summary.Add(line);
+        Console.WriteLine(line);
+    }
+}

@@ -1,0 +1,50 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace Quorate.Checks;
+
+/// <summary>Everything that a soak run observes. Times are in seconds since its start.</summary>
+internal sealed class Timeline
+{
+    private const int ViolationsMax = 30;
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+
+    public double Now => _clock.Elapsed.TotalSeconds;
+
+    public ConcurrentQueue<Call> Calls { get; } = [];
+
+    public ConcurrentQueue<Usage> Usages { get; } = [];
+
+    public List<Step> Steps { get; } = [];
+
+    /// <summary>When the test machine resumed after its scheduler or disk had stalled.</summary>
+    public ConcurrentQueue<double> MachineStalls { get; } = [];
+
+    public ConcurrentQueue<string> Violations { get; } = [];
+
+    public void Fail(string violation)
+    {
+        if (Violations.Count < ViolationsMax)
+        {
+            Violations.Enqueue($"At {Now:F0} s: {violation}");
+            Console.WriteLine($"{Now,6:F0} s  VIOLATION: {violation}");
+        }
+    }
+
+    public void Require(bool condition, string violation)
+    {
+        if (!condition)
+        {
+            Fail(violation);
+        }
+    }
+
+    /// <summary>One use of a feature by a client. <c>Error</c> is null if it succeeded.</summary>
+    public readonly record struct Call(string Feature, double Start, double Seconds, string? Error);
+
+    /// <summary>The resources that a process holds.</summary>
+    public sealed record Usage(string Name, int Pid, double Time, double MemoryMiB, int Threads, int Descriptors);
+
+    /// <summary>A fault or an administrative task. <c>Recovered</c> is null if the run ended first.</summary>
+    public sealed record Step(string Name, bool IsFault, double Start, double End, double? Recovered, long NewTerms);
+}
