@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
 using Quorate.Node;
 using Quorate.Raft;
 
@@ -31,6 +33,25 @@ public sealed class HandshakeLimitTests : IDisposable
 
             Assert.Equal(TlsFailure.Timeout, (await TlsEnd.FailureOfAsync(accepting, server))?.Reason);
             Assert.Equal(0, context.StartedHandshakes);
+        }
+    }
+
+    [Fact]
+    public async Task Handshake_is_skipped_if_the_client_has_already_given_up()
+    {
+        using var hello = new MemoryStream();
+        await Assert.ThrowsAsync<IOException>(() => new SslStream(hello).AuthenticateAsClientAsync("localhost"));
+        var (server, client) = await TlsEnd.PairAsync();
+        await using (server)
+        await using (client)
+        {
+            await client.WriteAsync(hello.ToArray());
+            client.Socket.Shutdown(SocketShutdown.Send);
+
+            var accepting = new TlsEnd(TlsEnd.Options(_ca.Node())).Context.AcceptAsync(server, remote: null, default);
+
+            Assert.Equal(TlsFailure.Closed, (await TlsEnd.FailureOfAsync(accepting, server))?.Reason);
+            Assert.Equal(0, await client.ReadAsync(new byte[1]));
         }
     }
 

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography;
@@ -80,6 +81,19 @@ internal sealed class Handshake : IDisposable
 
     /// <summary>Awaiting the result moves the caller to a thread that is dedicated to TLS handshakes.</summary>
     public HandshakeThreads.Switch StartAsync() => _threads.EnterAsync(_address, isUnderway: false);
+
+    /// <summary>
+    /// Fails if the client gave up while its handshake was queued. Otherwise a node that falls behind would spend its
+    /// time on closed connections, while the retries of the same clients time out behind them.
+    /// </summary>
+    public void ThrowIfAbandoned()
+    {
+        if (_stream is NetworkStream { Socket: var socket } && socket.Poll(0, SelectMode.SelectRead)
+            && socket.Available == 0)
+        {
+            throw new TlsException(new(TlsFailure.Closed, "it closed the connection before this node could respond"));
+        }
+    }
 
     /// <summary>
     /// SslStream's certificate validation callback. It saves the certificate without checking it, because the checks

@@ -164,6 +164,7 @@ internal sealed class TlsContext
             handshake.Join(_accepted);
             await handshake.WaitForHelloAsync();
             await handshake.StartAsync();
+            handshake.ThrowIfAbandoned();
             handshake.Join(_started);
             Refresh();
             var options = new SslServerAuthenticationOptions

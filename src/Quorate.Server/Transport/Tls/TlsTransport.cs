@@ -13,6 +13,9 @@ internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAdd
     private const byte AlertRecord = 21;
     private const byte HandshakeRecord = 22;
 
+    // Enough for a ClientHello with a post-quantum key share.
+    private const int HelloBytes = 2048;
+
     private ReadOnlyMemory<byte> _unread;
     private bool _isEstablished;
 
@@ -42,14 +45,14 @@ internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAdd
     /// <summary>Waits for the first bytes, and keeps them for the next read. Empty if the stream has ended.</summary>
     public async Task<ReadOnlyMemory<byte>> PeekAsync(CancellationToken cancellationToken)
     {
-        var first = new byte[16];
+        var first = new byte[HelloBytes];
         var count = await inner.ReadAsync(first, cancellationToken);
         FirstByte = count > 0 ? first[0] : null;
         return _unread = first.AsMemory(0, count);
     }
 
     /// <summary>Ends the handshake. From now on, disposing this stream disposes the inner one.</summary>
-    public void Establish() => _isEstablished = true;
+    public void Establish() => (_isEstablished, _unread) = (true, default);
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         !_isEstablished ? ReadHandshakeAsync(buffer, cancellationToken)
