@@ -9,7 +9,6 @@ namespace Quorate.Client.Calls;
 internal sealed class Endpoint : IDisposable
 {
     private readonly IDisposable? _connection;
-    private readonly TlsDiagnosis? _diagnosis;
     private readonly Grpc.Net.Client.GrpcChannel? _renewalConnection;
     private readonly Traffic? _renewalTraffic;
 
@@ -38,7 +37,7 @@ internal sealed class Endpoint : IDisposable
         (Address, Traffic) = (address, traffic);
         Http = Connections.ForHttp(address, options, traffic);
         WithholdsCredentials = session is null && options.Credentials is not null;
-        _diagnosis = new TlsDiagnosis(address, options, traffic);
+        Diagnosis = new TlsDiagnosis(address, options, traffic);
         _renewalTraffic = new Traffic();
         _renewalConnection = Connections.ForGrpc(address, options, _renewalTraffic);
         Renewals = new(Wrap(_renewalConnection.CreateCallInvoker()));
@@ -55,6 +54,9 @@ internal sealed class Endpoint : IDisposable
 
     /// <summary>The open connections to the endpoint; null for an in-process client.</summary>
     public Traffic? Traffic { get; }
+
+    /// <summary>Finds out whether TLS is why an attempt failed; null for an in-process client.</summary>
+    public TlsDiagnosis? Diagnosis { get; }
 
     /// <summary>
     /// Detects that the endpoint has stalled; null if the client has no other endpoint to fail over to.
@@ -121,7 +123,7 @@ internal sealed class Endpoint : IDisposable
     /// <inheritdoc cref="TlsDiagnosis.ExplainAsync"/>
     public ValueTask<ICallFault> ExplainAsync(
         ICallFault fault, bool mayProbePlaintext, CancellationToken cancellationToken) =>
-        !IsStalled ? _diagnosis?.ExplainAsync(fault, mayProbePlaintext, cancellationToken) ?? new(fault)
+        !IsStalled ? Diagnosis?.ExplainAsync(fault, mayProbePlaintext, cancellationToken) ?? new(fault)
         : fault is CallFault { ServerMessage: null } lost ? new(lost with { Explanation = "it stopped responding" })
         : new(fault);
 

@@ -32,6 +32,7 @@ internal sealed class EndpointPool : IDisposable
             ? [.. options.Endpoints.Select(name => new Endpoint(name, Parse(name), options, _session))]
             : [new Endpoint("in-process", inProcess, _session)];
         Names = Array.ConvertAll(_all, static endpoint => endpoint.Name);
+        Array.ForEach(_all, one => one.Diagnosis?.Cluster = Array.ConvertAll(_all, static other => other.Traffic!));
         Logger = new SafeLogger(options.LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance);
         Supervisor = new Supervisor(Logger.BackgroundTaskFailed, _ => _isClosing);
         Monitor = new ConnectionMonitor(this, options);

@@ -76,6 +76,10 @@ internal sealed class FirstResponseStream(
             if (_hasResponse && !Interlocked.Exchange(ref _isClosed, true))
             {
                 onClosed();
+                if (isHttp2)
+                {
+                    traffic.OnConnectionLost();
+                }
             }
         }
 

@@ -14,6 +14,7 @@ internal sealed class Traffic
 
     private readonly ConcurrentDictionary<Stream, bool> _open = new();
     private long _reads;
+    private long _lostAt;
     private long _roundTripTicks;
 
     /// <summary>A counter that changes whenever data arrives on any of the connections.</summary>
@@ -42,6 +43,12 @@ internal sealed class Traffic
     /// <summary>Extends a time limit if it is too short for a small operation at the measured round trip.</summary>
     public TimeSpan AllowForDistance(TimeSpan limit) =>
         TimeSpan.FromTicks(Math.Max(limit.Ticks, RoundTripsPerOperation * Volatile.Read(ref _roundTripTicks)));
+
+    /// <summary>Records that a long-lived connection, on which the server had responded, has closed.</summary>
+    public void OnConnectionLost() => Volatile.Write(ref _lostAt, Stopwatch.GetTimestamp());
+
+    public bool HasLostConnectionWithin(TimeSpan time) =>
+        Volatile.Read(ref _lostAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) < time;
 
     public Stream Add(Stream connection)
     {

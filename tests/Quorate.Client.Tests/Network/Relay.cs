@@ -26,10 +26,18 @@ internal sealed class Relay : IDisposable
     /// <summary>The bandwidth of each direction of each connection.</summary>
     public double BytesPerSecond { get; set; } = double.PositiveInfinity;
 
+    public int ChunkBytes { get; init; } = 16 * 1024;
+
     /// <summary>The step at which to reset. Each new connection is a step, and so is each chunk of data.</summary>
     public int ResetAt { get; set; }
 
     public int Steps => Volatile.Read(ref _steps);
+
+    /// <summary>How many more connections to reset when the node sends anything but its first flight.</summary>
+    public int ResetsAfterHandshake { get; set; }
+
+    /// <summary>How many more connections to reset as soon as the client sends data.</summary>
+    public int ResetsAtFirstRequest { get; set; }
 
     public bool HasReset => Steps >= ResetAt;
 
@@ -56,11 +64,14 @@ internal sealed class Relay : IDisposable
         if (TryStep())
         {
             await node.ConnectAsync(target, _closed.Token);
-            await Task.WhenAny(CopyAsync(client, node), CopyAsync(node, client));
+            var requests = 0;
+            await Task.WhenAny(
+                CopyAsync(client, node, () => ++requests > 1 || ResetsAtFirstRequest-- <= 0),
+                CopyAsync(node, client, () => requests < 2 || ResetsAfterHandshake-- <= 0));
         }
     }
 
-    private async Task CopyAsync(Socket from, Socket to)
+    private async Task CopyAsync(Socket from, Socket to, Func<bool> mayPass)
     {
         var clock = Stopwatch.StartNew();
         var chunks = Channel.CreateUnbounded<(byte[] Data, TimeSpan Due)>();
@@ -68,7 +79,7 @@ internal sealed class Relay : IDisposable
         await foreach (var (data, due) in chunks.Reader.ReadAllAsync(_closed.Token))
         {
             await Task.Delay(TimeSpan.FromTicks(Math.Max(0, (due - clock.Elapsed).Ticks)), _closed.Token);
-            if (!TryStep())
+            if (!TryStep() || !mayPass())
             {
                 return;
             }
@@ -78,7 +89,7 @@ internal sealed class Relay : IDisposable
 
         async Task ReceiveAsync()
         {
-            var (buffer, busyUntil) = (new byte[16 * 1024], 0.0);
+            var (buffer, busyUntil) = (new byte[ChunkBytes], 0.0);
             while (await from.ReceiveAsync(buffer, _closed.Token) is > 0 and var count)
             {
                 busyUntil = Math.Max(busyUntil, clock.Elapsed.TotalSeconds) + (count / BytesPerSecond);

@@ -41,6 +41,28 @@ public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
+    public async Task Repeated_connection_resets_are_not_mistaken_for_a_rejected_certificate()
+    {
+        using var relay = new Relay(node.Secure);
+        await using var client = new QuorateClient(SecureNode.Patient(relay.Endpoint) with { Tls = node.TlsOf("ada") });
+        await client.Kv.GetAsync("first");
+
+        relay.ResetsAfterHandshake = 4;
+
+        Assert.NotNull((await client.Kv.GetAsync("first")).First);
+        Assert.True(relay.ResetsAfterHandshake <= 0);
+    }
+
+    [Fact]
+    public async Task A_request_for_TLS_that_arrives_in_pieces_is_not_mistaken_for_a_plaintext_server()
+    {
+        using var relay = new Relay(node.Secure) { ResetsAtFirstRequest = 2, ChunkBytes = 64, BytesPerSecond = 4000 };
+        await using var client = new QuorateClient(SecureNode.Patient(relay.Endpoint) with { Tls = node.TlsOf("ada") });
+
+        Assert.NotNull((await client.Kv.GetAsync("first")).First);
+    }
+
+    [Fact]
     public async Task Certificate_objects_work_in_place_of_files_and_a_bad_endpoint_is_skipped()
     {
         var own = node.Certificates.Intermediate("Client CA").Client();

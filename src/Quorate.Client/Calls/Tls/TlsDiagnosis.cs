@@ -16,6 +16,15 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
     // The HTTP/2 preface and an empty SETTINGS frame.
     private static readonly byte[] Preface = [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0];
 
+    private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(15);
+
+    /// <summary>The connections to all endpoints that the client may fail over to.</summary>
+    public Traffic[] Cluster { get; set; } = [traffic];
+
+    // A connection reset looks like a rejected certificate, and is far more likely just after a working connection
+    // broke. Test connections would also add to the load while all clients reconnect.
+    private bool IsReconnecting => Array.Exists(Cluster, static one => one.HasLostConnectionWithin(ReconnectTime));
+
     /// <summary>Returns a <see cref="TlsFault"/> if TLS is the cause, and otherwise the same fault.</summary>
     /// <param name="fault">The failed attempt.</param>
     /// <param name="mayProbePlaintext">Whether to check if a plaintext endpoint expects TLS.</param>
@@ -26,7 +35,7 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
         // If there was no response, open a test connection to check for a TLS problem. Skip this for a write sent over
         // plaintext HTTP: a Quorate port that expects TLS would have responded, so TLS cannot be the cause.
         var failure = CallFault.Find<TlsFailure>(fault.TransportError);
-        if (failure is null && CallFault.Find<NoResponseException>(fault.TransportError) is not null
+        if (failure is null && CallFault.Find<NoResponseException>(fault.TransportError) is not null && !IsReconnecting
             && (address.IsTls || (mayProbePlaintext && fault is not HttpFault { IsWrite: true })))
         {
             failure = await ProbeAsync(cancellationToken).ConfigureAwait(false);
@@ -107,7 +116,16 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            return (buffer[..await reading.ConfigureAwait(false)], null);
+            // The request for TLS is in the body of an HTTP response, which may arrive after its first line.
+            var count = await reading.ConfigureAwait(false);
+            if (buffer is [(byte)'H', ..])
+            {
+                count += await stream.ReadAtLeastAsync(
+                        buffer.AsMemory(count), buffer.Length - count, throwOnEndOfStream: false, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+
+            return (buffer[..count], null);
         }
         catch (Exception e) when (e is IOException or AuthenticationException)
         {
