@@ -12,11 +12,12 @@ namespace Quorate.Checks;
 /// <summary>A .NET host with one client, which has the default timeouts and lives for the whole soak run.</summary>
 internal sealed class Application : IAsyncDisposable
 {
+    /// <summary>No fault lasts half as long as this, so no such lease may be lost.</summary>
+    public static readonly TimeSpan LongTtl = TimeSpan.FromSeconds(30);
+
     private const int Leases = 50;
     private const string Job = "job";
 
-    // No fault lasts half as long as this, so no such lease may be lost.
-    private static readonly TimeSpan LongTtl = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ShortTtl = TimeSpan.FromSeconds(4), LockTtl = TimeSpan.FromSeconds(10);
     private readonly string _name;
     private readonly Tenant _tenant;

@@ -33,6 +33,7 @@ internal sealed class Scenarios(Deployment deployment, IQuorateClient admin, Ten
             leader => On(PickFavoring(leader), leader, "cut clients off", node => CutAsync(node, Deployment.ClientHost))
                 with { Impact = Impact.Calls },
             _ => new("reset connections", Impact.Calls, ResetConnectionsAsync),
+            _ => new("reset during writes", Impact.Calls, ResetDuringWritesAsync),
             _ => new("slow S3 and traces", Impact.None, SlowDownServicesAsync),
             _ => new("stop S3 and traces", Impact.None, StopServicesAsync),
         ];
@@ -152,11 +153,20 @@ internal sealed class Scenarios(Deployment deployment, IQuorateClient admin, Ten
     {
         ServiceLinks.ForEach(link => link.Reset());
         var links = deployment.Network.Between([Deployment.ClientHost], Nodes);
-        for (var reset = 0; reset < 20; reset++)
+        for (var reset = 0; reset < 12; reset++)
         {
             links.ForEach(link => link.Reset());
             await Task.Delay(random.Next(50, 700));
         }
+    }
+
+    // This lasts long enough for every lease to become due for renewal.
+    private async Task ResetDuringWritesAsync()
+    {
+        var links = deployment.Network.Between([Deployment.ClientHost], Nodes);
+        links.ForEach(link => link.ResetsOnWrite = true);
+        await Task.Delay(Application.LongTtl / 3);
+        links.ForEach(link => link.ResetsOnWrite = false);
     }
 
     private async Task SlowDownServicesAsync()

@@ -16,6 +16,7 @@ internal sealed class SlowLink(TimeSpan roundTrip, int seed) : IDisposable
 
     private const int PieceBytesMax = 32 << 10, PiecesInFlightMax = 512;
     private static readonly TimeSpan QueueTime = TimeSpan.FromMilliseconds(20), PieceGap = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private readonly CancellationTokenSource _disposed = new();
     private readonly ConcurrentDictionary<Socket, Socket> _connections = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
@@ -28,6 +29,9 @@ internal sealed class SlowLink(TimeSpan roundTrip, int seed) : IDisposable
 
     /// <summary>While this is set, traffic stalls silently, as with an unplugged cable.</summary>
     public bool IsCut { get; set; }
+
+    /// <summary>While this is set, a connection may be reset at the very moment that its client writes.</summary>
+    public bool ResetsOnWrite { get; set; }
 
     /// <summary>Relays connections to the same port on 127.0.0.1, where they arrive from the source address.</summary>
     public void Listen(IPAddress address, int port, IPAddress source)
@@ -103,12 +107,19 @@ internal sealed class SlowLink(TimeSpan roundTrip, int seed) : IDisposable
 
     private async Task ReceiveAsync(Socket from, ChannelWriter<Piece> inFlight, int direction, CancellationToken closed)
     {
-        var (buffer, random) = (new byte[PieceBytesMax], ForkRandom());
+        var (buffer, random, sent) = (new byte[PieceBytesMax], ForkRandom(), _clock.Elapsed);
         try
         {
             while (await from.ReceiveAsync(buffer, closed) is var length and > 0)
             {
-                var sent = ReserveBandwidth(direction, length);
+                // A write after a pause often begins a burst, such as a round of lease renewals.
+                if (ResetsOnWrite && direction == 0 && (_clock.Elapsed - sent > Pause || random.Next(20) == 0))
+                {
+                    from.Close(timeout: 0);
+                    return;
+                }
+
+                sent = ReserveBandwidth(direction, length);
                 var (arrival, split) = (sent + (RoundTrip / 2), random.Next(4) == 0 ? random.Next(length) + 1 : length);
                 await inFlight.WriteAsync(new Piece(buffer[..split], arrival), closed);
                 if (split < length)

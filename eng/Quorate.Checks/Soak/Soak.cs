@@ -33,7 +33,9 @@ internal sealed class Soak(CheckContext context) : ICheck
     {
         if (!SlowNetwork.IsInNamespace)
         {
-            return await context.RerunUnderAsync(SlowNetwork.Unshare);
+            // Spinning and profiling in this process would take the processor from the nodes.
+            return await context.RerunUnderAsync(
+                [.. SlowNetwork.Unshare, "env", "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0", "DOTNET_TieredPGO=0"]);
         }
 
         // The links share the thread pool with the clients, whose TLS handshakes must not delay the peers' traffic.
@@ -142,7 +144,7 @@ internal sealed class Soak(CheckContext context) : ICheck
         var excess = scenario.Impact < Impact.Leader && term > termBefore ? $"the term rose to {term}"
             : scenario.Impact < Impact.Calls && failed.Error is not null ? $"{failed.Feature} failed: {failed.Error}"
             : null;
-        if (excess is not null && _timeline.MachineStalls.Any(time => time > start - 2))
+        if (excess is not null && _timeline.HasMachineStalled(start, _timeline.Now))
         {
             Summarize($"The test machine stalled during \"{scenario.Name}\" at {start:F0} s, and {excess}.");
         }
@@ -184,8 +186,13 @@ internal sealed class Soak(CheckContext context) : ICheck
         }
     }
 
-    private static bool IsUnexpected(string logLine) =>
-        logLine.Split(' ', 3) is [_, "error" or "fatal", var message] && !message.Contains("backup failed");
+    private bool IsUnexpected(string logLine) => logLine.Split(' ', 3) switch
+    {
+        [_, "error" or "fatal", var message] => !message.Contains("backup failed"),
+        [var time, "warn", var message] when message.Contains("I/O thread has been blocked") =>
+            !_timeline.HasMachineStalled(_timeline.TimeOf(time), _timeline.TimeOf(time)),
+        _ => logLine.Contains("unobserved exception"),
+    };
 
     private async Task VerifyLastBackupAsync(Deployment deployment, Tenant[] tenants)
     {

@@ -22,6 +22,12 @@ internal sealed class Timeline
 
     public ConcurrentQueue<string> Violations { get; } = [];
 
+    /// <summary>Converts the timestamp of a log line.</summary>
+    public double TimeOf(string timestamp) => Now - (DateTimeOffset.Now - DateTimeOffset.Parse(timestamp)).TotalSeconds;
+
+    /// <summary>Whether the test machine stalled in this period, give or take the longest election timeout.</summary>
+    public bool HasMachineStalled(double from, double to) => MachineStalls.Any(at => at > from - 2 && at < to + 2);
+
     public void Fail(string violation)
     {
         if (Violations.Count < ViolationsMax)

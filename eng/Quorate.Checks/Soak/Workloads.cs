@@ -61,7 +61,8 @@ internal sealed class Workloads(Timeline timeline) : IAsyncDisposable
         var since = timeline.Now;
         Volatile.Write(ref _mustSucceedAfter, since);
         Interlocked.Exchange(ref _wake, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
-        while (_states.Where(state => state.Value.LastSuccess < since).ToList() is { Count: > 0 } waiting)
+        while (_states.Where(state => state.Value.LastSuccess < since).ToList() is { Count: > 0 } waiting
+            && timeline.Violations.IsEmpty)
         {
             if (timeline.Now - since > Deployment.RecoveryLimit.TotalSeconds)
             {
