@@ -51,14 +51,14 @@ public sealed class S3Server(string folder, int firstPort) : IDisposable
             $"-filer.localSocket={_sockets.FullName}/filer");
 
         // Storing a file under /buckets/NAME creates the bucket, and also proves that the volumes are ready.
-        await WaitAsync(_storage, () => AddObjectAsync("ready"));
+        await WaitAsync(_storage, () => AddObjectAsync("ready", "1"));
         await StartGatewayAsync();
     }
 
-    /// <summary>Stores an object of one byte in the bucket.</summary>
-    public async Task AddObjectAsync(string key)
+    /// <summary>Stores an object in the bucket. An empty one does not wait for SeaweedFS to add volumes.</summary>
+    public async Task AddObjectAsync(string key, string text = "")
     {
-        using var response = await _http.PutAsync($"{UrlOf(4)}/buckets/{Bucket}/{key}", new StringContent("1"));
+        using var response = await _http.PutAsync($"{UrlOf(4)}/buckets/{Bucket}/{key}", new StringContent(text));
         response.EnsureSuccessStatusCode();
     }
 
