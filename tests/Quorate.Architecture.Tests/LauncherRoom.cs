@@ -17,6 +17,7 @@ internal sealed class LauncherRoom : IDisposable
             echo 10.0.100 ;;
           build)
             if [ -f "$room/fail" ]; then cat "$room/fail"; exit 1; fi
+            echo "  Quorate.Raft -> Quorate.Raft.dll"
             echo build >>"$room/builds"
             echo "${HOME:-}" >"$room/home"
             while [ "$1" != -o ]; do shift; done

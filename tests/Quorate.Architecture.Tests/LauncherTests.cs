@@ -18,6 +18,16 @@ public sealed class LauncherTests : IDisposable
     }
 
     [FactNeeding(Needs.Unix)]
+    public async Task Launcher_reports_progress_without_a_terminal_and_only_while_it_builds()
+    {
+        var first = await _room.StartAsync();
+        var second = await _room.StartAsync();
+
+        Assert.Contains("quorate: built Quorate.Raft\n", first.Errors);
+        Assert.Empty(second.Errors);
+    }
+
+    [FactNeeding(Needs.Unix)]
     public async Task Launcher_rebuilds_after_source_changes_unless_a_cached_build_matches()
     {
         await _room.StartAsync();
