@@ -2,6 +2,9 @@
 # Functions that the CI scripts share.
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 
+# Compilers and builds exit before the runtime's profiling pays off.
+export DOTNET_TieredPGO=0
+
 step() {
   printf '\n== %s (%d s)\n' "$*" "$SECONDS"
 }
