@@ -21,7 +21,7 @@ if exist "%builds%\%stamp%\quorate.dll" goto run
 
 if not exist "%builds%" mkdir "%builds%"
 set "work=%root%artifacts\build.%random%%random%"
-echo quorate: building from source, which takes about a minute on two cores ... 1>&2
+echo quorate: building from source; later runs reuse this build ... 1>&2
 setlocal
 cd /d "%root%"
 set "DOTNET_TieredPGO=0"
