@@ -11,7 +11,7 @@ namespace Quorate.Storage;
 /// are durable. That one replacement creates the directory or changes its identity. Files of any other identity are
 /// ignored.
 /// </remarks>
-public sealed class DataDirectory : IDisposable
+public sealed partial class DataDirectory : IDisposable
 {
     private readonly IFileSystem _files;
     private readonly IDisposable _lock;
@@ -84,76 +84,15 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Whether the log and snapshots are still in directory format 1; see <see cref="Migrate"/>.</summary>
     internal bool NeedsMigration => _content.IsFormat1;
 
+    /// <summary>The directory format that the identity file declares.</summary>
+    internal uint Format => _content.Format;
+
     /// <summary>
     /// The name of the file to which a cluster recovery copies the current identity before replacing it.
     /// </summary>
     internal string KeptIdentityName => DirectoryInventory.KeptNameOf(_content.Life);
 
     private DirectoryInventory Inventory => new(_files, Path, _facts);
-
-    /// <summary>Whether there is a directory with an identity, readable or not.</summary>
-    public static bool Exists(IFileSystem files, string path)
-    {
-        ArgumentNullException.ThrowIfNull(files);
-        return files.FileExists(System.IO.Path.Join(path, IdentityFile.Name));
-    }
-
-    /// <summary>Opens and locks a directory that has an identity, and removes what a crash has left in it.</summary>
-    /// <exception cref="IdentityException">
-    /// The directory has no identity, has a newer format, or is in use by another process.
-    /// </exception>
-    /// <exception cref="DamageException">Its identity cannot be read, or is lost.</exception>
-    public static DataDirectory Open(IFileSystem files, string path)
-    {
-        if (!Exists(files, path))
-        {
-            throw NoIdentity(files, path);
-        }
-
-        return Locked(files, path, directoryLock =>
-        {
-            // Sync first, because the previous process may have been killed before it synced a rename.
-            files.SyncDirectory(path);
-            var identityPath = System.IO.Path.Join(path, IdentityFile.Name);
-            var content = IdentityFile.Read(identityPath, ReadAll(files, identityPath));
-            var opened = new DataDirectory(files, path, content, directoryLock);
-            opened.MendIdentity();
-            opened.ReadPeers();
-            opened.Inventory.Finished();
-            opened.Inventory.Clean(content.Life);
-            opened.Inventory.TellUnknown();
-            return opened;
-        });
-    }
-
-    /// <summary>Makes and locks a directory.</summary>
-    /// <exception cref="IdentityException">
-    /// The directory already has an identity, contains unrelated files, or is in use by another process.
-    /// </exception>
-    /// <exception cref="DamageException">There is a log, but its identity is lost.</exception>
-    public static DataDirectory Create(IFileSystem files, string path, DirectoryIdentity identity, DirectoryStart start)
-    {
-        ArgumentNullException.ThrowIfNull(files);
-        ArgumentNullException.ThrowIfNull(identity);
-        ArgumentNullException.ThrowIfNull(start);
-        files.CreateDirectory(path);
-
-        // Check before locking, so that no lock file is created among unrelated files.
-        RefuseForeign(files, path);
-        return Locked(files, path, directoryLock =>
-        {
-            RefuseLeftovers(files, path);
-            var content = new IdentityFile(identity, DirectoryLife.First);
-            var made = new DataDirectory(files, path, content, directoryLock);
-            made.Inventory.Begin();
-            made.Inventory.Remove(content.Life);
-            start.Make(files, path, content.Life, identity.Log);
-            AtomicFile.Write(files, path, IdentityFile.Name, content.ToBytes());
-            made.Inventory.Finished();
-            made.Inventory.TellUnknown();
-            return made;
-        });
-    }
 
     /// <summary>
     /// Atomically gives the directory a new identity, log and snapshots. The old files are deleted, except when a
@@ -262,6 +201,10 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Releases the lock.</summary>
     public void Dispose() => _lock.Dispose();
 
+    /// <summary>Lists the snapshots, newest first, without changing a file.</summary>
+    internal IReadOnlyList<SnapshotMetadata> ListSnapshots() =>
+        SnapshotDirectory.Open(new OverlayFileSystem(_files), SnapshotPath, Identity.Log).List();
+
     /// <summary>Reads the log and lists the snapshots of a directory of any format, without changing a file.</summary>
     /// <exception cref="DamageException">The log is damaged or gone.</exception>
     internal (WalRecovered Log, IReadOnlyList<StorageFact> Facts, SnapshotDirectory Snapshots) Inspect()
@@ -367,6 +310,7 @@ public sealed class DataDirectory : IDisposable
 
     private DirectoryLife NextLife()
     {
+        PrepareToWrite();
         Inventory.Clean(_content.Life);
         return new DirectoryLife(1 + Inventory.Kept().Append(_content.Life).Max(life => life.Number));
     }
@@ -403,127 +347,6 @@ public sealed class DataDirectory : IDisposable
         }
 
         Inventory.Clean(content.Life);
-    }
-
-    private static DataDirectory Locked(IFileSystem files, string path, Func<IDisposable, DataDirectory> open)
-    {
-        var directoryLock = files.TryLock(System.IO.Path.Join(path, DirectoryInventory.LockName))
-            ?? throw new IdentityException(
-                path, $"{path} is in use by another process: stop that process, or use a different data directory.")
-            {
-                IsInUse = true,
-            };
-        try
-        {
-            return open(directoryLock);
-        }
-        catch (StorageException)
-        {
-            directoryLock.Dispose();
-            throw;
-        }
-    }
-
-    private static void RefuseForeign(IFileSystem files, string path)
-    {
-        if (!Exists(files, path) && new DirectoryInventory(files, path, new FactList()).FindForeign() is { } name)
-        {
-            throw new IdentityException(
-                path,
-                $"{path} is not empty and is not a Quorate data directory: it contains {name}. Specify a new or empty "
-                + "directory.")
-            {
-                IsForeign = true,
-            };
-        }
-    }
-
-    private static void RefuseLeftovers(IFileSystem files, string path)
-    {
-        if (Exists(files, path))
-        {
-            throw new IdentityException(path, $"{path} is already a data directory: open it, or use a different one.");
-        }
-
-        if (IdentityIsLost(files, path, files.List(path)) is { } lost)
-        {
-            throw lost;
-        }
-    }
-
-    private static DamageException? IdentityIsLost(IFileSystem files, string path, IReadOnlyList<string> names)
-    {
-        if (names.Contains(DirectoryInventory.Unfinished))
-        {
-            return null;
-        }
-
-        var left = names.FirstOrDefault(name =>
-            DirectoryLife.Of(name) is { } life && name != life.Peers
-            && files.List(System.IO.Path.Join(path, name)).Count > 0);
-        return left is null
-            ? null
-            : new DamageException(
-                System.IO.Path.Join(path, IdentityFile.Name), 0, $"the file is missing, but {left} is not empty");
-    }
-
-    private static StorageException NoIdentity(IFileSystem files, string path)
-    {
-        var what = $"{path} is not a data directory";
-        try
-        {
-            return IdentityIsLost(files, path, files.List(path)) is { } lost
-                ? lost
-                : new IdentityException(path, $"{what}: it has no file named {IdentityFile.Name}.");
-        }
-        catch (StorageException fault)
-        {
-            return new IdentityException(path, $"{what}. {fault.Message}");
-        }
-    }
-
-    private void MendIdentity()
-    {
-        if (!_content.IsToBeWritten)
-        {
-            return;
-        }
-
-        try
-        {
-            AtomicFile.Write(_files, Path, IdentityFile.Name, _content.ToBytes());
-        }
-        catch (DiskFullException full)
-        {
-            // The disk is too full to rewrite the identity file. One of its two copies is intact, which is enough to
-            // continue. The next startup retries the rewrite.
-            _facts.Add(new StorageFact.WriteWaits(full.Path));
-        }
-
-        if (_content.Fault is { } fault)
-        {
-            _facts.Add(new StorageFact.DamageMended(PathOf(IdentityFile.Name), $"in one of its two copies, {fault}"));
-        }
-    }
-
-    // Reads the file that stores the id of each peer's data directory. This member learns those ids directly from the
-    // peers, before the Raft log records them. If the file is lost, it learns them again at the next contact.
-    private void ReadPeers()
-    {
-        var name = _content.Life.Peers;
-        if (!_files.FileExists(PathOf(name)))
-        {
-            return;
-        }
-
-        try
-        {
-            _peers = PeersFile.Read(PathOf(name), ReadAll(_files, PathOf(name)), Identity.Log);
-        }
-        catch (DamageException damage) when (!damage.MayPass)
-        {
-            _facts.Add(new StorageFact.DamageFound(new DamagedFiles(_files, Path).SetAside(name), damage.What));
-        }
     }
 
     private static byte[] ReadAll(IFileSystem files, string path)

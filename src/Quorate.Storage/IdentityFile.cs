@@ -15,6 +15,9 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     /// <summary>The directory format that this program writes. A new one needs a fixture in tests/fixtures.</summary>
     public const uint Version = 5;
 
+    /// <summary>The first directory format whose snapshots may have segment files.</summary>
+    public const uint FirstWithSegments = 4;
+
     // Directory formats 1 and 2 store the identity once, and later formats twice. Format 1 also uses an older layout
     // for its log and snapshots.
     private const uint Format1 = 1;
@@ -30,26 +33,23 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
     public EntryId LastHeld { get; init; }
 
     /// <summary>Whether the log and snapshots use the oldest data directory format, version 1.</summary>
-    public bool IsFormat1 { get; private init; }
+    public bool IsFormat1 => Format == Format1;
+
+    /// <summary>The format of the directory.</summary>
+    public uint Format { get; init; } = Version;
 
     private static ReadOnlySpan<byte> Magic => "QUORATID"u8;
-
-    /// <summary>
-    /// Whether the file must be rewritten, because one of its two copies of the identity is damaged or its format is
-    /// outdated.
-    /// </summary>
-    public bool IsToBeWritten { get; private init; }
 
     /// <summary>Describes the damage to one of the file's two copies of the identity; null if there is none.</summary>
     public string? Fault { get; private init; }
 
     /// <summary>
-    /// Encodes the file as two copies of the identity, each padded to whole pages. Format 1 keeps its single copy.
+    /// Encodes the file as two copies of the identity, each padded to whole pages. Formats 1 and 2 have one copy.
     /// </summary>
     public byte[] ToBytes()
     {
         var copy = ToCopy();
-        if (IsFormat1)
+        if (Format < FirstWithTwoCopies)
         {
             return copy;
         }
@@ -68,7 +68,7 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
         var length = StringsOffset + strings.Sum(text => 2 + Encoding.UTF8.GetByteCount(text)) + held + sizeof(uint);
         var bytes = new byte[length];
         Magic.CopyTo(bytes);
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), IsFormat1 ? Format1 : Version);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), Format);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(12), length);
         Identity.Log.Write(bytes.AsSpan(16));
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(LifeOffset), Life.Number);
@@ -102,12 +102,7 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
             var serving = first is null ? bytes : half;
             var version = VersionOf(serving);
             var fault = version >= FirstWithTwoCopies ? first ?? second : null;
-            return Decode(path, serving) with
-            {
-                Fault = fault,
-                IsFormat1 = version == Format1,
-                IsToBeWritten = fault is not null || version is not (Format1 or Version),
-            };
+            return Decode(path, serving) with { Fault = fault, Format = version };
         }
 
         if (bytes.StartsWith(Magic) && VersionOf(bytes) > Version)

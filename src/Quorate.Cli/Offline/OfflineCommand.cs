@@ -78,12 +78,12 @@ internal static class OfflineCommand
         };
     }
 
-    /// <summary>Opens and locks a directory. If it is in use, the error names the process when possible.</summary>
+    /// <summary>Locks a directory without changing it. If it is in use, the error names the process.</summary>
     public static DataDirectory Open(IFileSystem files, string path, string advice = "stop the node first")
     {
         try
         {
-            return Storage.DataDirectory.Open(files, path);
+            return Storage.DataDirectory.OpenUnchanged(files, path);
         }
         catch (IdentityException e) when (e.IsInUse)
         {

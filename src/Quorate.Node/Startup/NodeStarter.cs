@@ -46,11 +46,12 @@ internal static class NodeStarter
             return options.StartsUnconfigured ? MakeUnconfigured(options, seams) : Bootstrap(options, seams);
         }
 
-        var directory = DataDirectory.Open(seams.Files, path);
+        var directory = DataDirectory.OpenUnchanged(seams.Files, path);
         try
         {
             BootstrapAgainIfUnused(options, seams, directory);
             Expect(options, directory);
+            directory.PrepareToWrite();
             Migrate(options, seams, directory);
             return directory;
         }
@@ -69,6 +70,26 @@ internal static class NodeStarter
             logger.Migrating(directory.Path);
             directory.Migrate(options.Log);
             logger.Migrated(directory.Path, IdentityFile.Version);
+        }
+        else if (directory.Format < IdentityFile.FirstWithSegments && IsReadable(directory))
+        {
+            directory.UpgradeFormat();
+        }
+    }
+
+    // A startup that fails on damage must leave an older directory to the release that wrote it.
+    private static bool IsReadable(DataDirectory directory)
+    {
+        try
+        {
+            var (log, _, snapshots) = directory.Inspect();
+            using var newest = snapshots.OpenNewest(static _ => { });
+            RequireNoGap(log, newest?.Metadata, directory);
+            return true;
+        }
+        catch (DamageException)
+        {
+            return false;
         }
     }
 
@@ -144,7 +165,7 @@ internal static class NodeStarter
             // A directory with a snapshot is past bootstrap. Check that before reading the log, which may be large and
             // which startup reads again later.
             if (directory.NeedsMigration || directory.LastHeld != EntryId.Zero
-                || directory.OpenSnapshots().List().Count > 0)
+                || directory.ListSnapshots().Count > 0)
             {
                 return false;
             }
@@ -267,11 +288,16 @@ internal static class NodeStarter
                 {
                     store = OpenCheckpoints(options, seams, directory);
                     var recovery = new StateRecovery(store, options.SnapshotStepBytes, seams.LoadProgress);
-                    recovery.Migrate(seams.Loggers.CreateLogger("Quorate.Node"));
+                    if (directory.Format >= IdentityFile.FirstWithSegments)
+                    {
+                        recovery.Migrate(seams.Loggers.CreateLogger("Quorate.Node"));
+                    }
+
                     (machine, metadata) = recovery.Load();
                 });
             var log = wal!.OpenGroup(GroupId.First);
             RequireFit(directory, log, store!.Snapshots, metadata);
+            directory.UpgradeFormat();
             store.Snapshots.SetDamagedAside();
             return new Recovered(directory, wal, new RecoveredGroup(log, store, machine!, metadata)
             {

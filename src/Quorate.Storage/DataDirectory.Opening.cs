@@ -1,0 +1,235 @@
+namespace Quorate.Storage;
+
+/// <content>Creates, locks and opens the directory.</content>
+public sealed partial class DataDirectory
+{
+    private DamageException? _peersDamage;
+    private bool _isWritable;
+
+    /// <summary>Whether there is a directory with an identity, readable or not.</summary>
+    public static bool Exists(IFileSystem files, string path)
+    {
+        ArgumentNullException.ThrowIfNull(files);
+        return files.FileExists(System.IO.Path.Join(path, IdentityFile.Name));
+    }
+
+    /// <summary>Opens and locks a directory that has an identity, and removes what a crash has left in it.</summary>
+    /// <exception cref="IdentityException">
+    /// The directory has no identity, has a newer format, or is in use by another process.
+    /// </exception>
+    /// <exception cref="DamageException">Its identity cannot be read, or is lost.</exception>
+    public static DataDirectory Open(IFileSystem files, string path)
+    {
+        var directory = OpenUnchanged(files, path);
+        try
+        {
+            directory.UpgradeFormat();
+            return directory;
+        }
+        catch (StorageException)
+        {
+            directory.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Opens and locks a directory without changing it, for a command that may still be rejected.</summary>
+    /// <inheritdoc cref="Open" path="/exception"/>
+    internal static DataDirectory OpenUnchanged(IFileSystem files, string path)
+    {
+        if (!Exists(files, path))
+        {
+            throw NoIdentity(files, path);
+        }
+
+        return Locked(files, path, directoryLock =>
+        {
+            // Sync first, because the previous process may have been killed before it synced a rename.
+            files.SyncDirectory(path);
+            var identityPath = System.IO.Path.Join(path, IdentityFile.Name);
+            var content = IdentityFile.Read(identityPath, ReadAll(files, identityPath));
+            var opened = new DataDirectory(files, path, content, directoryLock);
+            opened.ReadPeers();
+            return opened;
+        });
+    }
+
+    /// <summary>Makes and locks a directory.</summary>
+    /// <exception cref="IdentityException">
+    /// The directory already has an identity, contains unrelated files, or is in use by another process.
+    /// </exception>
+    /// <exception cref="DamageException">There is a log, but its identity is lost.</exception>
+    public static DataDirectory Create(IFileSystem files, string path, DirectoryIdentity identity, DirectoryStart start)
+    {
+        ArgumentNullException.ThrowIfNull(files);
+        ArgumentNullException.ThrowIfNull(identity);
+        ArgumentNullException.ThrowIfNull(start);
+        files.CreateDirectory(path);
+
+        // Check before locking, so that no lock file is created among unrelated files.
+        RefuseForeign(files, path);
+        return Locked(files, path, directoryLock =>
+        {
+            RefuseLeftovers(files, path);
+            var content = new IdentityFile(identity, DirectoryLife.First);
+            var made = new DataDirectory(files, path, content, directoryLock) { _isWritable = true };
+            made.Inventory.Begin();
+            made.Inventory.Remove(content.Life);
+            start.Make(files, path, content.Life, identity.Log);
+            AtomicFile.Write(files, path, IdentityFile.Name, content.ToBytes());
+            made.Inventory.Finished();
+            made.Inventory.TellUnknown();
+            return made;
+        });
+    }
+
+    /// <summary>Repairs the small files and removes what a crash has left, once. The format stays the same.</summary>
+    internal void PrepareToWrite()
+    {
+        if (_isWritable)
+        {
+            return;
+        }
+
+        if (_content.Fault is { } fault)
+        {
+            RewriteIdentity();
+            _facts.Add(new StorageFact.DamageMended(PathOf(IdentityFile.Name), $"in one of its two copies, {fault}"));
+        }
+
+        if (_peersDamage is { What: var what })
+        {
+            _facts.Add(new StorageFact.DamageFound(new DamagedFiles(_files, Path).SetAside(_content.Life.Peers), what));
+        }
+
+        Inventory.Finished();
+        Inventory.Clean(_content.Life);
+        Inventory.TellUnknown();
+        _isWritable = true;
+    }
+
+    /// <summary>
+    /// Marks a directory of format 2 to 4 as current, after which the release that wrote it rejects it. Call this
+    /// before writing anything that such a release cannot read.
+    /// </summary>
+    internal void UpgradeFormat()
+    {
+        PrepareToWrite();
+        if (!NeedsMigration && _content.Format < IdentityFile.Version)
+        {
+            _content = _content with { Format = IdentityFile.Version };
+            RewriteIdentity();
+        }
+    }
+
+    private static DataDirectory Locked(IFileSystem files, string path, Func<IDisposable, DataDirectory> open)
+    {
+        var directoryLock = files.TryLock(System.IO.Path.Join(path, DirectoryInventory.LockName))
+            ?? throw new IdentityException(
+                path, $"{path} is in use by another process: stop that process, or use a different data directory.")
+            {
+                IsInUse = true,
+            };
+        try
+        {
+            return open(directoryLock);
+        }
+        catch (StorageException)
+        {
+            directoryLock.Dispose();
+            throw;
+        }
+    }
+
+    private static void RefuseForeign(IFileSystem files, string path)
+    {
+        if (!Exists(files, path) && new DirectoryInventory(files, path, new FactList()).FindForeign() is { } name)
+        {
+            throw new IdentityException(
+                path,
+                $"{path} is not empty and is not a Quorate data directory: it contains {name}. Specify a new or empty "
+                + "directory.")
+            {
+                IsForeign = true,
+            };
+        }
+    }
+
+    private static void RefuseLeftovers(IFileSystem files, string path)
+    {
+        if (Exists(files, path))
+        {
+            throw new IdentityException(path, $"{path} is already a data directory: open it, or use a different one.");
+        }
+
+        if (IdentityIsLost(files, path, files.List(path)) is { } lost)
+        {
+            throw lost;
+        }
+    }
+
+    private static DamageException? IdentityIsLost(IFileSystem files, string path, IReadOnlyList<string> names)
+    {
+        if (names.Contains(DirectoryInventory.Unfinished))
+        {
+            return null;
+        }
+
+        var left = names.FirstOrDefault(name =>
+            DirectoryLife.Of(name) is { } life && name != life.Peers
+            && files.List(System.IO.Path.Join(path, name)).Count > 0);
+        return left is null
+            ? null
+            : new DamageException(
+                System.IO.Path.Join(path, IdentityFile.Name), 0, $"the file is missing, but {left} is not empty");
+    }
+
+    private static StorageException NoIdentity(IFileSystem files, string path)
+    {
+        var what = $"{path} is not a data directory";
+        try
+        {
+            return IdentityIsLost(files, path, files.List(path)) is { } lost
+                ? lost
+                : new IdentityException(path, $"{what}: it has no file named {IdentityFile.Name}.");
+        }
+        catch (StorageException fault)
+        {
+            return new IdentityException(path, $"{what}. {fault.Message}");
+        }
+    }
+
+    private void RewriteIdentity()
+    {
+        try
+        {
+            AtomicFile.Write(_files, Path, IdentityFile.Name, _content.ToBytes());
+        }
+        catch (DiskFullException full)
+        {
+            // The disk is too full to rewrite the identity file. One of its two copies is intact, which is enough to
+            // continue. The next startup retries the rewrite.
+            _facts.Add(new StorageFact.WriteWaits(full.Path));
+        }
+    }
+
+    // Reads the file that stores the id of each peer's data directory. This member learns those ids directly from the
+    // peers, before the Raft log records them. If the file is lost, it learns them again at the next contact.
+    private void ReadPeers()
+    {
+        var name = _content.Life.Peers;
+        if (!_files.FileExists(PathOf(name)))
+        {
+            return;
+        }
+
+        try
+        {
+            _peers = PeersFile.Read(PathOf(name), ReadAll(_files, PathOf(name)), Identity.Log);
+        }
+        catch (DamageException damage) when (!damage.MayPass)
+        {
+            _peersDamage = damage;
+        }
+    }
+}
