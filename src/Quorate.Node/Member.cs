@@ -132,10 +132,10 @@ public sealed partial class Member : IDisposable
 
     /// <inheritdoc cref="IHostedMember.IsAboutToStamp"/>
     internal bool IsAboutToStamp => FeatureLevel < Stamp.FirstLevel && _group.Status.Raft is var raft
-        && raft.Leader != NodeId.None && _process.Seams.State.FeatureLevel >= Stamp.FirstLevel
+        && raft.Leader != NodeId.None && _process.AllowedLevel >= Stamp.FirstLevel
         && Array.TrueForAll<NodeId>(
             [.. raft.Config.Voters, .. raft.Config.OutgoingVoters, .. raft.Config.Learners],
-            id => id == raft.Self || _process.Hub.FeatureLevelOf(id) >= Stamp.FirstLevel);
+            id => id == raft.Self || _process.Hub.AllowedLevelOf(id) >= Stamp.FirstLevel);
 
     /// <summary>Recovers the data directory and creates a member. It contacts no peer until its loops run.</summary>
     /// <exception cref="MemberStartException">The settings do not fit the directory.</exception>
@@ -285,7 +285,17 @@ public sealed partial class Member : IDisposable
             Prefixes = view.Root.Tables.Policies.Prefixes.Zip(view.Root.Usage),
             ScrubCompletedAt = _group.ScrubCompletedAt,
             LeaderPriorities = _group.HealthMonitor.Preference.Priorities,
+            Upgrade = ComputeUpgradeStatus(view.Root.FeatureLevel),
         };
+    }
+
+    private UpgradeStatus ComputeUpgradeStatus(uint level)
+    {
+        var config = _group.Status.Raft.Config;
+        NodeId[] members = [.. config.Voters, .. config.OutgoingVoters, .. config.Learners];
+        var holders = members.Distinct()
+            .Where(id => id == Self ? _options.FeatureLevelMax <= level : _process.Hub.HoldsLevel(id, level));
+        return new UpgradeStatus(level, _process.Seams.State.FeatureLevel, [.. holders]);
     }
 
     /// <summary>

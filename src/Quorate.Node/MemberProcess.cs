@@ -54,6 +54,9 @@ internal sealed class MemberProcess : IDisposable
     /// <summary>The quota in use; null for none.</summary>
     public long? QuotaBytes { get; }
 
+    /// <summary>The highest feature level that this member both supports and allows.</summary>
+    public uint AllowedLevel => Math.Min(Seams.State.FeatureLevel, (uint?)Options.FeatureLevelMax ?? uint.MaxValue);
+
     public MemberIdentity Identity { get; }
 
     /// <summary>The quorum recovery that created this directory, or null.</summary>
@@ -131,6 +134,7 @@ internal sealed class MemberProcess : IDisposable
         KnownDirectory = standing.DirectoryOf,
         State = () => standing.State,
         FeatureLevel = Seams.State.FeatureLevel,
+        FeatureLevelMax = (uint?)Options.FeatureLevelMax,
         LevelInForce = () => standing.FeatureLevel,
         HeartbeatInterval = Options.HeartbeatInterval,
         ElectionTimeout = Options.ElectionTimeout,

@@ -101,8 +101,7 @@ internal sealed class RaftGroup : IDisposable
         var entries = new EntryRecords(_context, view);
         Membership = new Membership(_context, view, standing, Status, Bootstrap, link, queue, reconciler);
         var own = new InternalProposals(
-            _context, view, state, process.Seams.State.FeatureLevel, hub.FeatureLevelOf, Leases, time,
-            process.ClusterClock);
+            _context, view, state, process.AllowedLevel, hub.AllowedLevelOf, Leases, time, process.ClusterClock);
         own.TickClock();
         var requests = new RequestRouter(_context, view, waiters, Membership, state, Log, link);
         _ready = new ReadyExecutor(

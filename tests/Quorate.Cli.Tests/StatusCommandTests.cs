@@ -43,6 +43,23 @@ public sealed class StatusCommandTests
         Assert.Matches("n1 +9 +0.3ms +80ms", table.Out);
     }
 
+    [Theory]
+    [InlineData("held", "held by n2, so a rollback is possible")]
+    [InlineData("pending", "rises to 9 once")]
+    [InlineData("finalized", "finalized")]
+    public async Task Status_shows_whether_an_upgrade_can_be_rolled_back(string state, string expected)
+    {
+        await using var node = await FakeNode.StartAsync(
+            200,
+            $$"""{"featureLevel":{"current":8,"supported":9,"state":"{{state}}","heldBy":["n2"]},"role":"leader"}""");
+
+        var piped = await TestRun.OfAsync(["status", "--endpoints", node.Endpoint]);
+        var table = await TestRun.OfAsync(["status", "--endpoints", node.Endpoint, "-w", "table"]);
+
+        Assert.Contains($" feature-level=8 upgrade={state}", piped.Out);
+        Assert.Contains($"feature level 8: {expected}", table.Out);
+    }
+
     [Fact]
     public async Task Status_shows_warnings_and_the_first_certificate_to_expire()
     {

@@ -170,6 +170,9 @@ public sealed record NodeStatus
     /// <summary>The node's leader priority; null if its release has none.</summary>
     public int? LeaderPriority { get; init; }
 
+    /// <summary>The cluster's feature level; null if the node does not report it.</summary>
+    public FeatureLevelStatus? FeatureLevel { get; init; }
+
     /// <summary>The members that the node is connected to.</summary>
     public IReadOnlyList<PeerStatus> Peers { get => field ?? []; init; }
 }

@@ -8,8 +8,8 @@ namespace Quorate.Node;
 /// upgrade, because it might return with an older build. Owned by the node loop.
 /// </summary>
 /// <param name="self">This member.</param>
-/// <param name="levelKnown">The highest level that this member supports.</param>
-/// <param name="levelOf">Returns the level that a connected peer supports, or 0 if it is not connected.</param>
+/// <param name="levelKnown">The highest level that this member supports and allows.</param>
+/// <param name="levelOf">Returns the same for a peer, or 0 if it is not connected.</param>
 /// <param name="retryTicks">The minimum time between proposals.</param>
 internal sealed class FeatureUpgrader(NodeId self, uint levelKnown, Func<NodeId, uint> levelOf, int retryTicks)
     : IProposalWaiter

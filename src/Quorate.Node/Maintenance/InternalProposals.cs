@@ -11,8 +11,8 @@ namespace Quorate.Node;
 /// <param name="context">The group's shared context.</param>
 /// <param name="core">A read-only view of the Raft core.</param>
 /// <param name="store">Provides the published attributes and the cluster's feature level.</param>
-/// <param name="levelKnown">The highest feature level that this member supports.</param>
-/// <param name="levelOf">Returns the level that a connected peer supports, or 0 if it is not connected.</param>
+/// <param name="levelKnown">The highest feature level that this member supports and allows.</param>
+/// <param name="levelOf">Returns the same for a peer, or 0 if it is not connected.</param>
 /// <param name="leases">Proposes expiries and checkpoints.</param>
 /// <param name="time">The clock for claims and request ids.</param>
 /// <param name="clusterClock">The clock that supplies the timestamps of revisions.</param>

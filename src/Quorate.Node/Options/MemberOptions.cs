@@ -83,6 +83,11 @@ public sealed class MemberOptions
     public int LeaderPriority { get; init; }
 
     /// <summary>
+    /// The level above which the cluster's feature level must not rise; null for no limit. It never lowers the level.
+    /// </summary>
+    public int? FeatureLevelMax { get; init; }
+
+    /// <summary>
     /// Whether the first election after startup waits only a few heartbeats, or not at all on a sole voter. Like etcd's
     /// <c>--initial-election-tick-advance</c>.
     /// </summary>
@@ -287,6 +292,7 @@ public sealed class MemberOptions
             ElectionTimeoutMax is null || ElectionTimeoutMax >= ElectionTimeout,
             $"maximum election timeout must be at least the election timeout ({Ms(ElectionTimeout)})");
         Require(LeaderPriority >= 0, "leader priority must not be negative");
+        Require(FeatureLevelMax is null or >= 1, "maximum feature level must be at least 1");
         Require(SnapshotCount >= 1, "snapshot count must be at least 1");
         Require(SnapshotLogBytes >= 1, "log size between snapshots must be at least 1 byte");
         Require(KeepEntries >= 0, "number of retained log entries must not be negative");

@@ -36,6 +36,7 @@ public sealed record PeerHello(
     private const byte InvitationFlag = 4;
     private const byte LargeFramesFlag = 8;
     private const byte LargeRepairsFlag = 16;
+    private const byte LevelLimitFlag = 32;
     private static readonly byte[] Magic = "QUORATE\n"u8.ToArray();
 
     /// <summary>Whether this is a probe: the sender only wants the receiver's identity, and then disconnects.</summary>
@@ -65,6 +66,9 @@ public sealed record PeerHello(
 
     /// <summary>The feature level of the sender's cluster, as far as the sender knows.</summary>
     public uint LevelInForce { get; init; }
+
+    /// <summary>The level above which the leader must not raise the cluster; null for no limit.</summary>
+    internal uint? FeatureLevelMax { get; init; }
 
     /// <summary>A random number chosen at the sender's startup; 0 if not provided.</summary>
     public ulong BootNonce { get; init; }
@@ -99,6 +103,11 @@ public sealed record PeerHello(
         target.U32(LevelInForce);
         target.U64(BootNonce);
         target.U64(TicksRun);
+        if (FeatureLevelMax is { } limit)
+        {
+            target.U32(limit);
+        }
+
         Invariant.Holds(PeerFrame.End(target, start), "a hello fits its frame");
     }
 
@@ -123,6 +132,7 @@ public sealed record PeerHello(
             LevelInForce = reader.U32(),
             BootNonce = reader.U64(),
             TicksRun = reader.U64(),
+            FeatureLevelMax = (flags & LevelLimitFlag) != 0 ? reader.U32() : null,
         };
         if (reader.Failed || !magic.SequenceEqual(Magic) || hello.Member == NodeId.None)
         {
@@ -134,7 +144,8 @@ public sealed record PeerHello(
 
     private byte Flags => (byte)(
         (Damaged ? DamagedFlag : 0) | (IsInquiry ? InquiryFlag : 0) | (IsInvitation ? InvitationFlag : 0)
-        | (AcceptsLargeFrames ? LargeFramesFlag : 0) | (AcceptsLargeRepairs ? LargeRepairsFlag : 0));
+        | (AcceptsLargeFrames ? LargeFramesFlag : 0) | (AcceptsLargeRepairs ? LargeRepairsFlag : 0)
+        | (FeatureLevelMax is null ? 0 : LevelLimitFlag));
 
     private static bool ReadFlags(ref PeerReader reader, out byte flags)
     {

@@ -206,6 +206,24 @@ public sealed partial class PeerHub
         }
     }
 
+    /// <summary>The highest feature level that a peer both supports and allows; 0 if it is not connected.</summary>
+    internal uint AllowedLevelOf(NodeId peer)
+    {
+        lock (_gate)
+        {
+            return Find(peer) is { } link ? Math.Min(link.FeatureLevel, link.FeatureLevelMax) : 0;
+        }
+    }
+
+    /// <summary>Whether a connected peer is configured to allow no feature level above the given one.</summary>
+    internal bool HoldsLevel(NodeId peer, uint level)
+    {
+        lock (_gate)
+        {
+            return Find(peer)?.FeatureLevelMax <= level;
+        }
+    }
+
     /// <inheritdoc cref="PeerLink.NeedsSmallFrames"/>
     internal bool NeedsSmallFrames(NodeId peer)
     {

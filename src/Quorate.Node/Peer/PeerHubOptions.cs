@@ -58,6 +58,9 @@ public sealed class PeerHubOptions
     /// <summary>The highest feature level that this build knows.</summary>
     public uint FeatureLevel { get; init; } = FeatureLevels.Latest;
 
+    /// <inheritdoc cref="PeerHello.FeatureLevelMax"/>
+    internal uint? FeatureLevelMax { get; init; }
+
     /// <summary>Returns the cluster's feature level, as applied on this member. Called from any thread.</summary>
     public Func<uint> LevelInForce { get; init; } = static () => 1;
 
@@ -167,6 +170,7 @@ public sealed class PeerHubOptions
         AcceptsLargeRepairs = true,
         State = State(),
         LevelInForce = LevelInForce(),
+        FeatureLevelMax = FeatureLevelMax,
         BootNonce = BootNonce,
     };
 }

@@ -110,6 +110,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         var (one, two) => one ?? two ?? 0,
     };
 
+    /// <summary>The lowest limit that the peer sets for the cluster's feature level on its open connections.</summary>
+    public uint FeatureLevelMax => Math.Min(LimitOf(Dialed), LimitOf(Accepted));
+
     /// <summary>Whether the peer ran a release that cannot receive large frames when it was last connected.</summary>
     public bool NeedsSmallFrames { get; private set; }
 
@@ -242,6 +245,9 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         /// <summary>An older process is running, so the connecting one is rejected.</summary>
         IsYounger,
     }
+
+    private static uint LimitOf(PeerSession? session) =>
+        session is { IsUp: true, Hello.FeatureLevelMax: { } limit } ? limit : uint.MaxValue;
 
     private static uint? LevelOf(PeerSession? session) =>
         session is { IsUp: true } ? session.Hello?.FeatureLevel : null;

@@ -25,4 +25,7 @@ public sealed record MemberFigures(
 
     /// <summary>The leader priorities that peers have reported.</summary>
     internal IReadOnlyList<(NodeId Member, int Priority)> LeaderPriorities { get; init; } = [];
+
+    /// <summary>The cluster's feature level, and the members that hold it.</summary>
+    internal UpgradeStatus? Upgrade { get; init; }
 }

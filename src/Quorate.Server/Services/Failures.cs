@@ -110,7 +110,8 @@ internal static class Failures
         RefusalReason.Joining => new(FailureCode.NoLeader, "this node is joining a different cluster"),
         RefusalReason.FeatureLevel => new(
             FailureCode.PreconditionFailed,
-            "not all members support this feature yet: upgrade all of them, and it is enabled automatically")
+            "not all members support this feature yet: upgrade all of them, and it is enabled automatically "
+            + "unless --max-feature-level holds it back")
         {
             Reason = AdminReasons.NotCapable,
         },

@@ -54,6 +54,74 @@ public sealed class MixedLevelTests
     }
 
     [Fact]
+    public void Held_upgrade_is_rolled_back_in_place_and_then_repeated_and_finalized()
+    {
+        using var cluster = Mixed();
+        var (written, level) = (new List<string>(), FeatureLevels.Latest);
+
+        Roll(Next, (int)level, (level, "held"), 1, 2, 3);
+        Roll(new StateMachineOptions(), limit: null, (level, "finalized"), 1, 2, 3);
+        Roll(Next, (int)level, (level, "held"), 1, 2, 3);
+        Roll(Next, limit: null, (level, "held"), 1, 2);
+        Roll(Next, limit: null, (level + 1, "finalized"), 3);
+
+        Assert.All(cluster.Running, node => Assert.All(written, key => Assert.True(node.Holds(key), key)));
+        Assert.Single(cluster.Running.Select(node => node.Member.Machine.Hash).Distinct());
+
+        void Roll(StateMachineOptions build, int? limit, (uint, string) expected, params int[] ids)
+        {
+            foreach (var id in ids)
+            {
+                Restart(cluster, cluster[id], build, limit);
+                Write(cluster, written, $"key {written.Count}");
+            }
+
+            cluster.UntilSettled();
+            Assert.All(cluster.Running, node => Assert.Equal(expected, UpgradeOf(node)));
+        }
+    }
+
+    [Fact]
+    public void One_follower_holds_the_level_even_while_it_is_down()
+    {
+        using var cluster = Mixed(1, 2);
+
+        Restart(cluster, cluster[3], Next, (int)FeatureLevels.Latest);
+        Assert.False(cluster[3].Leads);
+        Assert.Equal([cluster[3].Member.Self], cluster.Leader.Member.Figures().Upgrade!.HeldBy);
+
+        cluster[3].Stop();
+        cluster.Tick(500);
+        Assert.Equal((FeatureLevels.Latest, "pending"), UpgradeOf(cluster.Leader));
+    }
+
+    [Fact]
+    public void Leader_holds_the_level_by_its_own_setting()
+    {
+        using var cluster = TestCluster.OfList(1);
+        var node = cluster.UntilLed();
+        node.Stop();
+        (node.Build, node.FeatureLevelMax) = (Next, (int)FeatureLevels.Latest);
+
+        node.Start();
+        cluster.Tick(500);
+
+        Assert.Equal((FeatureLevels.Latest, "held"), UpgradeOf(node));
+    }
+
+    [Fact]
+    public void Member_whose_limit_is_below_the_cluster_level_still_takes_part()
+    {
+        using var cluster = Mixed(1, 2, 3);
+        cluster.Until(() => cluster.Running.All(node => node.Member.Machine.FeatureLevel == Next.FeatureLevel));
+
+        Restart(cluster, cluster[3], Next, limit: 3);
+        cluster.Write(cluster[3], "after");
+
+        Assert.Equal((Next.FeatureLevel, "held"), UpgradeOf(cluster[3]));
+    }
+
+    [Fact]
     public void Offline_member_blocks_the_level_upgrade()
     {
         using var cluster = Mixed(1, 2);
@@ -129,6 +197,18 @@ public sealed class MixedLevelTests
         cluster.UntilSettled();
 
         Assert.All([ours, lone], node => Assert.Equal(FeatureLevels.Latest, node.Member.Machine.FeatureLevel));
+    }
+
+    private static (uint Level, string State) UpgradeOf(TestNode node) =>
+        node.Member.Figures().Upgrade is { } upgrade ? (upgrade.Level, upgrade.State) : default;
+
+    private static void Restart(TestCluster cluster, TestNode node, StateMachineOptions build, int? limit)
+    {
+        node.Stop();
+        cluster.UntilLed();
+        (node.Build, node.FeatureLevelMax) = (build, limit);
+        node.Start();
+        cluster.Tick(300);
     }
 
     // Starts members 1 to 3. Those listed in "next" simulate a newer build that supports one more feature level.

@@ -31,6 +31,9 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>The quota to use at the next startup.</summary>
     public long? QuotaBytes { get; set; }
 
+    /// <summary>The limit for the cluster's feature level to use at the next startup.</summary>
+    public int? FeatureLevelMax { get; set; }
+
     /// <summary>The memory limit to use at the next startup.</summary>
     public long? MemoryLimitBytes { get; set; }
 
@@ -227,6 +230,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         KeepEntries = cluster.SnapshotCount,
         AdvertisePeerUrls = advertised,
         QuotaBytes = QuotaBytes,
+        FeatureLevelMax = FeatureLevelMax,
         UnloadBeforeInstallBytes = UnloadBeforeInstallBytes,
     };
 

@@ -91,6 +91,7 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
         }
 
         BackupReport.PrintTable(call, survey.Nodes);
+        UpgradeReport.Print(output, survey.Nodes);
         foreach (var quorum in survey.Quorums)
         {
             var style = quorum is { HasQuorum: true, Down: [] } ? LineStyle.Good : LineStyle.Bad;
@@ -182,6 +183,7 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
             + $" version={Word(status.Version)} id={Word(status.MemberId)} cluster={Word(status.ClusterId)}"
             + $" size={status.StateBytes} quota={status.QuotaBytes?.ToString(Plain) ?? "none"}"
             + $" compacted={status.CompactRevision}"
+            + UpgradeReport.Fields(status.FeatureLevel)
             + PeerReport.Fields(status)
             + (status.Alarms.Count > 0 ? $" alarms={Word(string.Join(',', status.Alarms))}" : "")
             + (status.Damaged is { } damaged ? $" damaged={damaged.Files}" : "")

@@ -32,7 +32,8 @@ internal sealed class StatusEndpoint(
     /// <summary>Writes the status as an object.</summary>
     public void Write(Utf8JsonWriter json, MemberStatus status)
     {
-        var peers = new PeerStatusJson(status, cluster.FindFigures(), settings);
+        var figures = cluster.FindFigures();
+        var peers = new PeerStatusJson(status, figures, settings);
         json.WriteStartObject();
         WriteMembers(json, status);
         WriteLog(json, status);
@@ -43,7 +44,30 @@ internal sealed class StatusEndpoint(
         BackupStatusJson.Write(json, backups);
         WriteCertificates(json);
         peers.Write(json);
+        WriteFeatureLevel(json, status, figures?.Upgrade);
         WriteWarnings(json, status.Memory, peers);
+        json.WriteEndObject();
+    }
+
+    private static void WriteFeatureLevel(Utf8JsonWriter json, MemberStatus status, UpgradeStatus? upgrade)
+    {
+        // A node without members has not learned its cluster's level.
+        if (upgrade is null || status.Members.Count == 0)
+        {
+            return;
+        }
+
+        json.WriteStartObject("featureLevel"u8);
+        json.WriteNumber("current"u8, upgrade.Level);
+        json.WriteNumber("supported"u8, upgrade.Supported);
+        json.WriteString("state"u8, upgrade.State);
+        json.WriteStartArray("heldBy"u8);
+        foreach (var name in upgrade.HeldBy.Select(id => LeaderInfo.NameOf(status, id)).Order(StringComparer.Ordinal))
+        {
+            json.WriteStringValue(name);
+        }
+
+        json.WriteEndArray();
         json.WriteEndObject();
     }
 

@@ -87,6 +87,12 @@ public sealed class EmbeddedNodeOptions
     /// </summary>
     public int LeaderPriority { get; set; }
 
+    /// <summary>
+    /// Gets or sets the level above which the cluster's feature level does not rise, so that an upgrade can be rolled
+    /// back. The default is no limit.
+    /// </summary>
+    public int? FeatureLevelMax { get; set; }
+
     /// <summary>Gets or sets the number of applied entries between snapshots. The default is 100,000.</summary>
     public long SnapshotCount { get; set; } = Member.SnapshotCount;
 
@@ -312,6 +318,7 @@ public sealed class EmbeddedNodeOptions
         ElectionTimeout = ElectionTimeout,
         ElectionTimeoutMax = ElectionTimeoutMax,
         LeaderPriority = LeaderPriority,
+        FeatureLevelMax = FeatureLevelMax,
         SnapshotCount = SnapshotCount,
         QuotaBytes = QuotaBytes,
         HasDefaultQuota = HasDefaultQuota,
