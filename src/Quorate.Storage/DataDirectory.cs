@@ -201,6 +201,13 @@ public sealed partial class DataDirectory : IDisposable
     /// <summary>Releases the lock.</summary>
     public void Dispose() => _lock.Dispose();
 
+    /// <summary>Durably changes the member's name. Its ids and files stay the same.</summary>
+    internal void Rename(string name)
+    {
+        PrepareToWrite();
+        CommitLife(_content with { Identity = Identity with { Name = name } }, _peers);
+    }
+
     /// <summary>Lists the snapshots, newest first, without changing a file.</summary>
     internal IReadOnlyList<SnapshotMetadata> ListSnapshots() =>
         SnapshotDirectory.Open(new OverlayFileSystem(_files), SnapshotPath, Identity.Log).List();

@@ -46,7 +46,8 @@ public sealed record DirectoryStart
         }
     }
 
-    private static void WriteFrame(Wal wal, WalBatch batch, string directory)
+    /// <summary>Durably appends one frame to a log that no member is using.</summary>
+    internal static void WriteFrame(Wal wal, WalBatch batch, string directory)
     {
         wal.OpenGroup(batch.Group);
         DiskWrite? write;

@@ -35,6 +35,12 @@ public sealed class MemberOptions
     /// </summary>
     public required IReadOnlyList<StartMember> InitialCluster { get; init; }
 
+    /// <summary>Whether <see cref="InitialCluster"/> is only the default, which lists this member alone.</summary>
+    internal bool InitialClusterIsAssumed { get; init; }
+
+    /// <summary>Whether the node is configured to find other members, by joining them or through DNS.</summary>
+    internal bool SeeksPeers { get; init; }
+
     /// <summary>
     /// Whether a new data directory belongs to no cluster. The node then waits, with an empty log, to be added to one.
     /// </summary>

@@ -50,6 +50,7 @@ internal static class NodeStarter
         try
         {
             BootstrapAgainIfUnused(options, seams, directory);
+            UnnamedRestore.Adopt(options, directory);
             Expect(options, directory);
             directory.PrepareToWrite();
             Migrate(options, seams, directory);
@@ -325,15 +326,17 @@ internal static class NodeStarter
         new(members.Select(member => member.Id), attachment: new Roster(members, []).ToBytes());
 
     // Builds the first log entry (index 1, term 1): the configuration, which is identical on all initial members.
-    internal static WalBatch FirstEntry(IReadOnlyList<MemberInfo> members)
+    internal static WalBatch FirstEntry(IReadOnlyList<MemberInfo> members) => ConfigFrame(FirstId, members);
+
+    internal static WalBatch ConfigFrame(EntryId id, IReadOnlyList<MemberInfo> members)
     {
         var payload = FirstConfig(members).ToBytes();
         var record = new byte[EntryRecord.SizeOf(payload.Length)];
-        var header = new EntryHeader(FirstId, EntryKind.ConfigChange, ProposalId.None, record.Length);
+        var header = new EntryHeader(id, EntryKind.ConfigChange, ProposalId.None, record.Length);
         EntryRecord.Write(record, GroupId.First, header, payload);
 
         var batch = new WalBatch(GroupId.First);
-        batch.Begin(new WriteId(1), new HardState(FirstId.Term, NodeId.None));
+        batch.Begin(new WriteId(1), new HardState(id.Term, NodeId.None));
         batch.Add(header, record);
         return batch;
     }

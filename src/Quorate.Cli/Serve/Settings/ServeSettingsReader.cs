@@ -33,6 +33,7 @@ internal sealed class ServeSettingsReader(
         ResolveBackup();
         CheckCombinations();
         _node.DataDirectory = ReadDataDirectory(_node.MemberName, _node.InMemory);
+        _node.InitialClusterIsAssumed = _node.InitialCluster.Count == 0;
         _node.InitialCluster = CheckCluster(_node.InitialCluster, _node.MemberName, _node.AdvertisePeerUrls);
         _node.DiscoveryDomain = _values.DiscoverySrv?.TrimEnd('.');
         _node.RequestTimeout = draft.RequestTimeout;

@@ -194,6 +194,9 @@ public sealed class EmbeddedNodeOptions
     /// </summary>
     internal bool NameIsAssumed { get; set; }
 
+    /// <inheritdoc cref="MemberOptions.InitialClusterIsAssumed"/>
+    internal bool InitialClusterIsAssumed { get; set; }
+
     /// <summary>Whether the advertised peer URLs were derived from the machine's host name.</summary>
     internal bool PeerHostIsAssumed { get; set; }
 
@@ -308,6 +311,8 @@ public sealed class EmbeddedNodeOptions
         DataDirectory = root is null ? Path.GetFullPath(DataPath) : Path.GetFullPath(DataPath, root),
         InMemory = InMemory,
         InitialCluster = InitialCluster.Count > 0 ? InitialCluster : [new StartMember(MemberName, PeerUrls)],
+        InitialClusterIsAssumed = InitialClusterIsAssumed || InitialCluster.Count == 0,
+        SeeksPeers = Join.Targets.Count > 0 || DiscoveryDomain is not null,
         InitialClusterToken = InitialClusterToken,
         StartsUnconfigured = StartsUnconfigured || (Join.Targets.Count > 0 && !BootstrapsBeforeJoin),
         BootstrapQuorum = BootstrapQuorum,

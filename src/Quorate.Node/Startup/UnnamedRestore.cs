@@ -1,0 +1,72 @@
+using Quorate.Raft;
+using Quorate.Storage;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Handles the first startup on a directory that was restored without a name or a member list. A single member takes
+/// it over. A member of a larger cluster is rejected, because each would become a cluster of its own.
+/// </summary>
+/// <remarks>
+/// No marker is stored. Such a directory has the default name, one voter, only the restored snapshot, and term 1.
+/// </remarks>
+internal static class UnnamedRestore
+{
+    private const string DefaultName = "default";
+
+    /// <summary>Gives such a directory the configured name and peer URLs. Does nothing to any other.</summary>
+    /// <exception cref="MemberStartException">The settings describe a cluster of several members.</exception>
+    public static void Adopt(MemberOptions options, DataDirectory directory)
+    {
+        if (FindUnused(directory) is not { } latest || Roster.Of(latest.Config).Members is not [var self])
+        {
+            return;
+        }
+
+        var name = options.NameIsAssumed ? DefaultName : options.Name;
+        var waitsToBeAdded = options.StartsUnconfigured && options.InitialClusterIsAssumed && name != DefaultName;
+        if (options.SeeksPeers || waitsToBeAdded || options.InitialCluster.Any(other => other.Name != options.Name))
+        {
+            throw new MemberStartException(
+                $"{directory.Path} was restored as a single-member cluster, but this node is configured as one of "
+                + "several members, which would each form a separate cluster. Restore every member again into a new "
+                + "directory, with its --name and the same --initial-cluster. Or start only this node, with only "
+                + "itself in --initial-cluster, and add the others with `quorate member add`");
+        }
+
+        // The identity is written last, so that the next startup repeats an interrupted attempt.
+        if (self.Name != name)
+        {
+            var urls = options.InitialCluster is [var own] ? own.PeerUrls : self.PeerUrls;
+            var next = new EntryId(NodeStarter.FirstId.Term, latest.Index.Next);
+            directory.UpgradeFormat();
+            using var wal = directory.OpenLog(options.Log);
+            DirectoryStart.WriteFrame(
+                wal, NodeStarter.ConfigFrame(next, [self with { Name = name, PeerUrls = urls }]), directory.WalPath);
+        }
+
+        if (name != DefaultName)
+        {
+            directory.Rename(name);
+        }
+    }
+
+    // Returns the last entry of such a directory, which is always a configuration.
+    private static ConfigEntry? FindUnused(DataDirectory directory)
+    {
+        try
+        {
+            // Check the snapshots before reading the log, which may be large.
+            return directory is { Identity.Name: DefaultName, NeedsMigration: false }
+                && directory.ListSnapshots() is [{ Config.Voters.Length: 1 } only] && only.Last == NodeStarter.FirstId
+                && directory.Inspect().Log is var log && log.HardState.Term == NodeStarter.FirstId.Term
+                    ? log.Configs is [.., var last] ? last : new ConfigEntry(only.ConfigIndex, only.Config)
+                    : null;
+        }
+        catch (DamageException damage) when (!damage.MayPass)
+        {
+            // The normal startup path reports or repairs the damage.
+            return null;
+        }
+    }
+}
