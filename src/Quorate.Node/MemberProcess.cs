@@ -74,6 +74,9 @@ internal sealed class MemberProcess : IDisposable
 
     public Wal Wal => _wal;
 
+    /// <inheritdoc cref="DataDirectory.HasWalDisk"/>
+    public bool HasWalDisk => _directory.HasWalDisk;
+
     public LogWriter Log { get; }
 
     /// <summary>Manages the network connections to the other members.</summary>

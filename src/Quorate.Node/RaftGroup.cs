@@ -54,6 +54,7 @@ internal sealed class RaftGroup : IDisposable
         _space = new DiskSpace(
             _context, state, start.Checkpoints, process.Wal, process.Seams.MeasureDisk, process.Logger)
         {
+            HasWalDisk = process.HasWalDisk,
             IsWalStalled = () => process.Log.NoSpace,
             UnappliedBytes = () => Apply!.QueuedBytes,
         };

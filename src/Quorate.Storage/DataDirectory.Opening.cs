@@ -70,16 +70,17 @@ public sealed partial class DataDirectory
         RefuseForeign(files, path);
         return Locked(files, path, directoryLock =>
         {
-            RefuseLeftovers(files, path);
-            var content = new IdentityFile(identity, DirectoryLife.First);
-            var made = new DataDirectory(files, path, content, directoryLock) { _isWritable = true };
-            made.Inventory.Begin();
-            made.Inventory.Remove(content.Life);
-            start.Make(files, path, content.Life, identity.Log);
-            AtomicFile.Write(files, path, IdentityFile.Name, content.ToBytes());
-            made.Inventory.Finished();
-            made.Inventory.TellUnknown();
-            return made;
+            var made = new DataDirectory(files, path, new IdentityFile(identity, DirectoryLife.First), directoryLock);
+            try
+            {
+                made.Initialize(start);
+                return made;
+            }
+            catch (StorageException)
+            {
+                made._volumes.Dispose();
+                throw;
+            }
         });
     }
 
@@ -91,6 +92,7 @@ public sealed partial class DataDirectory
             return;
         }
 
+        _volumes.Claim(_content.Life, Identity.Log);
         if (_content.Fault is { } fault)
         {
             RewriteIdentity();
@@ -120,6 +122,20 @@ public sealed partial class DataDirectory
             _content = _content with { Format = IdentityFile.Version };
             RewriteIdentity();
         }
+    }
+
+    private void Initialize(DirectoryStart start)
+    {
+        _volumes.CheckNew(start.WalDirectory);
+        RefuseLeftovers(_files, Path);
+        Inventory.Begin();
+        Inventory.Remove(_content.Life);
+        _volumes.PrepareFirst(start.WalDirectory);
+        start.Make(_files, Path, _content.Life, Identity.Log);
+        AtomicFile.Write(_files, Path, IdentityFile.Name, _content.ToBytes());
+        Inventory.Finished();
+        Inventory.TellUnknown();
+        _isWritable = true;
     }
 
     private static DataDirectory Locked(IFileSystem files, string path, Func<IDisposable, DataDirectory> open)
@@ -177,7 +193,7 @@ public sealed partial class DataDirectory
 
         var left = names.FirstOrDefault(name =>
             DirectoryLife.Of(name) is { } life && name != life.Peers
-            && files.List(System.IO.Path.Join(path, name)).Count > 0);
+            && files.List(System.IO.Path.Join(path, name)).Any(entry => !WalVolumes.IsIgnored(entry)));
         return left is null
             ? null
             : new DamageException(

@@ -15,6 +15,7 @@ public sealed partial class DataDirectory : IDisposable
 {
     private readonly IFileSystem _files;
     private readonly IDisposable _lock;
+    private readonly WalVolumes _volumes;
     private readonly FactList _facts = new();
     private readonly Lock _gate = new();
     private readonly Lock _migrationGate = new();
@@ -27,6 +28,7 @@ public sealed partial class DataDirectory : IDisposable
         _files = files;
         _content = content;
         _lock = directoryLock;
+        _volumes = new WalVolumes(files, path);
         Path = path;
     }
 
@@ -86,6 +88,9 @@ public sealed partial class DataDirectory : IDisposable
 
     /// <summary>The directory format that the identity file declares.</summary>
     internal uint Format => _content.Format;
+
+    /// <summary>Whether the WAL is known to be on another file system than the snapshots.</summary>
+    internal bool HasWalDisk => _files is RealFileSystem && MountPoints.AreSeparate(WalPath, Path);
 
     /// <summary>
     /// The name of the file to which a cluster recovery copies the current identity before replacing it.
@@ -198,8 +203,18 @@ public sealed partial class DataDirectory : IDisposable
         }
     }
 
-    /// <summary>Releases the lock.</summary>
-    public void Dispose() => _lock.Dispose();
+    /// <summary>Releases the locks.</summary>
+    public void Dispose()
+    {
+        _volumes.Dispose();
+        _lock.Dispose();
+    }
+
+    /// <summary>Whether the WAL is in the given folder, or in a generation nested in it.</summary>
+    internal bool HasWalIn(string folder) => _volumes.IsIn(_content.Life, folder);
+
+    /// <summary>Fails if the WAL is on a volume that is missing or empty.</summary>
+    internal void RequireWalVolume() => _volumes.RequireLog(_content.Life);
 
     /// <summary>Durably changes the member's name. Its ids and files stay the same.</summary>
     internal void Rename(string name)
@@ -308,6 +323,7 @@ public sealed partial class DataDirectory : IDisposable
 
     private void RequireSegments()
     {
+        RequireWalVolume();
         if (!_files.List(Path).Contains(_content.Life.Wal)
             || !_files.List(WalPath).Any(name => WalSegment.IdOf(name) is not null))
         {
@@ -319,7 +335,13 @@ public sealed partial class DataDirectory : IDisposable
     {
         PrepareToWrite();
         Inventory.Clean(_content.Life);
-        return new DirectoryLife(1 + Inventory.Kept().Append(_content.Life).Max(life => life.Number));
+        var next = new DirectoryLife(1 + Inventory.Kept().Append(_content.Life).Max(life => life.Number));
+        while (_volumes.IsVolume(next.Wal))
+        {
+            next = new DirectoryLife(next.Number + 1);
+        }
+
+        return next;
     }
 
     private void BeginLife(IdentityFile content, DirectoryStart start, List<PeerNote> peers)
@@ -332,6 +354,7 @@ public sealed partial class DataDirectory : IDisposable
     {
         var life = content.Life;
         Inventory.Remove(life);
+        _volumes.PrepareNext(_content.Life, life);
         start.Make(_files, Path, life, content.Identity.Log);
         if (peers.Count > 0)
         {
@@ -392,15 +415,17 @@ public sealed partial class DataDirectory : IDisposable
 
     private long MeasureBytes(string folder)
     {
-        if (!_files.List(Path).Contains(System.IO.Path.GetFileName(folder)))
+        if (!_files.List(Path).Contains(System.IO.Path.GetFileName(folder))
+            || (_files as IVolumeFileSystem)?.DirectoryExists(folder) == false)
         {
             return 0;
         }
 
         long bytes = 0;
-        foreach (var name in _files.List(folder))
+        var names = _files.List(folder).Where(name => !WalVolumes.IsIgnored(name));
+        foreach (var path in names.Select(name => System.IO.Path.Join(folder, name)).Where(_files.FileExists))
         {
-            using var file = _files.Open(System.IO.Path.Join(folder, name), writable: false);
+            using var file = _files.Open(path, writable: false);
             bytes += file.Length;
         }
 
@@ -408,7 +433,7 @@ public sealed partial class DataDirectory : IDisposable
     }
 
     private DamageException LogIsGone() => new(
-        WalPath, 0, "the WAL is missing, although this member has run before");
+        WalPath, 0, "the WAL is missing, although this member has run before; if it has its own disk, mount that");
 
     private string PathOf(string name) => System.IO.Path.Join(Path, name);
 }

@@ -23,9 +23,6 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     private static readonly string[] OwnFiles =
         [IdentityFile.Name, RecoveryNotes.Name, ClientPortFile.Name, AddressFile.Name, Certificates, Ballast.FileName];
 
-    // An entry that the file system creates, and that does not make a directory non-empty.
-    private const string LostAndFound = "lost+found";
-
     /// <summary>
     /// The name under which the old identity file is kept after a quorum recovery. While that file exists, the old log
     /// and snapshots are kept too.
@@ -49,7 +46,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     /// </summary>
     public string? FindForeign()
     {
-        var names = files.List(path).Where(static name => name is not (['.', ..] or LostAndFound)).ToArray();
+        var names = files.List(path).Where(static name => !WalVolumes.IsIgnored(name)).ToArray();
         return Array.Exists(names, static name => name == Unfinished || DirectoryLife.Of(name) is not null)
             ? null
             : Array.Find(names, name => !IsKnown(name) && !IsTemporary(name));
@@ -217,6 +214,12 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
 
     private void Remove(string name)
     {
+        using var volumes = new WalVolumes(files, path);
+        if (volumes.TryRemove(name))
+        {
+            return;
+        }
+
         var target = PathOf(name);
         if (files.FileExists(target))
         {

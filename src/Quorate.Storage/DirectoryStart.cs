@@ -23,6 +23,9 @@ public sealed record DirectoryStart
     /// </summary>
     public RecoveryNote? Recovery { get; init; }
 
+    /// <summary>Where a new data directory keeps its WAL; null to keep it inside.</summary>
+    internal string? WalDirectory { get; init; }
+
     /// <summary>The frames of the initial log, at least one. Overrides <see cref="FirstFrame"/> if set.</summary>
     internal IEnumerable<WalBatch>? Frames { get; init; }
 

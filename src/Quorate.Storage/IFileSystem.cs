@@ -61,6 +61,25 @@ internal interface ILinkingFileSystem
     void Link(string existing, string link);
 }
 
+/// <summary>A file system in which a folder can be on another disk; see <see cref="WalVolumes"/>.</summary>
+internal interface IVolumeFileSystem
+{
+    /// <summary>Whether the path is a directory, or a link to one that exists.</summary>
+    bool DirectoryExists(string path);
+
+    /// <summary>Whether a file system is mounted at the path.</summary>
+    bool IsMountPoint(string path);
+
+    /// <summary>The target of a symbolic link, as it was written; null if the path is not a link.</summary>
+    string? ReadSymbolicLink(string path);
+
+    /// <summary>Creates a link to a directory, which is durable once its parent is synced.</summary>
+    void CreateSymbolicLink(string path, string target);
+
+    /// <summary>Removes a link to a directory, but not its target.</summary>
+    void DeleteSymbolicLink(string path);
+}
+
 /// <summary>An open file. Calls at different offsets may run at once.</summary>
 public interface IFile : IDisposable
 {

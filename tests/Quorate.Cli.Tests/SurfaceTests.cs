@@ -46,7 +46,7 @@ public sealed partial class SurfaceTests
         [
             ("common", ServeFlag.Common), ("etcd", [.. new EtcdSpelling().Flags, .. EtcdOthers.Flags]),
             ("etcd", [.. ServeFlag.Common.Where(
-                flag => flag.Name is "auth-token" or "auth-token-ttl" or "bcrypt-cost")]),
+                flag => flag.Name is "auth-token" or "auth-token-ttl" or "bcrypt-cost" or "wal-dir")]),
             ("raftdb", new RaftdbSpelling().Flags), ("permazen", new PermazenSpelling().Flags),
         ];
 

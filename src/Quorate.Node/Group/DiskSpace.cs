@@ -47,6 +47,9 @@ internal sealed class DiskSpace(
     private volatile bool _isShort;
     private volatile bool _hasReserve = true;
 
+    /// <summary>Whether the WAL has its own disk, so that it does not compete with checkpoints for space.</summary>
+    public bool HasWalDisk { get; init; }
+
     /// <summary>Whether the WAL is waiting for free space.</summary>
     public required Func<bool> IsWalStalled { get; init; }
 
@@ -177,7 +180,7 @@ internal sealed class DiskSpace(
         // But if the WAL stays stalled for lack of space, the WAL gets all of it. The blocked entries may be the very
         // deletes and compactions that would free more space.
         _walFlowedTick = isStalled ? _walFlowedTick : Now;
-        var isWalFirst = !_isCheckpointing && Now - _walFlowedTick > 2 * _options.HeartbeatTicks;
+        var isWalFirst = !HasWalDisk && !_isCheckpointing && Now - _walFlowedTick > 2 * _options.HeartbeatTicks;
         var spare = disk.FreeBytes - pending - (_segmentBytes / 4);
         if (isWalFirst)
         {
@@ -189,17 +192,19 @@ internal sealed class DiskSpace(
             spare -= ResizeBallast(ballast, isAmple ? 0 : target, spare) - ballast;
         }
 
-        wal.Limit(Pressure == DiskPressure.None ? null : isWalFirst ? disk.FreeBytes : spare, _isExhausted);
+        var growthBytesMax = HasWalDisk ? long.MaxValue : isWalFirst ? disk.FreeBytes : spare;
+        wal.Limit(Pressure == DiskPressure.None ? null : growthBytesMax, _isExhausted && !HasWalDisk);
     }
 
     // Returns the size for the ballast, the placeholder file that reserves disk space for one checkpoint. That space
     // must hold the unflushed values, up to one tombstone per key, and the list of value files. Returns 0 for a small
-    // store, where deleting a preallocated WAL file frees enough space.
+    // store, where deleting a preallocated WAL file on the same disk frees enough space.
     private long ComputeBallastBytes(StateMachineStats stats, DiskRoom disk)
     {
         var stored = stats.SegmentBytes + stats.UnflushedBytes;
         var needed = Math.Min(stored, UnflushedSegmentsMax * _segmentBytes) + stats.RecordBytes
             + store.Snapshots.NewestBytes;
+        needed = HasWalDisk ? Math.Max(needed, _segmentBytes) : needed;
         return needed < _segmentBytes / 4 ? 0 : Math.Min(needed, disk.TotalBytes / BallastShareMax);
     }
 

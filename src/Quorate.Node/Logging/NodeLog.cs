@@ -251,6 +251,12 @@ internal static partial class NodeLog
     public static partial void NoStartList(this ILogger logger, string path);
 
     [LoggerMessage(
+        1195, LogLevel.Warning,
+        "Ignoring --wal-dir {Folder}: it applies only to a new data directory, and must be outside it. The WAL stays "
+        + "in {Path}. To move it, stop the node, move that folder, and leave a symbolic link under the same name.")]
+    public static partial void WalDirectoryIgnored(this ILogger logger, string folder, string path);
+
+    [LoggerMessage(
         1043, LogLevel.Information,
         "\"{Name}\" is not a member of a cluster yet. Waiting at {Urls} to be added to one.")]
     public static partial void BelongsToNoCluster(this ILogger logger, string name, string urls);

@@ -29,6 +29,9 @@ public sealed class MemberOptions
     /// <summary>Where log, snapshots and identity are kept.</summary>
     public required string DataDirectory { get; init; }
 
+    /// <summary>Where a new data directory keeps its WAL; null to keep it inside.</summary>
+    public string? WalDirectory { get; init; }
+
     /// <summary>
     /// The initial members. Once the data directory is initialized it defines the membership, and these addresses are
     /// only tried in addition to the stored ones, so that members can find each other even if all have moved.

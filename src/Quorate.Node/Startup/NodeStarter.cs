@@ -29,6 +29,7 @@ internal static class NodeStarter
         {
             var recovered = Recover(options, seams, directory);
             LogIgnoredList(options, seams, recovered);
+            LogIgnoredWalDirectory(options, seams, directory);
             return recovered;
         }
         catch
@@ -49,6 +50,7 @@ internal static class NodeStarter
         var directory = DataDirectory.OpenUnchanged(seams.Files, path);
         try
         {
+            directory.RequireWalVolume();
             BootstrapAgainIfUnused(options, seams, directory);
             UnnamedRestore.Adopt(options, directory);
             Expect(options, directory);
@@ -99,14 +101,24 @@ internal static class NodeStarter
         var identity = new DirectoryIdentity(
             UInt128.Zero, DirectoryIdentity.NewMemberId(seams.Random), DirectoryIdentity.NewDirectoryId(seams.Random),
             options.Name);
-        return DataDirectory.Create(
-            seams.Files, options.DataDirectory, identity, new DirectoryStart { Log = options.Log });
+        return Create(options, seams, identity, firstFrame: null);
     }
 
     private static DataDirectory Bootstrap(MemberOptions options, MemberSeams seams)
     {
         var (identity, members) = NewCluster(options, seams.Random);
-        var start = new DirectoryStart { Log = options.Log, FirstFrame = FirstEntry(members) };
+        return Create(options, seams, identity, FirstEntry(members));
+    }
+
+    private static DataDirectory Create(
+        MemberOptions options, MemberSeams seams, DirectoryIdentity identity, WalBatch? firstFrame)
+    {
+        var start = new DirectoryStart
+        {
+            Log = options.Log,
+            FirstFrame = firstFrame,
+            WalDirectory = options.WalDirectory,
+        };
         return DataDirectory.Create(seams.Files, options.DataDirectory, identity, start);
     }
 
@@ -202,6 +214,15 @@ internal static class NodeStarter
                 $"{directory.Path} belongs to a cluster that was bootstrapped with the token \"{identity.Token}\", not "
                 + $"\"{options.InitialClusterToken}\": start with --initial-cluster-token "
                 + $"{TypedCommand.Word(identity.Token)}, or use a different --data-dir");
+        }
+    }
+
+    private static void LogIgnoredWalDirectory(MemberOptions options, MemberSeams seams, DataDirectory directory)
+    {
+        if (options is { WalDirectory: { } folder, InMemory: false } && !directory.HasWalIn(folder))
+        {
+            var logger = seams.Loggers.CreateLogger("Quorate.Node");
+            logger.WalDirectoryIgnored(folder, directory.WalPath);
         }
     }
 

@@ -1,7 +1,7 @@
 namespace Quorate.Storage;
 
 /// <summary>The operating system's file system.</summary>
-public sealed class RealFileSystem : IFileSystem, ILinkingFileSystem
+public sealed class RealFileSystem : IFileSystem, ILinkingFileSystem, IVolumeFileSystem
 {
     private readonly Action<string> _syncDirectory;
 
@@ -103,6 +103,31 @@ public sealed class RealFileSystem : IFileSystem, ILinkingFileSystem
 
     void ILinkingFileSystem.Link(string existing, string link) =>
         SystemFault.Guard(link, "create the hard link", () => LinuxFiles.CreateHardLink(existing, link));
+
+    bool IVolumeFileSystem.DirectoryExists(string path) => Directory.Exists(path);
+
+    bool IVolumeFileSystem.IsMountPoint(string path) => Directory.Exists(path) && MountPoints.IsAt(path);
+
+    string? IVolumeFileSystem.ReadSymbolicLink(string path) =>
+        SystemFault.Guard(path, "read the link", () => new DirectoryInfo(path).LinkTarget);
+
+    void IVolumeFileSystem.CreateSymbolicLink(string path, string target)
+    {
+        SystemFault.Guard(path, "create the symbolic link", () => Directory.CreateSymbolicLink(path, target));
+        OnCreated(path);
+    }
+
+    void IVolumeFileSystem.DeleteSymbolicLink(string path)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            DeleteDirectory(path);
+        }
+        else
+        {
+            Delete(path);
+        }
+    }
 
     private void OnCreated(string path)
     {

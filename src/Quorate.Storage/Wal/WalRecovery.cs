@@ -134,7 +134,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             {
                 _segments.Add(OpenSegment(path, id));
             }
-            else if (name != StateSlots.Name && !DamagedFiles.IsOne(name))
+            else if (name != StateSlots.Name && !DamagedFiles.IsOne(name) && !WalVolumes.IsIgnored(name))
             {
                 _facts.Add(new StorageFact.UnknownFile(path));
             }

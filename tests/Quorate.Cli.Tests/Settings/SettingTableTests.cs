@@ -93,11 +93,10 @@ public sealed class SettingTableTests : IDisposable
     }
 
     [Theory]
-    [InlineData("wal-dir", "/fast/wal", "stored in the data directory")]
     [InlineData("log-outputs", "stderr,/var/log/etcd.log", "only to standard error")]
     [InlineData("log-output", "stdout", "only to standard error")]
     [InlineData("enable-log-rotation", "true", "only to standard error")]
-    public void Ignored_wal_or_log_output_setting_causes_a_warning(string name, string text, string expected) =>
+    public void Ignored_log_output_setting_causes_a_warning(string name, string text, string expected) =>
         Assert.All(FromEachSource(name, text), run =>
         {
             Assert.Empty(run.Faults.Concat(run.Settings.Unused));

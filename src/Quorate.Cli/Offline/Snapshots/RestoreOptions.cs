@@ -17,6 +17,9 @@ internal sealed class RestoreOptions
     private readonly Option<string> _path = Text(
         "--data-dir", "DIR", "The data directory to create. [default: NAME.quorate]");
 
+    private readonly Option<string> _wal = Text(
+        "--wal-dir", "DIR", "An empty directory for the WAL. [default: in the data directory]");
+
     private readonly Option<string> _list = Text(
         "--initial-cluster", "NAME=URL,...", "All members of the new cluster. [default: only this one]");
 
@@ -43,7 +46,8 @@ internal sealed class RestoreOptions
 
     public void AddTo(Command command)
     {
-        foreach (var option in new Option[] { _path, _name, _list, _token, _urls, _revision, _at, _bump, _compacted })
+        Option[] options = [_path, _wal, _name, _list, _token, _urls, _revision, _at, _bump, _compacted];
+        foreach (var option in options)
         {
             command.Options.Add(option);
         }
@@ -67,6 +71,9 @@ internal sealed class RestoreOptions
             Name = name,
             DataDirectory = HomePath.ExpandNew(
                 _path.Name, parsed.GetValue(_path)?.Trim() ?? $"{name}.quorate", context.Environment),
+            WalDirectory = parsed.GetValue(_wal)?.Trim() is { Length: > 0 } wal
+                ? Path.GetFullPath(HomePath.ExpandNew(_wal.Name, wal, context.Environment))
+                : null,
             InitialCluster = lines,
             AdvertisePeerUrls = own,
             InitialClusterToken = parsed.GetRequiredValue(_token).Trim(),

@@ -13,10 +13,12 @@ internal static class RestoreSteps
         context.Out.WriteLine(member.InitialCluster.Count > 1
             ? "Restore the other members from the same file, changing only their name, URLs and directory."
             : "It is the only member. For a cluster of several, restore each one with --initial-cluster.");
-        if (FileOwner.Of(directory) is { User: 0 })
+        var rootOwned = new[] { directory, member.WalDirectory }.OfType<string>()
+            .Where(static path => FileOwner.Of(path) is { User: 0 }).ToArray();
+        if (rootOwned.Length > 0)
         {
             context.Out.WriteLine(
-                $"If the node does not run as root, first run: {ShellLine.Of("chown", ["-R", "USER:", directory])}");
+                $"If the node does not run as root, first run: {ShellLine.Of("chown", ["-R", "USER:", .. rootOwned])}");
         }
 
         // The user may copy this command into a service file. Without "--initial-cluster-state existing", the node

@@ -10,9 +10,6 @@ namespace Quorate.Cli.Serve.Spellings;
 /// </summary>
 internal static class EtcdOthers
 {
-    private const string WalWarning =
-        "The WAL is stored in the data directory, so that directory needs the fast disk and the space for it.";
-
     private const string LogWarning =
         "Quorate logs only to standard error, unless --log-stdout is set. "
         + "Use the service manager or the shell to redirect and rotate the log.";
@@ -76,7 +73,6 @@ internal static class EtcdOthers
     /// </summary>
     public static IReadOnlyList<ForeignSetting> All { get; } =
     [
-        new("wal-dir") { Warning = WalWarning },
         new("log-outputs") { Warning = LogWarning, Neutral = ["default", "stderr"] },
         new("log-output") { Warning = LogWarning, Neutral = ["default", "stderr"] },
         new("enable-log-rotation") { Warning = LogWarning, IsSwitch = true },

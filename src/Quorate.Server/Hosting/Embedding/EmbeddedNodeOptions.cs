@@ -26,6 +26,10 @@ public sealed class EmbeddedNodeOptions
     /// <value>The default is <c>NAME.quorate</c>.</value>
     public string? DataDirectory { get; set; }
 
+    /// <summary>Gets or sets an empty directory for the WAL. It applies only when the data directory is new.</summary>
+    /// <value>By default, the WAL is in the data directory.</value>
+    public string? WalDirectory { get; set; }
+
     /// <summary>Gets or sets a value indicating whether all data is kept in memory and lost at shutdown.</summary>
     public bool InMemory { get; set; }
 
@@ -309,6 +313,9 @@ public sealed class EmbeddedNodeOptions
         Name = MemberName,
         NameIsAssumed = NameIsAssumed || Name is null,
         DataDirectory = root is null ? Path.GetFullPath(DataPath) : Path.GetFullPath(DataPath, root),
+        WalDirectory = string.IsNullOrWhiteSpace(WalDirectory)
+            ? null
+            : Path.GetFullPath(Path.Combine(root ?? "", WalDirectory)),
         InMemory = InMemory,
         InitialCluster = InitialCluster.Count > 0 ? InitialCluster : [new StartMember(MemberName, PeerUrls)],
         InitialClusterIsAssumed = InitialClusterIsAssumed || InitialCluster.Count == 0,

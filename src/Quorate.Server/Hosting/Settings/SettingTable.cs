@@ -117,6 +117,9 @@ internal static class SettingTable
     [
         Row("in-memory", "InMemory", Switch, "Keep nothing on disk. All data is lost when the process exits.",
             (o, v) => o.InMemory = v, o => o.InMemory),
+        Row("wal-dir", "WalDirectory", OptionalText("DIR").Then((input, path) => input.Values.ExpandPath(path)),
+            "Empty directory for the WAL of a new member, usually on its own disk.",
+            (o, v) => o.WalDirectory = v) with { DerivedDefault = "in the data directory" },
         Row("snapshot-count", "SnapshotCount", LargeNumber.ZeroIsDefault(), "Number of log entries between snapshots.",
             (o, v) => o.SnapshotCount = v, o => o.SnapshotCount),
         Row("quota-backend-bytes", "QuotaBytes", SignedSize,
