@@ -5,7 +5,10 @@ namespace Quorate.Checks;
 /// <summary>The release that <see cref="Upgrade"/> starts from. It is built from the git history, once.</summary>
 internal static class PreviousRelease
 {
-    private const string Commit = "e7a8e29edd2a872d7028f15e44af92b5ae798bbd";
+    /// <summary>The highest feature level that it supports.</summary>
+    public const int FeatureLevel = 8;
+
+    private const string Commit = "0bcffdf6a0c779580fd0c1fa2f887319ea07b72a";
     private static readonly string Folder = Path.Combine(Checkout.Root, "artifacts", "releases", Commit[..8]);
 
     public static Build Build { get; } = new(["dotnet", Path.Combine(Folder, "quorate.dll"), "serve"]);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -7,9 +8,9 @@ using Quorate.Protocol;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Upgrades a cluster node by node under a load of puts, nested transactions and leases. Each mixed cluster is led once
-/// by an old node and once by a new one, and state hashes are compared after each step. An old leader sends a snapshot
-/// to a new member, and a new leader to an old one. Nothing may be lost, and no member may be reported as corrupt.
+/// Under a load of puts, nested transactions and leases, upgrades a cluster node by node with its feature level held,
+/// rolls it back in place, upgrades it again and finalizes. Each release leads the other and sends it a snapshot, and
+/// state hashes are compared after each step. Nothing may be lost, and no member may be reported as corrupt.
 /// </summary>
 internal sealed class Upgrade(CheckContext context) : ICheck
 {
@@ -25,6 +26,13 @@ internal sealed class Upgrade(CheckContext context) : ICheck
     private long _transactions, _leases;
     private volatile bool _stopped;
 
+    private enum Release
+    {
+        Old,
+        Held,
+        New,
+    }
+
     private Writers Puts => field ??= new(_cluster, connections: 6, "put");
 
     public async Task<string?> FindSkipReasonAsync() =>
@@ -37,29 +45,9 @@ internal sealed class Upgrade(CheckContext context) : ICheck
         _load = Task.WhenAll(Enumerable.Range(0, 3).SelectMany(number =>
             new[] { RepeatAsync(number, TransactAsync), RepeatAsync(number, LeaseAsync) }));
 
-        Console.WriteLine("| upgraded | leader | puts | transactions | leases | state hashes |");
-        Console.WriteLine("|---|---|---|---|---|---|");
-        await RunStepAsync(_cluster.Nodes[0]);
-        foreach (var node in _cluster.Nodes)
-        {
-            Check(await node.StopAsync(), $"{node.Name} did not stop cleanly");
-            await UnderLoadAsync();
-            node.Build = context.Build;
-            _cluster.Start(node);
-            if (node != _cluster.Nodes[^1])
-            {
-                await RunStepAsync(_cluster.Nodes[^1]);
-            }
-
-            if (node == _cluster.Nodes[0])
-            {
-                await SendSnapshotAsync(from: _cluster.Nodes[^1], to: node);
-                await RunStepAsync(node);
-                await SendSnapshotAsync(from: node, to: _cluster.Nodes[1]);
-            }
-
-            await RunStepAsync(node);
-        }
+        Console.WriteLine("| step | upgraded | leader | puts | transactions | leases | state hashes |");
+        Console.WriteLine("|---|---|---|---|---|---|---|");
+        await RunStepsAsync(_cluster.Nodes[0], _cluster.Nodes[1], _cluster.Nodes[2]);
 
         _stopped = true;
         await Task.WhenAll(_load, Puts.StopAsync());
@@ -73,6 +61,86 @@ internal sealed class Upgrade(CheckContext context) : ICheck
         return _faults.IsEmpty;
     }
 
+    private async Task RunStepsAsync(ClusterNode first, ClusterNode second, ClusterNode third)
+    {
+        await RunStepAsync("before", third);
+        await SendSnapshotAsync(from: third, to: first, Release.Held);
+        await RestartAsync(second, Release.Held);
+        await RunStepAsync("upgrading", third);
+        await RestartAsync(third, Release.Held);
+        await RunStepAsync("held", first);
+        await ExpectLevelAsync("held");
+
+        await SendSnapshotAsync(from: first, to: second, Release.Old);
+
+        // The old release must also recover a WAL that the new one did not close.
+        await third.KillAsync();
+        await RestartAsync(third, Release.Old);
+        await RunStepAsync("rolling back", first);
+        await RestartAsync(first, Release.Old);
+        await RunStepAsync("rolled back", first);
+
+        await RestartAsync(second, Release.Held);
+        await RestartAsync(third, Release.New);
+        await RestartAsync(first, Release.New);
+        await ExpectLevelAsync("held");
+        await RestartAsync(second, Release.New);
+        await ExpectLevelAsync("finalized");
+        await RunStepAsync("finalized", third);
+    }
+
+    private void Start(ClusterNode node, Release release)
+    {
+        string[] hold = release == Release.Held ? ["--max-feature-level", $"{PreviousRelease.FeatureLevel}"] : [];
+        node.Build = release == Release.Old ? _old ?? PreviousRelease.Build : context.Build;
+        _cluster.Flags = ["--snapshot-count", "1000", .. context.StableLeaderFlags, .. hold];
+        _cluster.Start(node);
+    }
+
+    private async Task RestartAsync(ClusterNode node, Release release)
+    {
+        Check(await node.StopAsync(), $"{node.Name} did not stop cleanly");
+        await UnderLoadAsync();
+
+        // The short form leaves the processors to the starting node, which takes most of its time.
+        if (context.IsShort)
+        {
+            PauseLoad();
+        }
+
+        Start(node, release);
+        await _cluster.WaitForHealthAsync(Patience);
+        ResumeLoad();
+    }
+
+    private void PauseLoad()
+    {
+        Puts.Pause();
+        _gate.Close();
+    }
+
+    private void ResumeLoad()
+    {
+        _gate.Open();
+        Puts.Resume();
+    }
+
+    private async Task ExpectLevelAsync(string state)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        foreach (var node in _cluster.Nodes)
+        {
+            await Cluster.WaitAsync($"{state} feature level on {node.Name}", Patience, async () =>
+            {
+                using var status = JsonDocument.Parse(await http.GetStringAsync(new Uri($"{node.Url}/status")));
+                var level = status.RootElement.GetProperty("featureLevel");
+                var wanted = state == "held" ? PreviousRelease.FeatureLevel : level.GetProperty("supported").GetInt32();
+                return level.GetProperty("state").ValueEquals(state)
+                    && level.GetProperty("current").GetInt32() == wanted;
+            });
+        }
+    }
+
     private async Task StartOldAsync()
     {
         if (_old is null)
@@ -82,11 +150,10 @@ internal sealed class Upgrade(CheckContext context) : ICheck
 
         foreach (var node in _cluster.Nodes)
         {
-            node.Build = _old ?? PreviousRelease.Build;
+            Start(node, Release.Old);
         }
 
-        _cluster.Flags = ["--snapshot-count", "1000", .. context.StableLeaderFlags];
-        await _cluster.StartAllAsync();
+        await _cluster.WaitForLeaderAsync(Patience);
 
         // Cap the reconnect backoff, which otherwise keeps growing while a node is down.
         var reconnect = new GrpcChannelOptions { MaxReconnectBackoff = TimeSpan.FromSeconds(1) };
@@ -113,7 +180,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
     }
 
     // Makes the given node the leader and runs the load. Starts over if the node is no longer the leader afterwards.
-    private async Task RunStepAsync(ClusterNode leader)
+    private async Task RunStepAsync(string name, ClusterNode leader)
     {
         await Cluster.WaitAsync($"load led by {leader.Name}", 3 * Patience, async () =>
         {
@@ -127,15 +194,13 @@ internal sealed class Upgrade(CheckContext context) : ICheck
             await UnderLoadAsync();
             return await LeadsAsync();
         });
-        Puts.Pause();
-        _gate.Close();
+        PauseLoad();
         var agree = await _cluster.HashesAgreeAsync(Patience) && await KeyHashesAgreeAsync();
-        _gate.Open();
-        Puts.Resume();
+        ResumeLoad();
         Check(agree, $"the state hashes differ under {leader.Name}");
         var upgraded = _cluster.Nodes.Count(IsNew);
         Console.WriteLine(
-            $"| {upgraded} of 3 | {leader.Name} ({(IsNew(leader) ? "new" : "old")}) | {Puts.Acknowledged} "
+            $"| {name} | {upgraded} of 3 | {leader.Name} ({(IsNew(leader) ? "new" : "old")}) | {Puts.Acknowledged} "
             + $"| {_transactions} | {_leases} | {(agree ? "equal" : "DIFFERENT")} |");
 
         async Task<bool> LeadsAsync() => await _cluster.Client.StatusAsync(leader.Url) is { IsLeader: true };
@@ -145,14 +210,14 @@ internal sealed class Upgrade(CheckContext context) : ICheck
 
     // Stops a follower until it needs a snapshot from the leader to catch up. The leader compacts meanwhile, so that
     // the snapshot holds writes from both before and after a compaction.
-    private async Task SendSnapshotAsync(ClusterNode from, ClusterNode to)
+    private async Task SendSnapshotAsync(ClusterNode from, ClusterNode to, Release release)
     {
         Check(await to.StopAsync(), $"{to.Name} did not stop cleanly");
         var logged = to.ReadLog().Count;
         await UnderLoadAsync();
         await _cluster.Client.CompactAsync(from.Url);
         await _cluster.WriteUntilTrimmedAsync(from, (await _cluster.WaitForStatusAsync(from)).Commit, Patience);
-        _cluster.Start(to);
+        Start(to, release);
         await _cluster.WaitForCaughtUpAsync(to, from, Patience);
         await Cluster.WaitAsync($"snapshot in the log of {to.Name}", Patience, () =>
             to.ReadLog().Skip(logged).Any(line => line.Contains("Received a snapshot", StringComparison.Ordinal)));
