@@ -311,7 +311,7 @@ public sealed partial class DataDirectory : IDisposable
     private Wal OpenLog(IFileSystem files, WalOptions options)
     {
         RequireSegments();
-        var wal = Wal.Open(options, files, WalPath, Identity.Log);
+        var wal = Wal.Open(options, files, WalPath, Identity.Log, SnapshotDirectory.PeekNewest(files, SnapshotPath));
         if (wal.HasFrames)
         {
             return wal;

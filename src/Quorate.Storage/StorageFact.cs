@@ -28,6 +28,17 @@ public abstract record StorageFact
         public override string ToString() => $"torn batch {Batch} truncated at {Path}:{Offset}";
     }
 
+    /// <summary>Recovery skipped the start of the WAL, which a checkpoint covers.</summary>
+    /// <param name="Damage">Where the log is broken.</param>
+    /// <param name="MayBeStale">Whether files left by an earlier copy of the directory would explain it.</param>
+    internal sealed record WalPrefixSkipped(DamageException Damage, bool MayBeStale) : StorageFact
+    {
+        /// <inheritdoc/>
+        public override string ToString() =>
+            (MayBeStale ? $"{Damage.Path} is stale or incomplete" : $"{Damage.Path} is damaged ({Damage.What})")
+            + "; that part of the WAL is skipped, because a checkpoint covers it";
+    }
+
     /// <summary>A WAL frame that was stored twice has one damaged copy. The other copy was used.</summary>
     public sealed record FrameCopyBad(string Path, long Offset, ulong Batch) : StorageFact
     {

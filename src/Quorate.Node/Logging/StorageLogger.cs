@@ -59,6 +59,10 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
                 Count(cause.Path);
                 logger.SnapshotNotStored(cause.Path, cause.What);
                 break;
+            case StorageFact.WalPrefixSkipped { MayBeStale: false } prefix:
+                Count(prefix.Damage.Path);
+                logger.StorageRemarkable(fact);
+                break;
             case StorageFact.SnapshotSkipped skipped:
                 logger.SnapshotSkipped(skipped.Path, skipped.Because);
                 break;
@@ -72,7 +76,8 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
                 logger.DirectIoUnavailable(fallback.Path, fallback.Reason);
                 break;
             case StorageFact.WriteWaits or StorageFact.LeftoverStays or StorageFact.RecoveryNotesUnreadable
-                or StorageFact.AddressesUnreadable or StorageFact.SlotBad or StorageFact.NotMigrated:
+                or StorageFact.AddressesUnreadable or StorageFact.SlotBad or StorageFact.NotMigrated
+                or StorageFact.WalPrefixSkipped:
                 logger.StorageRemarkable(fact);
                 break;
             default:

@@ -101,7 +101,8 @@ public sealed class DirectorySurvey
         var list = snapshots.List();
         var isLogVoid = list.Count > 0 && !Holds(log.Before, log.Entries, list[0].Last);
         var warnings = facts.Concat(snapshots.TakeFacts())
-            .Where(fact => fact is StorageFact.SnapshotSkipped or StorageFact.WalTailCut);
+            .Where(fact =>
+                fact is StorageFact.SnapshotSkipped or StorageFact.WalTailCut or StorageFact.WalPrefixSkipped);
         return new DirectorySurvey(directory, log, list, isLogVoid)
         {
             Segments = segments,
@@ -131,7 +132,7 @@ public sealed class DirectorySurvey
         {
             NodeStarter.RequireNoGap(log, newest, directory);
         }
-        catch (DamageException gap) when (snapshots.Damaged.FirstOrDefault() is { } cause)
+        catch (DamageException gap) when (!gap.MayPass && snapshots.Damaged.FirstOrDefault() is { } cause)
         {
             throw new DamageException(gap.Path, gap.Offset, $"{gap.What} ({cause.TrimEnd('.')})");
         }

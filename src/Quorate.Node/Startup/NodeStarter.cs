@@ -401,10 +401,10 @@ internal static class NodeStarter
     internal static void RequireNoGap(WalRecovered log, SnapshotMetadata? snapshot, DataDirectory directory)
     {
         var state = snapshot?.Last.Index ?? LogIndex.Zero;
-        var needed = LogIndex.Max(log.Before.Index, log.Install?.Last.Index ?? LogIndex.Zero);
+        var needed = log.SnapshotNeeded;
         if (state < needed)
         {
-            throw new DamageException(
+            throw log.SkippedReadError ?? new DamageException(
                 directory.SnapshotPath, 0,
                 $"the newest valid snapshot ends at index {state}, but the log starts after index {needed}: the "
                 + "entries in between are lost");

@@ -17,6 +17,9 @@ internal sealed record SalvagedFrame(string Path, FrameHeader Header, List<Salva
 {
     /// <summary>Where the first unreadable record is; null if there is none.</summary>
     public int? DamagedAt { get; init; }
+
+    /// <summary>Whether every record is known for certain.</summary>
+    public bool IsReliable => DamagedAt is null && Records.TrueForAll(static record => record.IsReliable);
 }
 
 /// <summary>

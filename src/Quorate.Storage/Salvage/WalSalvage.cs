@@ -20,7 +20,8 @@ internal sealed class WalSalvage
         _source = source;
         var (slot, frames) = (ReadSlot(), ReadFrames());
         CheckAsAtStartup();
-        if (frames is [.., { DamagedAt: not null } torn] && torn.Header.Number > slot?.Number && !IsCutOff(torn))
+        if (frames is [.., { IsReliable: false } torn] && torn.Header.Number > slot?.Number && !IsCutOff(torn)
+            && (torn.DamagedAt is not null || AtStartup is not null))
         {
             HasTornTail = true;
             frames.RemoveAt(frames.Count - 1);
@@ -33,8 +34,15 @@ internal sealed class WalSalvage
             ContinueAfter(group.Last, followsDamage: true);
         }
 
-        IsEndUnknown = frames.Count == 0 || source.LastHeld > Last || MayContinue(frames[^1], slot?.Number);
+        IsEndUnknown = frames.Count == 0 || source.LastHeld > Last
+            || (AtStartup is null && MayContinue(frames[^1], slot?.Number));
     }
+
+    /// <summary>The log that startup would recover; null if startup would reject the WAL.</summary>
+    public WalRecovered? AtStartup { get; private set; }
+
+    /// <summary>Describes the stale files that startup would skip.</summary>
+    public List<string> Notes { get; } = [];
 
     /// <summary>The entries in ascending order. Indexes that are left out have been trimmed or lost.</summary>
     public IReadOnlyList<SalvagedRecord> Entries => _entries;
@@ -77,7 +85,8 @@ internal sealed class WalSalvage
             _segments.Add((id, segment is { IsTruncated: false } ? null : file?.Length ?? 0));
             foreach (var frame in segment?.ReadFrames() ?? [])
             {
-                if (frame.DamagedAt is null || !frames.ContainsKey(frame.Header.Number))
+                if (!frames.TryGetValue(frame.Header.Number, out var other) || frame.IsReliable
+                    || (frame.DamagedAt is null && !other.IsReliable))
                 {
                     frames[frame.Header.Number] = frame;
                 }
@@ -102,7 +111,10 @@ internal sealed class WalSalvage
             throw new DamageException(_source.WalPath, 0, "the WAL is missing");
         }
 
-        using var wal = Wal.Open(new WalOptions(), Files.CreateOverlay(), _source.WalPath, _source.Identity);
+        var overlay = Files.CreateOverlay();
+        var covered = SnapshotDirectory.PeekNewest(overlay, _source.SnapshotPath);
+        using var wal = Wal.Open(new WalOptions(), overlay, _source.WalPath, _source.Identity, covered);
+        AtStartup = wal.HasFrames ? wal.OpenGroup(GroupId.First).Recovered : null;
         foreach (var fact in wal.RecoveryFacts)
         {
             HasTornTail |= fact is StorageFact.WalTailCut;
@@ -113,6 +125,14 @@ internal sealed class WalSalvage
             else if (fact is StorageFact.SlotBad slot)
             {
                 Files.Report(slot.Path, 0, "one of the two slots is damaged");
+            }
+            else if (fact is StorageFact.WalPrefixSkipped { MayBeStale: true })
+            {
+                Notes.Add($"{fact}");
+            }
+            else if (fact is StorageFact.WalPrefixSkipped skipped)
+            {
+                Files.Report(DamageFinding.Of(skipped.Damage));
             }
         }
     });
@@ -176,12 +196,15 @@ internal sealed class WalSalvage
     // `durable` is the frame number that the WAL separately recorded as synced.
     // - If it is above the number of `last`, the caller already handles the loss.
     // - If it is equal, the node went idle after `last`, so a missing next WAL segment does not indicate a loss.
+    // - If it is below, a missing segment id is no evidence either: a full disk makes the WAL delete prepared segments.
     private bool MayContinue(SalvagedFrame last, ulong? durable)
     {
         var (id, number) = (last.Header.Segment, last.Header.Number);
         var next = last.Header.Offset + FrameHeader.SizeOf(1, last.Header.RecordBytes, FrameHeader.BlockMax);
+        var following = _segments.Find(one => one.Id > id);
         return TruncatedAt(last) < next + last.Header.Bytes
             || (!(durable > number) && Files.IsUnreadable(last.Path, next))
-            || (durable != number && _segments.Exists(one => one.Id > id) && !_segments.Contains((id + 1, null)));
+            || (durable != number && following.TruncatedAt is not null)
+            || (!(durable <= number) && following.Id > id + 1);
     }
 }

@@ -195,6 +195,20 @@ public sealed class SnapshotDirectory
     /// <summary>Returns the storage events since the last call.</summary>
     public IReadOnlyList<StorageFact> TakeFacts() => _facts.Take();
 
+    /// <summary>An upper bound on the last index of a directory's snapshots. It reads only the file names.</summary>
+    internal static LogIndex PeekNewest(IFileSystem files, string directory)
+    {
+        try
+        {
+            return files.List(directory).Select(static name => SnapshotFormat.LastOf(name)?.Index).Max() ?? default;
+        }
+        catch (StorageException)
+        {
+            // Opening the snapshots creates a missing directory, and reports any other error.
+            return LogIndex.Zero;
+        }
+    }
+
     /// <summary>Records a storage event, for <see cref="TakeFacts"/> to return.</summary>
     internal void Report(StorageFact fact) => _facts.Add(fact);
 

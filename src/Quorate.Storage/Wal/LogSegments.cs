@@ -109,25 +109,21 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
     /// </summary>
     /// <param name="spares">
     /// How many unneeded segments must remain for reuse. Treated as 0 while a segment must be erased. Also treated as 0
-    /// while a segment is damaged, because the next startup would read that segment.
+    /// while a segment cannot be reused, because segments are removed in order.
     /// </param>
     /// <param name="length">The length that the segment must have; 0 for any.</param>
     public WalSegment? DetachOldest(int spares, int length)
     {
         lock (Gate)
         {
-            spares = IsErasing || segments.Exists(static segment => segment.IsDamaged) ? 0 : spares;
-
-            // Keep no old WAL segments for reuse while a checkpoint may have a hard link to any segment. Reusing a
-            // hard-linked file would overwrite the checkpoint's values.
-            spares = segments.Exists(static segment => segment.MayBeLinked) ? 0 : spares;
+            spares = IsErasing || segments.Exists(static segment => !segment.IsReusable) ? 0 : spares;
             if (segments.Count <= spares || segments[spares].Id >= OldestNeeded())
             {
                 return null;
             }
 
             var oldest = segments[0];
-            if (oldest.Pins > 0 || (length > 0 && (oldest.Length != length || oldest.IsDamaged || oldest.MayBeLinked)))
+            if (oldest.Pins > 0 || (length > 0 && (oldest.Length != length || !oldest.IsReusable)))
             {
                 return null;
             }

@@ -56,6 +56,20 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
         return false;
     }
 
+    /// <summary>Finds the first intact frame from an offset on that is later than <paramref name="end"/>.</summary>
+    public FrameHeader? FindAfter(int from, ChainEnd end)
+    {
+        for (var place = from; place < bytes.Length; place += Segment.Block)
+        {
+            if (TryReadWhole(place, out var header) && header.Number > end.Number)
+            {
+                return header;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>
     /// Searches for proof that an acknowledged frame is missing, where n is the last valid frame. A header numbered n+2
     /// or higher is proof, because it was written only after n+1 was synced. So is an intact frame n+1 that does not

@@ -85,7 +85,15 @@ public sealed class Wal : IDisposable
     /// <summary>Opens and recovers the log in a directory, or creates one if there is none. This call blocks.</summary>
     /// <exception cref="DamageException">Acknowledged data is damaged or cannot be read.</exception>
     /// <exception cref="IdentityException">The data belongs to another node or has an unsupported format.</exception>
-    public static Wal Open(WalOptions options, IFileSystem files, string directory, LogIdentity identity)
+    public static Wal Open(WalOptions options, IFileSystem files, string directory, LogIdentity identity) =>
+        Open(options, files, directory, identity, covered: LogIndex.Zero);
+
+    /// <summary>
+    /// Opens the log, and skips damage that affects only entries up to <paramref name="covered"/>. Before it runs the
+    /// background work, the caller must have loaded a snapshot that reaches <see cref="WalRecovered.SnapshotNeeded"/>.
+    /// </summary>
+    internal static Wal Open(
+        WalOptions options, IFileSystem files, string directory, LogIdentity identity, LogIndex covered)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(files);
@@ -100,7 +108,7 @@ public sealed class Wal : IDisposable
             CopyOnWrite.Disable(directory);
         }
 
-        var log = Recover(files, directory, identity) ?? CreateEmpty(files, directory, identity);
+        var log = Recover(files, directory, identity, covered) ?? CreateEmpty(files, directory, identity);
         var facts = new FactList();
         var segments = new LogSegments(log.Live, facts);
         var newest = log.Prepared.Concat(log.Live).Select(segment => segment.Id).DefaultIfEmpty().Max();
@@ -266,9 +274,9 @@ public sealed class Wal : IDisposable
         _segments.Close();
     }
 
-    private static RecoveredLog? Recover(IFileSystem files, string directory, LogIdentity identity)
+    private static RecoveredLog? Recover(IFileSystem files, string directory, LogIdentity identity, LogIndex covered)
     {
-        var recovery = new WalRecovery(files, directory, identity);
+        var recovery = new WalRecovery(files, directory, identity) { Covered = covered };
         try
         {
             return recovery.Run();

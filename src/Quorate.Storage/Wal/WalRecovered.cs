@@ -32,6 +32,12 @@ public sealed class WalRecovered
     /// <summary>Set if a full disk has postponed the writes that make the end of the log durable.</summary>
     internal PendingSync? PendingSync { get; init; }
 
+    /// <summary>The I/O error that kept recovery from reading entries up to <see cref="Before"/>, if any.</summary>
+    internal DamageException? SkippedReadError { get; init; }
+
+    /// <summary>The index that a snapshot must reach for this log to continue it.</summary>
+    internal LogIndex SnapshotNeeded => LogIndex.Max(Before.Index, Install?.Last.Index ?? LogIndex.Zero);
+
     /// <summary>For example, <c>t3 vote=n1 log=(4@1)..9@3</c>.</summary>
     public override string ToString() => $"{HardState} log=({Before})..{Mark}";
 }

@@ -32,14 +32,14 @@ internal sealed class RecoveredLog
 /// docs/format/wal.md for the rules. It changes nothing until the log is validated, and is safe to repeat after a crash
 /// at any point.
 /// </summary>
-internal sealed class WalRecovery(IFileSystem files, string directory, LogIdentity identity)
+internal sealed partial class WalRecovery(IFileSystem files, string directory, LogIdentity identity)
 {
     private readonly List<StorageFact> _facts = [];
     private readonly List<WalSegment> _segments = [];
     private readonly List<string> _unfinished = [];
-    private readonly WalReplay _replay = new();
     private readonly uint _crcStart = identity.CrcStart();
 
+    private WalReplay _replay = new();
     private ChainEnd _end;
     private int _position;
     private int _current;
@@ -71,8 +71,9 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             _facts.Add(new StorageFact.SlotBad(path));
         }
 
-        FollowChain(slots.Newest);
-        JudgeTail(slots.Newest);
+        var tail = FollowChain(slots.Newest);
+        RequireSkippedIsCovered(slots.Newest);
+        JudgeTail(tail, slots.Newest);
         SyncLaterSegments();
         RemoveUnfinished();
         return Result(slots, ProveDurable(slots));
@@ -111,8 +112,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         try
         {
             TakeInventory();
-            FollowChain(slot);
-            return slot.Number == _end.Number && SearchTail().Kind != TailKind.LaterFrame;
+            return FollowChain(slot).Kind != TailKind.LaterFrame && slot.Number == _end.Number;
         }
         catch (DamageException)
         {
@@ -172,6 +172,10 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
             var form = SegmentHeader.Check(header, file.Length, path, id, identity);
             return new WalSegment(id, file, (int)file.Length, form);
         }
+        catch (DamageException damage) when (Covered > LogIndex.Zero)
+        {
+            return SkipSegment(id, file, damage);
+        }
         catch (StorageException)
         {
             file.Dispose();
@@ -183,25 +187,43 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
     // spare is enough: at most one segment besides the current one is in use at a time.
     private SegmentImage Load(int segment)
     {
-        _spare = DamageCheck.ReadAll(_segments[segment].File, _spare);
+        try
+        {
+            _spare = DamageCheck.ReadAll(_segments[segment].File, _spare);
+        }
+        catch (DamageException damage) when (damage.MayPass && Covered > LogIndex.Zero)
+        {
+            _spare = ReadSuffix(segment);
+        }
+
         return new SegmentImage(_segments[segment], _spare, _crcStart);
     }
 
     private void MakeCurrent(SegmentImage loaded) => (_image, _inUse, _spare) = (loaded, _spare, _inUse);
 
-    private void FollowChain(SlotState slot)
+    // Replays the frames, and returns what follows the last one.
+    private Tail FollowChain(SlotState slot)
     {
-        if (_segments.Count == 0)
+        _current = _segments.FindLastIndex(static segment => segment.IsRetired) + 1;
+        if (_current == _segments.Count)
         {
-            return;
+            return new Tail(TailKind.Nothing);
         }
 
         MakeCurrent(Load(_current));
         _position = _segments[_current].FirstFrame;
-        while (TryNext(out var found))
+        Tail tail;
+        do
         {
-            Take(found, slot);
+            while (TryNext(out var found))
+            {
+                Take(found, slot);
+            }
+
+            tail = SearchTail();
         }
+        while (tail.Kind == TailKind.LaterFrame && TryResume(tail));
+        return tail;
     }
 
     /// <summary>Finds frame n+1, which is right after frame n or at the start of the next segment.</summary>
@@ -267,9 +289,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         _ => throw new InvariantViolationException("there is nothing else that can stand there"),
     };
 
-    private void JudgeTail(SlotState slot)
+    private void JudgeTail(Tail tail, SlotState slot)
     {
-        var tail = SearchTail();
         switch (JudgeEnd(tail.Kind, slotIsLater: slot.Number > _end.Number))
         {
             case LogEnd.Torn:
@@ -277,7 +298,7 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
                 break;
             case LogEnd.Damaged:
                 throw MissingFrame(tail.Kind == TailKind.LaterFrame
-                    ? $"batch {tail.Number} is at {tail.Path}:{tail.Offset}"
+                    ? tail.Proof
                     : $"{Path.Join(directory, StateSlots.Name)} records batch {slot.Number} as durable");
         }
     }
@@ -463,5 +484,8 @@ internal sealed class WalRecovery(IFileSystem files, string directory, LogIdenti
         Damaged,
     }
 
-    private readonly record struct Tail(TailKind Kind, string Path = "", int Offset = 0, ulong Number = 0);
+    private readonly record struct Tail(TailKind Kind, string Path = "", int Offset = 0, ulong Number = 0)
+    {
+        public string Proof => $"batch {Number} is at {Path}:{Offset}";
+    }
 }

@@ -48,6 +48,9 @@ internal sealed class GroupReplay(GroupId id)
 
     public EntryTable Table { get; } = new();
 
+    /// <inheritdoc cref="WalRecovered.SkippedReadError"/>
+    public DamageException? SkippedReadError { get; set; }
+
     public GroupState State => new(id, Table.Last, _hardState);
 
     /// <summary>
@@ -95,6 +98,7 @@ internal sealed class GroupReplay(GroupId id)
     public WalRecovered ToRecovered() => new()
     {
         PendingSync = _pendingSync,
+        SkippedReadError = SkippedReadError,
         HardState = _hardState,
         Install = _install,
         Before = Table.Before,

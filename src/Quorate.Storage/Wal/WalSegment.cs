@@ -47,6 +47,12 @@ internal sealed class WalSegment(ulong id, IFile file, int length, SegmentForm f
     /// </summary>
     public bool IsDamaged { get; set; }
 
+    /// <summary>Whether recovery skipped all or part of the segment. It is deleted once it is not needed.</summary>
+    public bool IsRetired { get; set; }
+
+    /// <summary>Whether the file may be overwritten for a new segment.</summary>
+    public bool IsReusable => !IsDamaged && !MayBeLinked && !IsRetired;
+
     public static string NameOf(ulong id) => $"{id:x16}{Extension}";
 
     /// <summary>Parses the id from a segment's file name. Returns null for other names.</summary>

@@ -42,9 +42,15 @@ internal sealed class DirectorySalvage
 
         _segments = [.. names.Select(SnapshotFormat.SegmentIdOf).OfType<ulong>().Distinct()];
         var snapshots = names.Select(SnapshotFormat.LastOf).OfType<EntryId>().Reverse().ToList();
-        _newest = snapshots.FirstOrDefault();
         snapshots.ForEach(last => source.Files.Check(() => ReadSnapshot(last)));
+
+        // As at startup, an unreadable snapshot does not matter if the log continues an older one.
+        var readable = _snapshots.FirstOrDefault().Last;
+        _newest = readable.Index >= _log.AtStartup?.SnapshotNeeded ? readable : snapshots.FirstOrDefault();
     }
+
+    /// <inheritdoc cref="WalSalvage.Notes"/>
+    public IReadOnlyList<string> Notes => _log.Notes;
 
     /// <inheritdoc cref="WalSalvage.HasTornTail"/>
     public bool HasTornTail => _log.HasTornTail;
@@ -77,8 +83,10 @@ internal sealed class DirectorySalvage
 
         return best!;
 
-        static (int, int) Rank(SalvagedState state) =>
-            (state.Losses.Gaps.Count, state.Losses.Lost.Count + state.Losses.Uncertain.Count);
+        static (int, long, int) Rank(SalvagedState state) => (
+            state.Losses.Gaps.Count,
+            state.Machine.Stats.Keys - state.CountKeys(keepsUncertain: false),
+            state.Losses.Lost.Count + state.Losses.Uncertain.Count);
     }
 
     // Lists the states from which the log can be replayed. An older snapshot, or an empty state, can replace a damaged

@@ -19,6 +19,7 @@ internal sealed class SalvageRun : IDisposable
             _source = SalvageSource.Open(files, path, generation);
             var salvage = new DirectorySalvage(_source);
             State = salvage.Load();
+            _notes.AddRange(salvage.Notes);
             if (salvage.HasTornTail)
             {
                 _notes.Add("the last write to the WAL is incomplete, as after a crash; it is ignored, as at startup");
