@@ -98,6 +98,15 @@ public abstract record StorageFact
         public override string ToString() => $"direct I/O is unavailable for {Path}: {Reason}";
     }
 
+    /// <summary>Checkpoints copy large values, because a WAL file could not be allocated or hard-linked.</summary>
+    internal sealed record ValuesCopied(string Reason, bool IsUntilRestart) : StorageFact
+    {
+        /// <inheritdoc/>
+        public override string ToString() =>
+            "falling back to copying large values instead of linking WAL files"
+            + $"{(IsUntilRestart ? " until the next restart" : "")} ({Reason})";
+    }
+
     /// <summary>A file that a crash had left unfinished was removed.</summary>
     public sealed record TempFileRemoved(string Path) : StorageFact
     {

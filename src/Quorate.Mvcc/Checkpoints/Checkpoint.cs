@@ -13,7 +13,7 @@ internal sealed class Checkpoint : IDisposable
         {
             foreach (var segment in root.Segments)
             {
-                _files.Add(store.Open(segment.Id));
+                _files.Add(store.Open(segment));
             }
         }
         catch

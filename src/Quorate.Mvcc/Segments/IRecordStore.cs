@@ -11,7 +11,7 @@ internal interface IRecordStore
     ISegmentFile Create();
 
     /// <summary>Opens a complete file. Each call must be matched by one <see cref="IDisposable.Dispose"/>.</summary>
-    ISegmentFile Open(ulong id);
+    ISegmentFile Open(SegmentInfo segment);
 
     /// <summary>
     /// Records that a value was corrupted in memory before it was written. Returns the exception to throw.

@@ -188,7 +188,8 @@ internal sealed class DiskSpace(
         }
         else if (Pressure != DiskPressure.Full)
         {
-            var isAmple = _headroomBytes > (ballast > 0 ? 2 * AmpleBytes : AmpleBytes);
+            // If ample space vanishes at once, deleting old WAL files makes up for the ballast, unless they are linked.
+            var isAmple = _headroomBytes > (ballast > 0 ? 2 * AmpleBytes : AmpleBytes) && !wal.HasLinkableSegments;
             spare -= ResizeBallast(ballast, isAmple ? 0 : target, spare) - ballast;
         }
 

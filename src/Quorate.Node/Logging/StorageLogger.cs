@@ -77,7 +77,7 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
                 break;
             case StorageFact.WriteWaits or StorageFact.LeftoverStays or StorageFact.RecoveryNotesUnreadable
                 or StorageFact.AddressesUnreadable or StorageFact.SlotBad or StorageFact.NotMigrated
-                or StorageFact.WalPrefixSkipped:
+                or StorageFact.WalPrefixSkipped or StorageFact.ValuesCopied:
                 logger.StorageRemarkable(fact);
                 break;
             default:

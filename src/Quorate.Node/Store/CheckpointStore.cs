@@ -116,7 +116,8 @@ internal sealed class CheckpointStore
                 {
                     // If the segment keeps its values in a hard-linked WAL file, that file is freed all at once rather
                     // than gradually. Pause longer afterwards, to keep the average rate near FreedBytesPerTick.
-                    _pauseTicks += isPaced && Segments.IsLinked(id) ? StateOptions.SegmentBytes / FreedBytesPerTick : 0;
+                    var isLarge = isPaced && Segments.HasLinkFiles(id);
+                    _pauseTicks += isLarge ? StateOptions.SegmentBytes / FreedBytesPerTick : 0;
                     Segments.Delete(_garbage.Dequeue());
                 }
 

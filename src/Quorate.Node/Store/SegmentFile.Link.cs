@@ -8,19 +8,29 @@ namespace Quorate.Node;
 /// </content>
 internal sealed partial class SegmentFile
 {
+    private bool _hasTriedLink;
+
     /// <summary>
     /// The hard link to a WAL file that stores some of this segment's values; null if the segment's own file stores
     /// them all.
     /// </summary>
     public SegmentLink? Link { get; set; }
 
+    /// <summary>Whether it was opened next to a linked file. A purge must erase that file even if unused.</summary>
+    public bool HadLinkFiles { get; init; }
+
     /// <inheritdoc/>
-    public int? UnusedLinkedBytes => Link?.Map.UnusedBytes;
+    public int? UnusedLinkedBytes => Link?.Map.UnusedBytes ?? (HadLinkFiles ? 0 : null);
 
     /// <inheritdoc/>
     public bool TryLink(int offset, ReadOnlySpan<byte> value, ValueLink source)
     {
-        if ((Link ??= store.TryLink(id, source)) is not { } link)
+        if (!_hasTriedLink)
+        {
+            (_hasTriedLink, Link) = (true, store.TryLink(id, source));
+        }
+
+        if (Link is not { } link)
         {
             return false;
         }

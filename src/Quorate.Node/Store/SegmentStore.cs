@@ -11,6 +11,9 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class SegmentStore : IRecordStore
 {
+    // File systems differ in the errors with which they reject links, so only repeated failures count as permanent.
+    private const int LinkFailuresMax = 3;
+
     private readonly SnapshotDirectory _directory;
     private readonly FilePool _pool;
     private readonly Lock _gate = new();
@@ -19,6 +22,7 @@ internal sealed class SegmentStore : IRecordStore
     private long _damageChanges;
     private volatile string? _memoryDamage;
     private volatile bool _canLink;
+    private int _linkFailures;
     private ulong _lastId;
     private long _closed;
 
@@ -77,8 +81,9 @@ internal sealed class SegmentStore : IRecordStore
     }
 
     /// <inheritdoc/>
-    public ISegmentFile Open(ulong id)
+    public ISegmentFile Open(SegmentInfo segment)
     {
+        var id = segment.Id;
         if (TryShare(id) is { } shared)
         {
             return shared;
@@ -87,7 +92,10 @@ internal sealed class SegmentStore : IRecordStore
         var file = OpenPart(PathOf(id));
         try
         {
-            return Register(id, file, OpenLink(id));
+            // A file with the length that the checkpoint records has all its values, whatever files are next to it.
+            var hasLinkFiles = HasLinkFiles(id);
+            var link = hasLinkFiles && file.Length != segment.FileBytes ? OpenLink(id) : null;
+            return Register(id, file, link, hasLinkFiles);
         }
         catch (StorageException)
         {
@@ -106,17 +114,22 @@ internal sealed class SegmentStore : IRecordStore
         try
         {
             ((ILinkingFileSystem)Files).Link(source.Path, path);
+            var link = new SegmentLink(OpenPart(path), new LinkMap(source.FileBytes));
+            _linkFailures = 0;
+            return link;
         }
-        catch (StorageException fault) when (fault is not DiskFullException)
+        catch (StorageException fault)
         {
-            // If linking failed although the WAL file exists, hard links do not work here: stop trying until the next
-            // startup. If the file is gone, a snapshot from the leader has just replaced the log, and later links may
-            // succeed.
-            _canLink = !Files.FileExists(source.Path);
+            // If the WAL file is gone, a snapshot from the leader has just replaced the log.
+            if (_canLink && Files.FileExists(source.Path))
+            {
+                _canLink = ++_linkFailures < LinkFailuresMax;
+                _directory.Report(new StorageFact.ValuesCopied(fault.Message, IsUntilRestart: !_canLink));
+            }
+
+            RemoveFailedLink(path);
             return null;
         }
-
-        return new SegmentLink(OpenPart(path), new LinkMap(source.FileBytes));
     }
 
     /// <summary>Returns another reference to a file if it is open; otherwise returns null.</summary>
@@ -216,16 +229,28 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    /// <summary>Whether a store segment keeps values in a hard-linked WAL file.</summary>
-    public bool IsLinked(ulong id) => SegmentLink.Exists(Files, PathOf(id));
+    /// <summary>Whether a linked WAL file or a value map exists under a segment's id.</summary>
+    public bool HasLinkFiles(ulong id) => SegmentLink.Exists(Files, PathOf(id));
+
+    // On NFS, link(2) can fail although it has created the link.
+    private void RemoveFailedLink(string path)
+    {
+        try
+        {
+            if (Files.FileExists(path))
+            {
+                Files.Delete(path);
+            }
+        }
+        catch (StorageException fault) when (fault is not DiskFullException)
+        {
+            // This aborts the checkpoint. The next one uses another segment id.
+            throw new DamageException(path, 0, $"it cannot be deleted ({fault.Message})", fault);
+        }
+    }
 
     private SegmentLink? OpenLink(ulong id)
     {
-        if (!IsLinked(id))
-        {
-            return null;
-        }
-
         LinkMap? map = null;
         var values = SegmentLink.ValuesPathOf(PathOf(id));
         try
@@ -256,9 +281,9 @@ internal sealed class SegmentStore : IRecordStore
         }
     }
 
-    private SegmentFile Register(ulong id, IFile opened, SegmentLink? link = null)
+    private SegmentFile Register(ulong id, IFile opened, SegmentLink? link = null, bool hasLinkFiles = false)
     {
-        var file = new SegmentFile(this, id, opened) { Link = link };
+        var file = new SegmentFile(this, id, opened) { Link = link, HadLinkFiles = hasLinkFiles };
         lock (_gate)
         {
             // No other thread can have added this id: only one thread at a time opens files (see CheckpointStore).

@@ -39,6 +39,18 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         }
     }
 
+    /// <summary>Whether checkpoints can hard-link a segment in use. Deleting such a file may free no space.</summary>
+    public bool HasLinkable
+    {
+        get
+        {
+            lock (Gate)
+            {
+                return segments.Exists(static segment => segment.IsLinkable);
+            }
+        }
+    }
+
     public void Add(LogStore store)
     {
         lock (Gate)

@@ -27,6 +27,7 @@ internal sealed class SegmentMaker : IDisposable
     private IFile? _making;
     private int _makingBytes;
     private int _zeroed;
+    private bool _isAllocationFailing;
 
     public SegmentMaker(
         WalOptions options, IFileSystem files, string directory, LogIdentity identity, LogSegments segments,
@@ -312,10 +313,17 @@ internal sealed class SegmentMaker : IDisposable
         try
         {
             ((ILinkingFileSystem)_files).Allocate(TempPath, bytes);
+            _isAllocationFailing = false;
             return true;
         }
-        catch (StorageException)
+        catch (StorageException fault)
         {
+            if (!_isAllocationFailing)
+            {
+                _isAllocationFailing = true;
+                _facts.Add(new StorageFact.ValuesCopied(fault.Message, IsUntilRestart: false));
+            }
+
             // A WAL segment that checkpoints can hard-link needs a newly allocated file, so stop creating that kind.
             // The caller reuses a trimmed segment's file instead, which works even on a full disk.
             LinkWantedAt = null;

@@ -73,6 +73,9 @@ public sealed class Wal : IDisposable
     /// </summary>
     internal bool IsErasing => _segments.IsErasing || _maker.HasUnfinishedFile;
 
+    /// <inheritdoc cref="LogSegments.HasLinkable"/>
+    internal bool HasLinkableSegments => _segments.HasLinkable;
+
     // Whether to move to the next WAL segment early because the current one must be erased (see BeginErasing). The
     // current one must hold at least one frame first. This also applies to segments that were only preallocated when
     // erasing began, because they may be recycled files that still hold old data.

@@ -19,6 +19,8 @@ internal sealed class MemoryRecordStore : IRecordStore
         return Files[^1];
     }
 
+    public ISegmentFile Open(SegmentInfo segment) => Open(segment.Id);
+
     public ISegmentFile Open(ulong id)
     {
         Files[(int)id].Users++;

@@ -27,15 +27,7 @@ public sealed class LinkedValueTests : IDisposable
         _node = _cluster[1];
         _node.Seen = static _ => new RealFileSystem();
         _node.Build = new StateMachineOptions { SegmentBytes = FileBytes };
-        _node.Options = new MemberOptions
-        {
-            Name = _node.Name,
-            DataDirectory = _root,
-            InitialCluster = [new(_node.Name, [_node.Url])],
-            SegmentBytes = FileBytes,
-            KeepEntries = 0,
-            ValueCacheBytes = 0,
-        };
+        _node.Options = OptionsKeeping(entries: 0);
         Restart();
         PutLarge(7 * KeysPerFile);
     }
@@ -185,11 +177,63 @@ public sealed class LinkedValueTests : IDisposable
         Assert.Equal($"key{key}", Encoding.ASCII.GetString(Assert.Single(Salvage().Lost).Key.Span));
     }
 
+    [Fact]
+    public void Node_starts_with_a_damaged_value_in_a_file_that_the_WAL_still_shares()
+    {
+        _node.Options = OptionsKeeping(entries: 1000);
+        Restart();
+        PutLarge(8 * KeysPerFile);
+        _node.Stop();
+        var damaged = Enumerable.Range(0, _keys).Last(key => Find($"<{key}>", "*.val").Length > 0);
+        var marker = $"<{damaged}>";
+        Rot.FlipFirst(new RealFileSystem(), Assert.Single(Find(marker, "*.wal")), Encoding.ASCII.GetBytes(marker));
+
+        Restart();
+
+        Assert.Throws<DamageException>(() => Get(_node, damaged));
+        Assert.All(
+            Enumerable.Range(0, _keys).Except([damaged]),
+            key => Assert.Equal(ValueOf(key, ValueBytes), Get(_node, key)));
+    }
+
+    [Theory]
+    [InlineData(".val")]
+    [InlineData(".map")]
+    public void Stray_link_file_next_to_a_segment_that_has_all_its_values_is_ignored(string extension)
+    {
+        _node.Stop();
+        File.Copy(Files($"*{extension}")[0], Path.ChangeExtension(Files("*.seg")[0], extension));
+
+        Assert.True(Salvage().Intact);
+        Restart();
+        AssertAllReadable();
+    }
+
+    [Fact]
+    public void Space_for_a_checkpoint_is_reserved_even_on_an_empty_disk_while_WAL_files_are_linked()
+    {
+        _node.Room = new DiskRoom(1L << 40, 1L << 40);
+
+        PutLarge(2 * KeysPerFile);
+
+        Assert.True(SizeOf("ballast") >= 2 * FileBytes);
+    }
+
     public void Dispose()
     {
         _cluster.Dispose();
         Directory.Delete(_root, recursive: true);
     }
+
+    private MemberOptions OptionsKeeping(int entries) => new()
+    {
+        Name = _node.Name,
+        DataDirectory = _root,
+        InitialCluster = [new(_node.Name, [_node.Url])],
+        SegmentBytes = FileBytes,
+        KeepEntries = entries,
+        ValueCacheBytes = 0,
+    };
 
     private SalvageReport Salvage()
     {

@@ -129,7 +129,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
 
         if (offsets.Count > 0)
         {
-            var file = machine.Options.Store!.Open(segment.Info.Id);
+            var file = machine.Options.Store!.Open(segment.Info);
             _loaded.Add(new Segment(file, segment.Info, firstRevision, firstRow, Rows: null, [.. offsets]));
         }
     }

@@ -25,7 +25,7 @@ internal sealed class SegmentRemains(SalvageFiles files, string path, ulong id)
             && StateFormat.Checksum(0, own.AsSpan(^info.IndexBytes)) == info.IndexChecksum
             ? info.FileBytes - own.Length
             : 0;
-        if (gap <= 0 && !SegmentLink.Exists(files.CreateOverlay(), path))
+        if (own.Length == info?.FileBytes || (gap <= 0 && !SegmentLink.Exists(files.CreateOverlay(), path)))
         {
             return own;
         }
