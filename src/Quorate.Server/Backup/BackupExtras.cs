@@ -26,12 +26,14 @@ internal static class BackupExtras
     /// <param name="view">The state.</param>
     /// <param name="revision">The backup's revision.</param>
     /// <param name="history">The entries of the compacted versions that only a retention policy keeps.</param>
+    /// <param name="stamps">The time and author of each revision.</param>
     /// <param name="cancellationToken">Ends the enumerations.</param>
     public static BoltBucket[] BucketsOf(
-        ReadView view, Revision revision, IEnumerable<BoltEntry> history, CancellationToken cancellationToken)
+        ReadView view, Revision revision, IEnumerable<BoltEntry> history, IEnumerable<SavedStamp> stamps,
+        CancellationToken cancellationToken)
     {
         ReplicatedTable[] tables = [view.Root.Tables.Policies, CapFloors(view.Root.Tables, view.CompactRevision)];
-        var stamps = StampList.Read(view).Where(static one => !one.Stamp.IsEmpty);
+        stamps = stamps.Where(static one => !one.Stamp.IsEmpty);
         if (tables.All(static table => table.Rows == 0) && (view.Root.FeatureLevel < Stamp.FirstLevel || !stamps.Any()))
         {
             return [];

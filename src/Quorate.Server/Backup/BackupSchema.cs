@@ -37,15 +37,16 @@ internal static class BackupSchema
     /// <param name="cancellationToken">Ends the enumerations.</param>
     public static BoltBucket[] BucketsOf(ReadView view, bool isOutline, CancellationToken cancellationToken) =>
         BucketsOf(
-            view, view.Revision, set => view.ReadVersions((_, _) => !isOutline, set), isOutline, cancellationToken);
+            view, view.Revision, set => view.ReadVersions((_, _) => !isOutline, set), StampList.Read(view), isOutline,
+            cancellationToken);
 
     /// <summary>
     /// Converts a view of the store to etcd's buckets, but takes the revision and the key history from the arguments
     /// instead of from the view.
     /// </summary>
     public static BoltBucket[] BucketsOf(
-        ReadView view, Revision revision, Func<VersionSet, IEnumerable<(KeyVersion, int)>> history, bool isOutline,
-        CancellationToken cancellationToken) =>
+        ReadView view, Revision revision, Func<VersionSet, IEnumerable<(KeyVersion, int)>> history,
+        IEnumerable<SavedStamp> stamps, bool isOutline, CancellationToken cancellationToken) =>
     [
         new(Keys, KeysOf(new(view.Root.BumpMarker), history(VersionSet.Uncompacted), isOutline, cancellationToken)),
         new(Leases, view.Leases.Leases.OrderBy(static lease => (ulong)lease.Id).Select(Encode)),
@@ -54,7 +55,7 @@ internal static class BackupSchema
         .. EmptyBuckets.Select(static name => new BoltBucket(name, [])),
         .. BackupExtras.BucketsOf(
             view, revision, KeysOf(Revision.None, history(VersionSet.Retained), isOutline, cancellationToken),
-            cancellationToken),
+            stamps, cancellationToken),
     ];
 
     /// <exception cref="InvalidDataException">The bytes are not a revision key.</exception>

@@ -25,8 +25,8 @@ internal static class BackupStream
         var revision = state.ReadHistory(keepsUncertain, isOutline: true, VersionSet.Uncompacted)
             .Select(static one => one.Version.Kv.ModRevision).Concat([Revision.Empty, view.CompactRevision]).Max();
         foreach (var (bytes, _) in Of(isOutline => BackupSchema.BucketsOf(
-            view, revision, set => state.ReadHistory(keepsUncertain, isOutline, set), isOutline,
-            CancellationToken.None)))
+            view, revision, set => state.ReadHistory(keepsUncertain, isOutline, set), state.ReadStamps(keepsUncertain),
+            isOutline, CancellationToken.None)))
         {
             target.Write(bytes);
         }

@@ -15,6 +15,9 @@ internal sealed class DamagedDisk(IFileSystem original) : IFileSystem
     /// <summary>A page of 4 KiB that fails to read.</summary>
     public (string Path, int Page) BadPage { get; set; }
 
+    /// <summary>The kind of author of each revision that the last <see cref="Salvage"/> restored.</summary>
+    public string Authors { get; private set; } = "";
+
     public IEnumerable<string> Paths => List(Root).Select(static name => Path.Join(Root, name))
         .SelectMany(path => FileExists(path) ? [path] : List(path).Select(name => Path.Join(path, name)));
 
@@ -77,6 +80,7 @@ internal sealed class DamagedDisk(IFileSystem original) : IFileSystem
         using var view = restored.OpenView();
         var report = run.Report(backup: null, keepsUncertain);
         Assert.Equal(view.Stats.Keys, report.Keys);
+        Authors = string.Join(' ', StampList.Read(view).Select(static saved => Stamp.Read(saved.Stamp.Span).Kind));
         return (report, [.. view.ReadVersions()]);
     }
 

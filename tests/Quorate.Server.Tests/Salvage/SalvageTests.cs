@@ -134,6 +134,27 @@ public sealed class SalvageTests
         Assert.Equal(["a=1"], Current(_disk.Salvage(generation: 1).History));
     }
 
+    [Fact]
+    public void Delete_that_replaces_a_damaged_value_is_not_attributed_to_its_writer()
+    {
+        _node.Write(Put("a", "old"), Put("a", "precious"), Put("b", "1")).Checkpoint().Stop();
+
+        _disk.Erase(".seg", "precious").Salvage();
+
+        Assert.Equal("User System User", _disk.Authors);
+    }
+
+    [Fact]
+    public void Changes_that_result_from_a_lost_log_entry_are_not_attributed_to_a_user()
+    {
+        _node.Write(Put("a", "old"), Put("a", "precious"), PutIf("a", CompareRelation.Equal, "old", Put("c", "1")));
+        _node.Stop();
+
+        _disk.Erase(".wal", "precious").Salvage();
+
+        Assert.Equal("User System System", _disk.Authors);
+    }
+
     private static string UncertainKeys(SalvageReport report) =>
         string.Join(' ', report.Uncertain.Select(static key => Text(key.Key)));
 }

@@ -49,7 +49,14 @@ internal sealed class SalvageLosses
 
     public bool IsEmpty => Gaps.Count + Uncertain.Count + Lost.Count == 0;
 
-    public void AddDamaged(VersionId version) => _damaged.Add(version);
+    /// <summary>The revisions whose salvaged changes may differ from those that their authors made.</summary>
+    public HashSet<long> AlteredRevisions { get; } = [];
+
+    public void AddDamaged(VersionId version)
+    {
+        _damaged.Add(version);
+        AlteredRevisions.Add(version.Revision);
+    }
 
     public bool IsDamaged(VersionId version) => _damaged.Contains(version);
 

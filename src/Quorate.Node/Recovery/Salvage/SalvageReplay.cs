@@ -97,6 +97,11 @@ internal sealed class SalvageReplay(StateMachine machine, SalvageLosses losses) 
             return;
         }
 
+        if (machine.CurrentRevision != before.Revision)
+        {
+            losses.AlteredRevisions.Add(machine.CurrentRevision.Value);
+        }
+
         foreach (var key in WritesOf(command, before).SelectMany(span => KeysIn(span, before)))
         {
             losses.Doubt(key, machine.CurrentRevision.Value);

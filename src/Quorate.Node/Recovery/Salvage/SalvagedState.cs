@@ -35,6 +35,29 @@ internal sealed record SalvagedState(StateMachine Machine, SalvageLosses Losses)
         }
     }
 
+    /// <summary>
+    /// Lists the time and author of the revisions in <see cref="ReadHistory"/>. The system is the author of each one
+    /// that salvage has added or may have altered, because no user made that change.
+    /// </summary>
+    public IEnumerable<SavedStamp> ReadStamps(bool keepsUncertain)
+    {
+        using var view = Machine.OpenView();
+        var unixMs = 0L;
+        foreach (var saved in StampList.Read(view).Where(static saved => !saved.Stamp.IsEmpty))
+        {
+            unixMs = Stamp.Read(saved.Stamp.Span).UnixMs;
+            yield return Losses.AlteredRevisions.Contains(saved.Revision) ? saved with { Stamp = BySystem() } : saved;
+        }
+
+        var deletes = Losses.Uncertain.Count(key => !keepsUncertain && key.Revision is not null);
+        if (deletes > 0 && unixMs > 0)
+        {
+            yield return new SavedStamp(view.Revision.Next.Value, (uint)deletes, BySystem());
+        }
+
+        byte[] BySystem() => new Stamp(unixMs, AuthorKind.System, []).ToBytes();
+    }
+
     /// <summary>The number of keys that exist at the last revision that <c>ReadHistory</c> returns.</summary>
     public long CountKeys(bool keepsUncertain) => Machine.Stats.Keys
         - Losses.Lost.Count(static lost => lost.SupersededAt is null)
