@@ -26,6 +26,7 @@ internal sealed class SimCluster : IDisposable
     private readonly RebuildChecker _rebuilds;
     private readonly SegmentChecker _segments;
     private readonly SpreadDamage _damage;
+    private readonly DirectoryChecker _directories;
     private readonly Regions _regions;
     private readonly AwakeClock _awake;
     private readonly List<SimClient> _clients = [];
@@ -77,6 +78,7 @@ internal sealed class SimCluster : IDisposable
         _regions = new Regions(this, _random.Fork("regions"));
         _segments = new SegmentChecker(this);
         _damage = new SpreadDamage(this, _random.Fork("spread damage"));
+        _directories = new DirectoryChecker(this, _random.Fork("directories"));
         Traps = new StoreTraps(this, _random.Fork("store traps"), options.Workload);
         Watches = new WatchClients(this, _random.Fork("watches"));
         Transactions = new TxnClients(this, options.Workload.TransactionClients, _random.Fork("transactions"));
@@ -175,7 +177,9 @@ internal sealed class SimCluster : IDisposable
 
         if (Plan.DiskBytes is { } diskBytes)
         {
+            _directories.Begin(Plan.ElectionTimeoutUs);
             new SpaceExhaustion(this, _random.Fork("space"), diskBytes).Run();
+            _directories.Check();
             return;
         }
 
@@ -200,7 +204,9 @@ internal sealed class SimCluster : IDisposable
             Watches.Begin();
             _rebuilds.Begin();
             _clients.ForEach(client => client.Resume());
+            _directories.Begin(Plan.FaultUs / _options.Workload.Rounds);
             RunFor(Plan.FaultUs / _options.Workload.Rounds);
+            _directories.Check();
             IsFaulty = false;
             _regions.End();
             _restorer.End();
@@ -331,6 +337,7 @@ internal sealed class SimCluster : IDisposable
     public void NodeEnded(SimNode node)
     {
         Mix((ulong)node.Number | 0x100);
+        _directories.NodeEnded(node);
         _options.Trace?.Invoke($"{Clock()} n{node.Number + 1} ended{(node.IsDark ? " without power" : "")}");
         foreach (var client in _clients)
         {

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Quorate.Raft;
 using Quorate.Storage;
 
 namespace Quorate.Simulator;
@@ -9,6 +10,7 @@ internal sealed partial class SimNode
     private const int PageBytes = 4096;
 
     private readonly HashSet<string> _rotted = [];
+    private readonly Dictionary<string, LogIndex> _lastWritten = [];
 
     // The term and vote are stored twice on disk. If TryLoseLog destroys one copy, this field keeps its location and
     // original bytes.
@@ -16,6 +18,12 @@ internal sealed partial class SimNode
 
     // Whether a sector of this machine's disk was corrupted, or its log was lost.
     private bool _isDamaged;
+
+    /// <summary>Whether the simulator has ever damaged a file of this machine.</summary>
+    public bool IsDamaged => _isDamaged;
+
+    /// <summary>An upper bound on the last entry in a WAL file; null if it is unknown.</summary>
+    public LogIndex? LastWrittenTo(string path) => _lastWritten.TryGetValue(path, out var last) ? last : null;
 
     /// <summary>Whether a segment that the node may still read has been corrupted.</summary>
     public bool HasRottedSegment => _isDamaged
@@ -53,20 +61,20 @@ internal sealed partial class SimNode
     }
 
     /// <summary>
-    /// Kills the process and zeroes the frames of its oldest WAL segment. <paramref name="withSlot"/> also zeroes one
-    /// of the two on-disk copies (slots) of the term and vote. Returns false if the log is too short for the loss to be
-    /// detectable.
+    /// Kills the process and zeroes the frames of all WAL segments before the one in use. <paramref name="withSlot"/>
+    /// also zeroes one of the two on-disk copies (slots) of the term and vote. Returns false if the log is too short
+    /// for the loss to be detectable.
     /// </summary>
     public bool TryLoseLog(bool withSlot)
     {
-        if (_segmentInUse is not { } inUse || FindOldestSegment(inUse) is not { } oldest)
+        if (_segmentOfNewest is not { } inUse || ListSegmentsBefore(inUse) is not [_, ..] older)
         {
             return false;
         }
 
         Kill(withPower: true);
         _cluster.Trace(this, $"loses its log{(withSlot ? " and a slot" : "")}");
-        oldest.Rot(PageBytes, new byte[oldest.Length - PageBytes]);
+        older.ForEach(static file => file.Rot(PageBytes, new byte[file.Length - PageBytes]));
         _cluster.Table.Count(FaultKind.LogLost);
         _isDamaged = true;
         if (withSlot)
@@ -109,14 +117,13 @@ internal sealed partial class SimNode
         _cluster.Table.Count(FaultKind.SlotLost);
     }
 
-    // Finds the oldest WAL segment, for the caller to destroy. Returns null if that is the only segment, because a node
-    // can detect the loss of a segment only if a later one exists.
-    private SimInode? FindOldestSegment(string inUse)
-    {
-        var folder = SimDisk.Parent(inUse);
-        var oldest = Disk.List(folder).Find(static name => WalSegment.IdOf(name) is not null);
-        return oldest is null || $"{folder}/{oldest}" == inUse ? null : Disk.Find($"{folder}/{oldest}");
-    }
+    // A node can detect the loss of a WAL segment only if a later one has a frame.
+    private List<SimInode> ListSegmentsBefore(string path) =>
+    [
+        .. Disk.List(SimDisk.Parent(path))
+            .Where(name => WalSegment.IdOf(name) < WalSegment.IdOf(Path.GetFileName(path)))
+            .Select(name => Disk.Find($"{SimDisk.Parent(path)}/{name}")!),
+    ];
 
     // After data loss, the node may exit only with an error that reports the damage.
     private bool IsForDamage(Exception fault)

@@ -188,6 +188,10 @@ internal sealed partial class SimNode
         });
         _cluster.Watches.MemberEnded(this);
         MemberStarts(member);
+        if (step is IdentityStep.Repair)
+        {
+            MaybeRestartAfterRepair();
+        }
     }
 
     // Fails if a member wrongly reports that its disk was rolled back, or reports a removal that is not committed.

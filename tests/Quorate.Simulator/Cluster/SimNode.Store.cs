@@ -8,6 +8,7 @@ namespace Quorate.Simulator;
 internal sealed partial class SimNode
 {
     private const double MigrationChance = 0.25;
+    private const long RepairRestartPauseUs = 5_000_000;
 
     // Which of the node's loops is running now. Null during startup, and while the simulator runs a client or the disk
     // that holds the WAL.
@@ -16,6 +17,7 @@ internal sealed partial class SimNode
     private bool _isMigrating;
     private bool? _crashKeepsPower;
     private long _diskErrorsBefore;
+    private long _nextRepairRestartUs;
 
     /// <summary>
     /// Whether a disk call has failed since the process started, or any of the node's files was ever corrupted.
@@ -149,6 +151,26 @@ internal sealed partial class SimNode
         else if (pump == Pump.Background && probe.Store.Segments.Damaged is [{ Values: [{ Copy: not null }, ..] }, ..])
         {
             _cluster.Table.Count(FaultKind.DamageRepaired);
+            MaybeRestartAfterRepair();
         }
+    }
+
+    // A repair is not durable at once: a fetched value, or the leader's state, has yet to reach a checkpoint.
+    private void MaybeRestartAfterRepair()
+    {
+        if (Now < _nextRepairRestartUs)
+        {
+            return;
+        }
+
+        _nextRepairRestartUs = Now + RepairRestartPauseUs;
+        Later(_storeRandom.Below(50_000), () => _cluster.Events.After(0, () =>
+        {
+            if (_cluster.IsFaulty && _cluster.Plan.Has(FaultKind.Kill) && _storeRandom.Chance(0.5))
+            {
+                Kill(withPower: !_cluster.Plan.Has(FaultKind.PowerFailure));
+                Start();
+            }
+        }));
     }
 }

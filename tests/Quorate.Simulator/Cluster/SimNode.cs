@@ -246,6 +246,8 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     {
         _cluster.Trace(this, write);
         _segmentInUse = write.File.Path;
+        _lastWritten[_segmentInUse] =
+            LogIndex.Max(LastWrittenTo(_segmentInUse) ?? default, write.Plan!.Parts[0].Last.Index);
         Watched?.WriteBegins(Number, DurableFrame.Read(write, _cluster.Checker.EntrySeen));
     }
 
@@ -430,7 +432,10 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         switch (pump)
         {
             case Pump.Node:
+                var before = RaftInvariants.MarkOf(host.Member.Core);
                 host.PumpNode(max);
+                RaftInvariants.Check(host.Member.Core);
+                RaftInvariants.CheckStep(before, RaftInvariants.MarkOf(host.Member.Core));
                 Watched?.Pumped(Number, host.Member.Core);
                 DemandTrulyRemoved(host.Member);
                 _cluster.Corrupter.Pumped(this, host.Member);

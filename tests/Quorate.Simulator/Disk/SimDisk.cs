@@ -34,6 +34,15 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
         return copy;
     }
 
+    /// <summary>Adds copies of the files and directories that only the other disk has.</summary>
+    public void AddMissing(SimDisk other)
+    {
+        foreach (var (name, inode) in other._names.Where(file => !Exists(file.Key)))
+        {
+            _names[name] = _durableNames[name] = inode?.Copy();
+        }
+    }
+
     /// <summary>The names directly below a directory, in ordinal order, without their path.</summary>
     public List<string> List(string directory)
     {
@@ -69,10 +78,10 @@ internal sealed class SimDisk(SimRandom random, bool strict, FaultTable table)
     public void Link(SimInode inode, string path) => Change(new NameChange(path, inode, IsDelete: false, From: null));
 
     /// <summary>
-    /// Whether the WAL still has a directory entry for this file. A store segment may have a hard link to the same
-    /// file.
+    /// The path of this file in the WAL, or null. A store segment may have a hard link to the same file.
     /// </summary>
-    public bool IsInWal(SimInode inode) => _names.Any(file => file.Value == inode && !IsInStore(file.Key));
+    public string? FindInWal(SimInode inode) =>
+        _names.FirstOrDefault(file => file.Value == inode && !IsInStore(file.Key)).Key;
 
     public void Rename(string source, string target) =>
         Change(new NameChange(target, _names[source], IsDelete: false, From: source));

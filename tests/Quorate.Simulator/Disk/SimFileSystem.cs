@@ -65,7 +65,18 @@ internal sealed class SimFileSystem(SimDisk disk, SimProcess process, DiskFaults
     {
         Touch(link, StoreCall.Write);
         RefuseWhenFull(link);
-        disk.Link(disk.Find(Normal(existing)) ?? throw Missing(existing), Normal(link));
+        var (inode, fails) = (disk.Find(Normal(existing)) ?? throw Missing(existing), faults.Random.Chance(0.05));
+
+        // On NFS, link(2) can fail although it has created the link.
+        if (!fails || faults.Random.Chance(0.5))
+        {
+            disk.Link(inode, Normal(link));
+        }
+
+        if (fails)
+        {
+            throw new StorageException(link, $"Creating the link {link} failed (simulated).", inner: null);
+        }
     }
 
     public void Rename(string from, string to)

@@ -41,7 +41,7 @@ internal sealed class SeedPlan
         WatchClients = workload.WatchClients ?? random.Fork("watch clients").Below(4);
         WatchStepBytes = random.Fork("watch step").Pick([1, 500, 1 << 20]);
         StoreSegmentBytes = workload.StoreSegmentBytes ?? (random.Fork("store segments").Pick([4, 16, 64, 256]) << 10);
-        LinksAllValues = DiskBytes is null && random.Fork("links").Chance(0.3);
+        LinksAllValues = random.Fork("links").Chance(0.3);
         UnloadsBeforeInstall = random.Fork("unload").Chance(0.5);
         SnapshotSendBytesPerSecond = random.Fork("send rate").Pick([256, 128 << 10, 128 << 10]) << 10;
         ValueCacheBytes = random.Fork("value cache").Pick([0, 4096, 64 * 1024]);

@@ -19,13 +19,9 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     /// <summary>
     /// Injects damage while clients and other faults run, but leaves each version intact on at least one member.
     /// </summary>
-    /// <remarks>
-    /// Does nothing in seeds with compaction, which could remove the last intact copy before the other members have
-    /// applied an entry that reads it.
-    /// </remarks>
     public void Begin()
     {
-        if (cluster.Plan.Has(FaultKind.SeveralDamaged) && !cluster.Plan.Has(FaultKind.Compaction))
+        if (cluster.Plan.Has(FaultKind.SeveralDamaged))
         {
             cluster.Events.After(random.Exponential(MeanPauseUs), () =>
             {
@@ -100,9 +96,11 @@ internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
     private static SimSegment FilesOf(SimNode node, Segment segment) =>
         new(node.Disk, new StoreProbe(node.Member!), segment);
 
-    // A value file can be a hard link to a WAL file. Do not damage such a file, because the member would also lose its
-    // log. Other workloads test that case.
-    private static bool MayDamage(SimNode node, SimInode file) => !node.Disk.IsInWal(file);
+    // A value file can be a hard link to a WAL file. Damage it only if the checkpoint covers all of that file, because
+    // otherwise several members would lose their logs, which needs a manual recovery.
+    private static bool MayDamage(SimNode node, SimInode file) =>
+        node.Disk.FindInWal(file) is not { } path
+        || node.LastWrittenTo(path) <= new StoreProbe(node.Member!).Store.Snapshots.List()[0].Last.Index;
 
     private static string? FindViolation(SimNode node, HashSet<ValueId> lost)
     {
