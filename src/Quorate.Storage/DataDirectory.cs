@@ -114,38 +114,6 @@ public sealed partial class DataDirectory : IDisposable
         Inventory.ForgetAddresses();
     }
 
-    /// <summary>
-    /// Gives the member an empty log under the same identity, after it has lost its log or the snapshot that the log
-    /// builds on. The change is atomic, like <see cref="Begin"/>. The old files are kept for inspection.
-    /// </summary>
-    /// <param name="left">
-    /// What is still known of the lost log, including its term and the last entry that it may have held.
-    /// </param>
-    /// <param name="damage">What was lost.</param>
-    /// <param name="log">Settings of the log.</param>
-    public void BeginAgain(LogRemains left, DamageException damage, WalOptions log)
-    {
-        ArgumentNullException.ThrowIfNull(left);
-        ArgumentNullException.ThrowIfNull(damage);
-
-        // The leader may still count the lost entries as replicated on this member. Move to the next term, so that
-        // those earlier acknowledgements no longer count toward a quorum.
-        var first = new WalBatch(GroupId.First);
-        first.Begin(new WriteId(1), new HardState(left.HardState.Term.Next, NodeId.None));
-        var lastHeld = left.LastHeld > LastHeld ? left.LastHeld : LastHeld;
-        Inventory.ForgetDamaged();
-        var content = new IdentityFile(Identity, NextLife()) { LastHeld = lastHeld };
-        AtomicFile.Write(_files, Path, DirectoryInventory.DamagedNameOf(_content.Life), _content.ToBytes());
-        BeginLife(content, new DirectoryStart { Log = log, FirstFrame = first }, _peers);
-        _facts.Add(new StorageFact.DamageFound(
-            damage.Path, $"{damage.What}; this member restarts with an empty log and catches up from the leader"));
-    }
-
-    /// <summary>
-    /// Deletes the damaged files that <see cref="BeginAgain"/> kept for inspection. Returns whether there were any.
-    /// </summary>
-    internal bool RemoveDamaged() => Inventory.RemoveDamaged(_content.Life);
-
     /// <summary>Joins a cluster under a new id and name, with an empty log; see <see cref="Begin"/>.</summary>
     public void TakeOver(UInt128 cluster, NodeId member, string name, WalOptions log) =>
         Begin(Identity.TakenOver(cluster, member, name), new DirectoryStart { Log = log });
@@ -314,6 +282,7 @@ public sealed partial class DataDirectory : IDisposable
         var wal = Wal.Open(options, files, WalPath, Identity.Log, SnapshotDirectory.PeekNewest(files, SnapshotPath));
         if (wal.HasFrames)
         {
+            wal.BeforeFirstFrame = _damaged is null ? null : SetDamagedAside;
             return wal;
         }
 

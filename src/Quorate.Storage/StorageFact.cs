@@ -135,6 +135,16 @@ public abstract record StorageFact
         public override string ToString() => $"a damaged file is kept as {Path}: {Because}";
     }
 
+    /// <summary>The member cannot use its data, and leaves it in place until a peer can replace it.</summary>
+    internal sealed record PeerAwaited(DamageException Cause) : StorageFact
+    {
+        /// <inheritdoc/>
+        public override string ToString() =>
+            $"{Cause.Path} is damaged: {Cause.What}. This member waits for a peer with intact data, and only then sets "
+            + "its own files aside and catches up from the leader. If no leader appears, stop the member and run "
+            + "`quorate db verify DIR`";
+    }
+
     /// <summary>A checkpoint was aborted, because a file could not be read or was not stored intact.</summary>
     internal sealed record SnapshotNotStored(DamageException Cause) : StorageFact
     {

@@ -63,6 +63,10 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
                 Count(prefix.Damage.Path);
                 logger.StorageRemarkable(fact);
                 break;
+            case StorageFact.PeerAwaited awaited:
+                Count(awaited.Cause.Path);
+                logger.StorageRemarkable(fact);
+                break;
             case StorageFact.SnapshotSkipped skipped:
                 logger.SnapshotSkipped(skipped.Path, skipped.Because);
                 break;

@@ -269,7 +269,7 @@ internal static class NodeStarter
                 throw;
             }
 
-            directory.BeginAgain(left, damage, options.Log);
+            directory.AwaitPeer(left, damage, options.Log);
             return Read(options, seams, directory);
         }
     }

@@ -79,6 +79,11 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             + "available without it; if that is not possible, restart it to reload its state from disk"),
         NodeState.Unconfigured => new Outage(null, OfNoCluster(status.Name)),
         NodeState.FirstStart => AtFirstStart(status),
+        _ when status.Raft.Leader == NodeId.None && member.CatchUp == CatchUp.Restoring => new Outage(
+            null,
+            $"\"{status.Name}\" has damaged data and is waiting for a leader to restore it: start the other members; "
+            + "if they cannot elect a leader, stop them, keep all data directories, and check each with `quorate db "
+            + "verify DIR`"),
         _ when status.Raft.Leader == NodeId.None || status.Raft.Leader == status.Raft.Self => WithoutQuorum(status),
         _ when member.CheckDisk() is { } stalled => new Outage(
             stalled.Reason, $"the disk of \"{status.Name}\" is stalled: check that disk, and use another member"),

@@ -23,6 +23,8 @@ public sealed class Wal : IDisposable
     private ChainEnd _end;
     private FramePlan? _outstanding;
     private volatile RecoveryWrites? _postponed;
+    private volatile Action? _beforeFirstFrame;
+    private volatile bool _isFirstFrameWaiting;
     private volatile bool _isFrameStalled;
     private bool _isFallbackReported;
     private long _writtenBytes;
@@ -75,6 +77,12 @@ public sealed class Wal : IDisposable
 
     /// <inheritdoc cref="LogSegments.HasLinkable"/>
     internal bool HasLinkableSegments => _segments.HasLinkable;
+
+    /// <summary>
+    /// A step that <see cref="PumpBackground"/> runs once a frame is waiting, and repeats while the disk is full. No
+    /// frame is built until it has succeeded.
+    /// </summary>
+    internal Action? BeforeFirstFrame { get => _beforeFirstFrame; set => _beforeFirstFrame = value; }
 
     // Whether to move to the next WAL segment early because the current one must be erased (see BeginErasing). The
     // current one must hold at least one frame first. This also applies to segments that were only preallocated when
@@ -232,6 +240,19 @@ public sealed class Wal : IDisposable
             _facts.Add(new StorageFact.RoomAgain());
         }
 
+        if (_isFirstFrameWaiting && BeforeFirstFrame is { } step)
+        {
+            try
+            {
+                step();
+                BeforeFirstFrame = null;
+            }
+            catch (DiskFullException full)
+            {
+                Stalled(full);
+            }
+        }
+
         return _maker.Step();
     }
 
@@ -338,8 +359,9 @@ public sealed class Wal : IDisposable
     {
         Invariant.Holds(_outstanding is null, "a frame is built only after the one before is durable");
         write = null;
-        if (_postponed is not null)
+        if (_postponed is not null || BeforeFirstFrame is not null)
         {
+            _isFirstFrameWaiting |= !isSeal;
             return false;
         }
 

@@ -252,6 +252,40 @@ public sealed class DamageTests
             node.Files.List(TestNode.Path), name => name.Contains("damage", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Members_set_nothing_aside_while_no_peer_has_intact_data()
+    {
+        using var cluster = TestCluster.OfList(3);
+        cluster.Write(cluster.UntilLed(), "precious");
+        WriteSome(cluster, 3);
+        cluster.UntilSettled();
+        var nodes = cluster.Running.ToList();
+        nodes.ForEach(static node => node.Stop());
+        nodes.ForEach(static node => FlipAndStart(node, "precious"u8));
+        cluster.Tick(1000);
+        Assert.All(nodes, static node => Assert.False(node.Member.IsRestored));
+
+        // The operator puts the right files back on two members.
+        foreach (var node in nodes[..2])
+        {
+            node.Stop();
+            FlipAndStart(node, "qrecious"u8);
+            cluster.Tick(300);
+        }
+
+        cluster.UntilSettled();
+        Assert.All(nodes, static node => Assert.True(node.Holds("precious")));
+        Assert.Equal(
+            [false, false, true],
+            nodes.Select(static node => node.Files.FileExists($"{TestNode.Path}/identity-before-damage-1")));
+
+        static void FlipAndStart(TestNode node, ReadOnlySpan<byte> text)
+        {
+            Assert.True(Rot.FlipText(node.Files, Rot.FilesOf(node, "wal", ".wal")[0], text));
+            node.Start();
+        }
+    }
+
     private static void WriteSome(TestCluster cluster, int count)
     {
         for (var key = 0; key < count; key++)
