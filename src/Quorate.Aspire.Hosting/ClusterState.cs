@@ -1,6 +1,5 @@
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Logging;
-using Quorate.Client;
 
 namespace Quorate.Aspire.Hosting;
 

@@ -1,7 +1,6 @@
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.DependencyInjection;
-using Quorate.Client;
 using static Quorate.Aspire.Hosting.QuorateResource;
 
 namespace Quorate.Aspire.Hosting;

@@ -1,6 +1,5 @@
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Quorate.Client;
 
 namespace Quorate.Aspire.Hosting;
 

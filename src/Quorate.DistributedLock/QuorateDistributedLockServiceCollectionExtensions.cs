@@ -2,7 +2,6 @@ using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Quorate.DistributedLock;
-using Quorate.Extensions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

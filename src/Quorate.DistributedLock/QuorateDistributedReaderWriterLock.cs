@@ -1,6 +1,5 @@
 using Medallion.Threading;
 using Quorate.Client;
-using Quorate.Extensions;
 
 namespace Quorate.DistributedLock;
 

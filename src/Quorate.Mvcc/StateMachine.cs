@@ -273,7 +273,9 @@ public sealed class StateMachine : IDisposable
     {
         DemandWhole();
         _table.BeginBatch(NextBatch);
-        _table.Segments!.Adopt(checkpoint);
+        var (segments, root) = (_table.Segments!, checkpoint.Root!);
+        StoreInvariant.Holds(checkpoint.Base == segments.Current.Files, "one checkpoint is under way at a time");
+        segments.Adopt(checkpoint.TakeSegments(), checkpoint.TailEnd, root.Meta, root.Tables);
         Publish();
         Sweep();
         Volatile.Write(ref _checkpointedCompactedBytes, checkpoint.CompactedBytes);

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Quorate.Client;
-using Quorate.Extensions;
 
 namespace Quorate.Orleans;
 

@@ -1,3 +1,5 @@
+using Shared;
+
 namespace Quorate.Server.Tests;
 
 public sealed class DurationTextTests

@@ -1,6 +1,7 @@
 using FsCheck;
 using FsCheck.Fluent;
 using Quorate.Raft;
+using Shared;
 
 namespace Quorate.Storage.Tests;
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using Quorate.Cli.Common;
 using Quorate.Server;
+using Shared;
 
 namespace Quorate.Cli.Certs;
 

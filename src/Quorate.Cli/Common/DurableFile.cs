@@ -1,4 +1,5 @@
 using Quorate.Storage;
+using Shared;
 
 namespace Quorate.Cli.Common;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Quorate.Server;
+using Shared;
 
 namespace Quorate.Cli.Common;
 

@@ -3,7 +3,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Client.Calls;
 using Quorate.Protocol;
-using Quorate.Storage;
 
 namespace Quorate.Client;
 

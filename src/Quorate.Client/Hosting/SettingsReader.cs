@@ -1,7 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
-using Quorate.Server;
 
 namespace Quorate.Client;
 

@@ -33,7 +33,7 @@ public static class QuorateCacheServiceCollectionExtensions
             return new QuorateCache(
                 provider.GetQuorateClient(options.ClientKey), options.Prefix,
                 provider.GetService<TimeProvider>() ?? TimeProvider.System,
-                new Quorate.Client.SafeLogger(loggers.CreateLogger("Quorate.Cache")));
+                new SafeLogger(loggers.CreateLogger("Quorate.Cache")));
         });
 
         // Use Add rather than TryAdd, to override the default in-memory cache that other components register.

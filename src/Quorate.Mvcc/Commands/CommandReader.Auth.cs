@@ -8,7 +8,7 @@ internal partial struct CommandReader
     {
         object? row = (AuthRowType)Byte() switch
         {
-            AuthRowType.State => new AuthTable.StateRow(Flag(), (ulong)Int64()),
+            AuthRowType.State => new AuthStateRow(Flag(), (ulong)Int64()),
             AuthRowType.Role => new AuthRole(
                 Name(), ReadList(KeyPermission.FixedBytes, static (ref reader) => reader.ReadPermission())),
             AuthRowType.User => ReadUser(),

@@ -113,7 +113,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
     private AlarmCommand ReadAlarm()
     {
         var isRaised = Choice(1, "alarm action") == 1;
-        if (!AlarmTable.TryReadKind(Byte(), out var kind, out var clearsItself))
+        if (!Alarm.TryReadKind(Byte(), out var kind, out var clearsItself))
         {
             Fail($"unknown alarm {kind}");
         }

@@ -18,7 +18,7 @@ internal ref partial struct CommandWriter
     {
         switch (row)
         {
-            case AuthTable.StateRow state:
+            case AuthStateRow state:
                 Byte((byte)AuthRowType.State);
                 Flag(state.IsEnabled);
                 Int64((long)state.Revision);

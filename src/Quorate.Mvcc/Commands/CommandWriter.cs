@@ -95,7 +95,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
                 break;
             case AlarmCommand(var alarm, var isRaised, var clearsItself):
                 Byte(isRaised ? (byte)1 : (byte)0);
-                Byte(AlarmTable.ByteOf(alarm.Kind, clearsItself));
+                Byte(Alarm.ByteOf(alarm.Kind, clearsItself));
                 Int64((long)alarm.MemberId);
                 break;
             case LeaseGrantCommand grant:

@@ -15,7 +15,7 @@ internal unsafe struct Record
 {
     public const int HeadBytes = 72;
     public const int LifetimeBytesMax = 3 * sizeof(long);
-    public const int Alignment = 8;
+    public const int Alignment = PackedStamp.Alignment;
 
     // The overhead counted for each version. Quotas depend on it, so it must be the same in every release.
     private const int CostPerVersion = 80;

@@ -1,5 +1,3 @@
-using Quorate.Storage;
-
 namespace Quorate.Mvcc;
 
 /// <summary>Corrects one flipped bit in the index of a segment; see docs/adr/0040-value-repair.md.</summary>

@@ -81,7 +81,7 @@ internal sealed class StateReader : FrameReader.IRows
         }
         else
         {
-            Tables = Tables.With(_order.At, Tables[_order.At].WithRow(row, _meta.Limits));
+            Tables = Tables.With(Tables[_order.At].WithRow(row, _meta.Limits));
         }
     }
 

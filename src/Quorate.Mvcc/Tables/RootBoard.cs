@@ -19,19 +19,10 @@ internal sealed class RootBoard(KvTable table)
     public RevisionLog Log => table.Log;
 
     /// <summary>The most recently published version of the store.</summary>
-    public StoreRoot Current
-    {
-        get
-        {
-            var current = Volatile.Read(ref _current);
-            ObjectDisposedException.ThrowIf(current is null, typeof(StateMachine));
-            return current;
-        }
-    }
+    public StoreRoot Current => Volatile.Read(ref _current) ?? throw Disposed();
 
     /// <summary>Throws if the state machine is disposed.</summary>
-    public void ThrowIfClosed() =>
-        ObjectDisposedException.ThrowIf(Volatile.Read(ref _current) is null, typeof(StateMachine));
+    public void ThrowIfClosed() => _ = Current;
 
     public void Publish(StoreRoot root)
     {
@@ -61,7 +52,7 @@ internal sealed class RootBoard(KvTable table)
         if (newest is null)
         {
             Unpin(slot);
-            throw new ObjectDisposedException(nameof(StateMachine));
+            throw Disposed();
         }
 
         if (newest.Batch == root.Batch)
@@ -99,4 +90,6 @@ internal sealed class RootBoard(KvTable table)
             table.Dispose();
         }
     }
+
+    private static ObjectDisposedException Disposed() => new("Quorate.Mvcc.StateMachine");
 }

@@ -45,7 +45,7 @@ internal sealed record StoreRoot
     {
         var compact = revision > CompactRevision ? revision : CompactRevision;
         var floors = Tables.Floors.WithoutHistoryBefore(revision, compact);
-        return this with { CompactRevision = compact, Tables = Tables.With(Tables.Find(floors.Name), floors) };
+        return this with { CompactRevision = compact, Tables = Tables.With(floors) };
     }
 
     /// <summary>

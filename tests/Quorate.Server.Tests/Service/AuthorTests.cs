@@ -89,7 +89,7 @@ public sealed class AuthorTests
             Assert.Null(corrector.Next(state, now, mayPropose, isSoleVoter));
         }
 
-        var tables = state.Tables.With(ReplicatedTables.ClockAt, ClockTable.Empty.Advance(Start, Start + Hour));
+        var tables = state.Tables.With(ClockTable.Empty.Advance(Start, Start + Hour));
         state = state with { LastStampMs = Start + Hour, Tables = tables };
         var proposedAt = Enumerable.Range(0, 9)
             .FirstOrDefault(tick => corrector.Next(state, Start + tick, mayPropose, isSoleVoter) is not null, -1);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quorate.Cli.Common;
 using Quorate.Client;
 using Quorate.Server;
+using Shared;
 
 namespace Quorate.Cli.Ctl.Policies;
 

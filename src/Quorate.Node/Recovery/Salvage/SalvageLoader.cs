@@ -51,7 +51,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
     {
         machine.BeginRestore();
         var tables = older?.Tables ?? ReplicatedTables.Empty(machine.Options);
-        tables = tables.With(tables.Find(FloorTable.Empty.Name), FloorTable.Empty);
+        tables = tables.With(FloorTable.Empty);
         var leases = tables.Leases;
         foreach (var segment in ids.Select(id => new SegmentSalvage(source, id, info: null))
             .Where(static segment => segment.Rows.Count > 0)
@@ -80,7 +80,7 @@ internal sealed class SalvageLoader(SalvageSource source, StateMachine machine, 
             FeatureLevel = machine.Options.FeatureLevel,
             Limits = StateLimits.Default,
         };
-        Complete(meta, tables.With(tables.Find(leases.Name), leases));
+        Complete(meta, tables.With(leases));
     }
 
     // Loads the segment files with a damaged index, which were collected in _unverified. Accepts only key versions
