@@ -38,7 +38,7 @@ internal sealed class DirectoryChecker(SimCluster cluster, SimRandom random)
     {
         // The offline tools cannot read the tables of a feature level that exists only in the simulator.
         if (_earlier is not var (node, disk, earlier) || !node.HasDirectory
-            || (cluster.Checker.Features.IsNextMadeUp && cluster.Nodes.Exists(static one => one.IsNextBuild)))
+            || cluster.Checker.Features.HasRunMadeUpBuild)
         {
             return;
         }

@@ -25,6 +25,9 @@ internal sealed class FeatureBook(int machines, uint oldLevel)
     /// </summary>
     public bool IsNextMadeUp => oldLevel == FeatureLevels.Latest;
 
+    /// <summary>Whether any machine has run a build with the test-only feature level.</summary>
+    public bool HasRunMadeUpBuild => IsNextMadeUp && _isUpgraded.Contains(true);
+
     /// <summary>Whether a committed entry has raised the feature level above <c>OldLevel</c>.</summary>
     public bool HasRisen => _levels[^1].Level > oldLevel;
 

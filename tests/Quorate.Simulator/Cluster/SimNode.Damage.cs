@@ -75,8 +75,9 @@ internal sealed partial class SimNode
         Kill(withPower: true);
         _cluster.Trace(this, $"loses its log{(withSlot ? " and a slot" : "")}");
         older.ForEach(static file => file.Rot(PageBytes, new byte[file.Length - PageBytes]));
-        _cluster.Table.Count(FaultKind.LogLost);
-        _isDamaged = true;
+
+        // A checkpoint may have linked these files, in which case its values are damaged too.
+        NoteRot(FaultKind.LogLost);
         if (withSlot)
         {
             LoseSlot(Disk.Find($"{SimDisk.Parent(inUse)}/{StateSlots.Name}")!);
