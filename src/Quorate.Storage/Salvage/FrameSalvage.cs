@@ -18,6 +18,9 @@ internal sealed record SalvagedFrame(string Path, FrameHeader Header, List<Salva
     /// <summary>Where the first unreadable record is; null if there is none.</summary>
     public int? DamagedAt { get; init; }
 
+    /// <summary>Whether a checksum has restored a byte of the frame.</summary>
+    public bool IsCorrected { get; init; }
+
     /// <summary>Whether every record is known for certain.</summary>
     public bool IsReliable => DamagedAt is null && Records.TrueForAll(static record => record.IsReliable);
 }
@@ -33,6 +36,7 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
 
     private readonly byte[] _bytes = ReadSegment(source.Files, file);
     private readonly uint _crcStart = source.Identity.CrcStart();
+    private int _lastCorrected = -1;
 
     /// <summary>Whether the file is shorter than when it was created.</summary>
     public bool IsTruncated => file.Length < _bytes.Length;
@@ -97,7 +101,11 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
             at = next;
         }
 
-        return new SalvagedFrame(file.Path, header, records) { DamagedAt = damagedAt };
+        return new SalvagedFrame(file.Path, header, records)
+        {
+            DamagedAt = damagedAt,
+            IsCorrected = _lastCorrected >= header.Offset,
+        };
     }
 
     // Finds the next record after a damaged one. It tries the damaged record's length field before scanning, because a
@@ -142,6 +150,7 @@ internal sealed class FrameSalvage(SalvageSource source, IFile file, ulong id)
         var correction = CrcCorrection.TryApply(_bytes.AsSpan(start..end), crcStart);
         if (correction is { Offset: var offset })
         {
+            _lastCorrected = start + offset;
             source.Files.Report(file.Path, start + offset, "one byte is wrong; its checksum restores it");
         }
 

@@ -13,6 +13,7 @@ internal sealed class WalSalvage
     private readonly List<(ulong Id, long? TruncatedAt)> _segments = [];
     private LogIndex _committed;
     private ulong _lastComplete;
+    private ulong? _tornAtStartup;
 
     /// <summary>Reads the WAL, and reports its damage.</summary>
     public WalSalvage(SalvageSource source)
@@ -20,8 +21,7 @@ internal sealed class WalSalvage
         _source = source;
         var (slot, frames) = (ReadSlot(), ReadFrames());
         CheckAsAtStartup();
-        if (frames is [.., { IsReliable: false } torn] && torn.Header.Number > slot?.Number && !IsCutOff(torn)
-            && (torn.DamagedAt is not null || AtStartup is not null))
+        if (frames is [.., var last] && last.Header.Number > slot?.Number && !IsCutOff(last) && IsTorn(last))
         {
             HasTornTail = true;
             frames.RemoveAt(frames.Count - 1);
@@ -117,8 +117,11 @@ internal sealed class WalSalvage
         AtStartup = wal.HasFrames ? wal.OpenGroup(GroupId.First).Recovered : null;
         foreach (var fact in wal.RecoveryFacts)
         {
-            HasTornTail |= fact is StorageFact.WalTailCut;
-            if (fact is StorageFact.FrameCopyBad copy)
+            if (fact is StorageFact.WalTailCut cut)
+            {
+                (HasTornTail, _tornAtStartup) = (true, cut.Batch);
+            }
+            else if (fact is StorageFact.FrameCopyBad copy)
             {
                 Files.Report(copy.Path, copy.Offset, $"one of the two copies of batch {copy.Batch} is damaged");
             }
@@ -183,6 +186,11 @@ internal sealed class WalSalvage
 
         Last = previous;
     }
+
+    // A write can also tear after its last record. Startup discards such a frame, and so does salvage.
+    private bool IsTorn(SalvagedFrame frame) => frame.IsReliable
+        ? frame.Header.Number == _tornAtStartup && !frame.IsCorrected
+        : frame.DamagedAt is not null || AtStartup is not null;
 
     // Whether the file is truncated or unreadable within the frame. A crash during a write causes neither, so such a
     // frame is treated as damaged rather than as a torn write.

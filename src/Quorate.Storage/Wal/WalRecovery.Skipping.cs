@@ -15,7 +15,7 @@ internal sealed partial class WalRecovery
     private (int Segment, int Offset) _unreadableEnd;
     private DamageException? _readError;
 
-    /// <summary>The last entry of the first group's newest checkpoint. If it is zero, no damage is skipped.</summary>
+    /// <summary>The last entry of the first group's newest checkpoint; zero if there is none.</summary>
     public LogIndex Covered { get; init; }
 
     // The log must begin after a segment with a damaged header. The result serves only to delete the file.
@@ -62,7 +62,10 @@ internal sealed partial class WalRecovery
             }
 
             var beginsSegment = i > _current && frame.Start == image.Segment.FirstFrame;
-            if (frame.Number > _end.Number + 1 && Covered > LogIndex.Zero)
+
+            // A frame that no entry precedes needs no checkpoint.
+            var mayBeCovered = Covered > LogIndex.Zero || frame.Parts.Span[0].Base == EntryId.Zero;
+            if (frame.Number > _end.Number + 1 && mayBeCovered)
             {
                 var mayBeStale = beginsSegment && tail.Number == frame.Number && _readError is null;
                 _skipped.Add(new StorageFact.WalPrefixSkipped(MissingFrame(tail.Proof), mayBeStale));

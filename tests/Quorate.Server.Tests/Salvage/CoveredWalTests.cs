@@ -76,6 +76,19 @@ public sealed class CoveredWalTests
         Assert.True(Assert.Throws<DamageException>(() => Recover(Damage(Keys, isReadError: true))).MayPass);
 
     [Fact]
+    public void Write_that_tore_after_its_last_record_is_dropped_by_both()
+    {
+        var (path, page) = Locate(Keys);
+        var bytes = _disk.Read(path);
+        bytes.AsSpan(page * Page, Page)[^512..].Fill(0xAB);
+        _disk.Replace(path, bytes);
+
+        var report = _disk.Salvage().Report;
+
+        Assert.Equal((Keys - 1, Keys - 1, true), (Recover(_disk), report.Keys, report.Intact));
+    }
+
+    [Fact]
     public void Truncated_file_is_skipped_only_before_the_checkpoint()
     {
         _disk.Replace(WalFiles[0], new byte[10]);

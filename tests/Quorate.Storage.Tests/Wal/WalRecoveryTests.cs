@@ -12,6 +12,23 @@ public sealed class WalRecoveryTests
     private const string First = "data/wal/0000000000000001.wal";
 
     [Fact]
+    public void Stale_file_before_a_log_without_entries_is_skipped_without_a_checkpoint()
+    {
+        var log = new WalHarness();
+        log.Begin(term: 1).Write();
+        var (path, stale) = (log.Segments[0], new byte[4096]);
+        log.Disk.Open(path, writable: false).Read(0, stale);
+        for (var term = 2ul; term <= 30; term++)
+        {
+            log.Begin(term).Write();
+        }
+
+        log.Disk.Create(path).Write(0, stale);
+
+        Assert.Equal(30ul, log.Reopen().HardState.Term.Value);
+    }
+
+    [Fact]
     public void Unsynced_frame_truncated_at_any_byte_is_recovered_whole_or_not_at_all()
     {
         // Truncate the write at every 31st byte, and at each byte near a block boundary. The payload size decides
