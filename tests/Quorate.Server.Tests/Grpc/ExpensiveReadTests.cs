@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using Grpc.Core;
 using Quorate.Protocol;
 using Quorate.Server.Services;
@@ -64,4 +65,34 @@ public sealed class ExpensiveReadTests(GrpcNode node) : IClassFixture<GrpcNode>
         await Task.WhenAll(expensive);
         Assert.Equal(Keys, (await range).Kvs.Count);
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Expensive_range_pauses_for_a_lease_renewal(bool overHttp)
+    {
+        foreach (var some in Enumerable.Range(0, Keys).Chunk(128))
+        {
+            var puts = some.Select(static at => new RequestOp { RequestPut = new() { Key = Bytes($"p{at:D99}") } });
+            await node.Kv.TxnAsync(new TxnRequest { Success = { puts } });
+        }
+
+        NextPauseAt(ReadPacing.Renewals) = 0;
+        ReadPacing.Renewals.Enter();
+        try
+        {
+            await (overHttp
+                ? (Task)node.Node.GetAsync("/range?prefix=p")
+                : node.Kv.RangeAsync(new() { Key = Bytes("p"), RangeEnd = Bytes("q") }).ResponseAsync);
+        }
+        finally
+        {
+            ReadPacing.Renewals.Exit();
+        }
+
+        Assert.NotEqual(0, NextPauseAt(ReadPacing.Renewals));
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_nextPauseAt")]
+    private static extern ref long NextPauseAt(PriorityGate gate);
 }

@@ -16,7 +16,7 @@ internal static unsafe class ResidentGet
         /// <summary>The query is not a get of one key's current value.</summary>
         OtherQuery,
 
-        /// <summary>The value is in a file, and larger than 8 KiB.</summary>
+        /// <summary>The value is too large to copy: over 8 KiB.</summary>
         Large,
 
         /// <summary>The value is not cached, so it must be read from disk.</summary>
@@ -66,5 +66,15 @@ internal static unsafe class ResidentGet
             More = !isTaken,
             Cursor = isTaken ? default : query.Key.ToArray(),
         };
+    }
+
+    /// <summary>Like <see cref="TryRead"/>, but copies the version, which is null if the key does not exist.</summary>
+    public static bool TryCopy(ReadView view, ReadOnlySpan<byte> key, out KeyValue? kv, out Miss miss)
+    {
+        var reader = view.Reader;
+        var record = reader.Find(key, KvReader.Newest);
+        miss = record is not null && record->ValueLength > ValueBytesMax ? Miss.Large : Miss.Cold;
+        kv = record is null || miss == Miss.Large ? null : new PinnedVersion(reader.Segments, record).TryCopy();
+        return record is null || kv is not null;
     }
 }

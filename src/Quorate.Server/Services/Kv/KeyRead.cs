@@ -17,7 +17,10 @@ internal readonly struct KeyRead(byte[] key) : IRead<Found>
 
     /// <inheritdoc/>
     public ValueTask<Outcome<Found>> RunAsync(ReadContext context) =>
-        context.View.IsCold(new RangeQuery(key)) ? RunColdAsync(context) : CopyAsync(context, isCold: false);
+        ResidentGet.TryCopy(context.View, key, out var kv, out var miss)
+            ? new(new Found(kv.HasValue, kv.GetValueOrDefault(), context.At))
+        : miss == ResidentGet.Miss.Cold || context.View.IsCold(new RangeQuery(key)) ? RunColdAsync(context)
+        : CopyAsync(context, isCold: false);
 
     // Reserves memory before reading the value from disk. Disk threads can copy values faster than responses are built,
     // so the copies would otherwise pile up.

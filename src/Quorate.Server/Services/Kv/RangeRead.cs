@@ -25,7 +25,7 @@ internal readonly struct RangeRead(RangeQuery query, IResponseSink sink) : IRead
     /// <summary>Reads a range into a sink, and converts any store error to a service-layer failure.</summary>
     public static Outcome<RangeResult> Read(ReadView view, in RangeQuery query, IRangeSink sink)
     {
-        var read = view.Range(query, sink);
+        var read = view.Range(query, WorkerPool.Current is { IsPaced: true } ? new PacedSink(sink) : sink);
         return Failures.Of(read, query.Revision, view.OldestFor(query)) is { } error ? error : read;
     }
 
@@ -53,4 +53,25 @@ internal readonly struct RangeRead(RangeQuery query, IResponseSink sink) : IRead
         context.Values.RunAsync(
             isKnownCold || ValueReads.IsCold(context.View, query, context.Options), (context.View, query, sink),
             static read => Fill(read), context.Options);
+
+    // Makes an expensive read yield to lease renewals. Every key counts for some bytes, even if no value is read.
+    private sealed class PacedSink(IRangeSink sink) : IRangeSink
+    {
+        private const int StepBytes = 32 << 10, BytesPerKey = 16;
+
+        private int _bytes;
+
+        ValueUse IRangeSink.Values => sink.Values;
+
+        public bool TryTake(in StoredKeyValue kv)
+        {
+            if ((_bytes += BytesPerKey + kv.Key.Length + kv.Value.Length) >= StepBytes)
+            {
+                _bytes = 0;
+                ReadPacing.Yield();
+            }
+
+            return sink.TryTake(kv);
+        }
+    }
 }

@@ -218,7 +218,6 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
 
     private void AddPiece(int count)
     {
-        ReadPacing.Yield();
         var size = _pieces.Count == 0 ? count : Math.Max(count, PieceBytes);
         _pieces.Add(size == PieceBytes || _length <= PooledBytesMax
             ? (ArrayPool<byte>.Shared.Rent(size), 0, true)
