@@ -1,3 +1,4 @@
+using Quorate.Server.Api.Grpc;
 using Quorate.Server.Api.Grpc.Gateway;
 using Quorate.Server.Tests.Http;
 using Shared;
@@ -20,7 +21,7 @@ public sealed class SurfaceTests
     public void Gateway_routes_are_never_removed() => GoldenList.Verify(
         "gateway",
         JsonGateway.Beginnings.Select(prefix => $"{prefix}*").Concat(
-            GatewayPaths.All.Select(path => $"/v3/{path}").Select(path => $"{path} = {GatewayPaths.Find(path)}")));
+            RpcTable.Paths.Keys.Select(path => $"/v3/{path}").Select(path => $"{path} = {RpcTable.FindMethod(path)}")));
 
     [Fact]
     public async Task Grpc_methods_are_never_removed()

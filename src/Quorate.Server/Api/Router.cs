@@ -80,11 +80,11 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
 
     private Task DenyAsync(HttpContext http, int status, string message)
     {
-        HttpAudit.RecordUnrouted(api.Audit, http, status);
+        api.Audit?.Record(HttpAudit.Describe(http, route: null, status));
         return PlainText.SendAsync(http.Response, status, message);
     }
 
-    private bool IsMonitoring(HttpContext http) => FindRouteName(http) is "metrics" or "health" or "livez" or "readyz";
+    private bool IsMonitoring(HttpContext http) => FindRoute(http)?.Verbs[0].Operation == OperationTable.Monitor;
 
     // Whether the request is a write from an origin that is not allowed. CORS alone does not block these, because
     // browsers open WebSockets, load images and send plain POSTs without a preflight request.
@@ -99,20 +99,19 @@ internal sealed class Router(WebAccess access, HttpApi api, GrpcApi grpc)
         var isSafeMethod = HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || HttpMethods.IsOptions(method);
         if (IsCrossOrigin(request))
         {
-            return isForGateway || !isSafeMethod || FindRouteName(http) is "set" or "remove" or "join";
+            return isForGateway || !isSafeMethod || FindWrite(http) is not null;
         }
 
-        // Admin routes are not listed here, because AdminGuard checks their origin.
-        return NamesOtherHost(request) && (isForGateway || FindRouteName(http) switch
-        {
-            "set" or "remove" => !HttpMethods.IsOptions(method),
-            "key" or "keys" or "range" or "txn" or "ui_login" => !isSafeMethod,
-            _ => false,
-        });
+        // AdminGuard checks the origin of admin requests.
+        return NamesOtherHost(request)
+            && (isForGateway || FindWrite(http) is { Access: not (Access.Admin or Access.Setup or Access.Join) });
     }
 
-    private string? FindRouteName(HttpContext http) =>
-        RequestTarget.TryParse(RawTarget.Of(http), out var target) ? api.Routes.Match(target.Path, out _)?.Name : null;
+    private Operation? FindWrite(HttpContext http) =>
+        FindRoute(http)?.Find(http.Request.Method)?.Operation is { Effect: not OperationEffect.Read } op ? op : null;
+
+    private Route? FindRoute(HttpContext http) =>
+        RequestTarget.TryParse(RawTarget.Of(http), out var target) ? api.Routes.Match(target.Path, out _) : null;
 
     private bool TryAllowOrigin(HttpContext http)
     {

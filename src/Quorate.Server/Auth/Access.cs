@@ -1,7 +1,7 @@
 namespace Quorate.Server;
 
 /// <summary>
-/// Who may make a call. Every RPC and every HTTP route declares one of these levels. While auth is off, only
+/// Who may make a call. Every operation declares one of these levels. While auth is off, only
 /// <see cref="Admin"/>, <see cref="Setup"/> and <see cref="Join"/> restrict callers: see <see cref="AdminGuard"/>.
 /// </summary>
 internal enum Access

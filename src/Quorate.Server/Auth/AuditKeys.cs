@@ -1,5 +1,4 @@
 using System.Text;
-using Quorate.Mvcc;
 
 namespace Quorate.Server;
 
@@ -13,20 +12,6 @@ internal static class AuditKeys
     /// <summary>Formats a key or a key range.</summary>
     public static string Of(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd = default) =>
         rangeEnd.IsEmpty ? $"key {Text(key.Span)}" : $"keys [{Text(key.Span)}, {Text(rangeEnd.Span)})";
-
-    /// <summary>Formats a revert, copy or move with the keys that it affects.</summary>
-    public static string Of(KeyEdit edit)
-    {
-        var keys = string.Join(" to ", edit.Reads.Select(static span => Of(span.Key, span.RangeEnd)));
-        return edit switch
-        {
-            KeyEdit.Undo undo => $"revision {undo.Revision}{(undo.Keys is null ? "" : ", ")}{keys}",
-            KeyEdit.Revert { To.Revision: { } revision } => $"to revision {revision}, {keys}",
-            KeyEdit.Revert { To.UnixMs: { } ms } => $"to Unix time {ms} ms, {keys}",
-            KeyEdit.Revert revert => $"to {revert.To.AgoMs ?? 0} ms ago, {keys}",
-            _ => $"{edit.Label} {keys}",
-        };
-    }
 
     /// <summary>Joins several targets, without duplicates. Returns null if there are none.</summary>
     public static string? Join(IEnumerable<string?> targets) =>

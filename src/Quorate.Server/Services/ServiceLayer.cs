@@ -28,6 +28,7 @@ internal sealed class ServiceLayer : IDisposable
         ILogger logger, JwtKeys? jwtKeys = null, BackupCatalog? backups = null, ConnectionLimit? connections = null,
         WorkScheduler? scheduler = null)
     {
+        Time = time;
         UsualTimeout = options.RequestTimeout ?? TimeSpan.FromSeconds(5) + 2 * settings.ElectionTimeout;
         Connections = connections
             ?? new ConnectionLimit(MemoryBudget.Of(options.Limits.MemoryBudgetBytes), options.ConnectionsMax);
@@ -82,6 +83,8 @@ internal sealed class ServiceLayer : IDisposable
         Ends = new EndCalls(member, Authorizer, settings, Outgoing, node.BeginStop);
         Health = new HealthCalls(member, outages, Supervisor, UsualTimeout);
     }
+
+    public TimeProvider Time { get; }
 
     /// <summary>The memory that clients may make this process hold.</summary>
     public MemoryBudget Memory { get; }

@@ -1,5 +1,5 @@
 using System.Net;
-using Quorate.Server.Api.Grpc.Gateway;
+using Quorate.Server.Api.Grpc;
 using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Dashboard;
@@ -26,7 +26,7 @@ public sealed class BrowserRequestsTests
                from verb in route.Verbs
                where verb.Method != "GET"
                select (verb.Method, route.Path.Replace("*", "a")),
-            .. GatewayPaths.All.Select(static path => ("POST", $"/v3/{path}")),
+            .. RpcTable.Paths.Keys.Select(static path => ("POST", $"/v3/{path}")),
             ("GET", "/v3/watch"), ("GET", "/set?key=a&value=1"), ("HEAD", "/remove?key=a"), ("GET", "/join"),
         ];
 
@@ -36,6 +36,23 @@ public sealed class BrowserRequestsTests
         }
 
         Assert.Equal(HttpStatusCode.OK, await SendAsync(api, "GET", "/ui/", headers));
+    }
+
+    [Fact]
+    public async Task Origin_of_another_host_is_forbidden_on_every_write_route_for_any_user_agent()
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        var writes =
+            from route in api.Api.Routes.All
+            from verb in route.Verbs
+            where verb.Method == "GET" ? route.Name is "set" or "remove" or "join" : route.Name is not ("get" or "info")
+            select (verb.Method, route.Path.Replace("*", "a"));
+
+        foreach (var (method, path) in writes)
+        {
+            var status = await SendAsync(api, method, path, "Origin: http://other.example");
+            Assert.Equal((path, HttpStatusCode.Forbidden), (path, status));
+        }
     }
 
     [Theory]

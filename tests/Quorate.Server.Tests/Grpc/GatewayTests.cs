@@ -6,6 +6,7 @@ using System.Text.Json;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Quorate.Protocol;
+using Quorate.Server.Api.Grpc;
 using Quorate.Server.Api.Grpc.Gateway;
 using Quorate.Server.Tests.Http;
 
@@ -26,7 +27,7 @@ public sealed class GatewayTests(GrpcNode node) : IClassFixture<GrpcNode>, IDisp
             from method in service.Methods
             select $"/{service.FullName}/{method.Name}";
 
-        Assert.Equal(["/etcdserverpb.KV/RangeStream"], methods.Except(GatewayPaths.AllMethods));
+        Assert.Equal(["/etcdserverpb.KV/RangeStream"], methods.Except(RpcTable.Paths.Values));
     }
 
     [Fact]

@@ -7,7 +7,7 @@ using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Grpc.Health.V1;
 using Quorate.Protocol;
-using Quorate.Server.Api.Grpc.Gateway;
+using Quorate.Server.Api.Grpc;
 
 namespace Quorate.Server.Tests.OddRequests;
 
@@ -33,8 +33,8 @@ internal static class OddRpcs
         .. from method in methods
            let descriptor = Descriptors[method.FullName]
            select new OddTarget(method.FullName, WeightOf(descriptor), values => DrawRpc(method, descriptor, values)),
-        .. from path in GatewayPaths.All
-           let descriptor = Descriptors[GatewayPaths.Find($"/v3/{path}")!]
+        .. from path in RpcTable.Paths.Keys
+           let descriptor = Descriptors[RpcTable.FindMethod($"/v3/{path}")!]
            select new OddTarget(
                $"/v3/{path}", (WeightOf(descriptor) + 3) / 4, values => DrawJson($"/v3/{path}", descriptor, values)),
     ];

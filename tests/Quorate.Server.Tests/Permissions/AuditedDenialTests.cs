@@ -16,8 +16,8 @@ namespace Quorate.Server.Tests.Permissions;
 public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
     [Theory]
-    [InlineData("DELETE", "/members/n9", "DELETE /members/*", "/members/n9")]
-    [InlineData("GET", "/key/guess", "GET /key/**", "/key/guess")]
+    [InlineData("DELETE", "/members/n9", "DELETE /members/*", "member n9")]
+    [InlineData("GET", "/key/guess", "GET /key/**", "key guess")]
     public async Task Request_cancelled_during_its_password_check_is_audited_as_denied(
         string method, string path, string action, string target)
     {
@@ -36,7 +36,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Theory]
-    [InlineData("GET", "/range?prefix=p1&limit=3", null, "prefix=p1")]
+    [InlineData("GET", "/range?prefix=p1&limit=3", null, "keys [p1, p2)")]
     [InlineData("POST", "/key", """{"k1":"classified","k2":""}""", "key k1, key k2")]
     [InlineData("POST", "/txn", """{"writes":[{"op":"put","key":"k3","value":"classified"}]}""", "key k3")]
     public async Task Audit_record_of_a_denied_HTTP_request_names_its_keys(
@@ -59,7 +59,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
         await RefusalOfAsync(node.Kv.TxnAsync(txn, user));
         await renewals.RequestStream.WriteAsync(new() { ID = SecuredNode.SecretLease });
 
-        await FindDenialAsync("/etcdserverpb.KV/Txn", "key a, key b");
+        await FindDenialAsync("/etcdserverpb.KV/Txn", "key b, key a");
         await FindDenialAsync("/etcdserverpb.Lease/LeaseKeepAlive", "lease 4d");
     }
 
@@ -75,7 +75,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
         await node.RevokeAsync("w");
 
         await FindDenialAsync("/etcdserverpb.Watch/Watch", "key w/a");
-        await FindDenialAsync("GET /watch", "prefix=w/");
+        await FindDenialAsync("GET /watch", "keys [w/, w0)");
     }
 
     [Fact]

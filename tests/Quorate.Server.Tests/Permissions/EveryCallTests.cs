@@ -6,7 +6,6 @@ using Grpc.Core;
 using Quorate.Protocol;
 using Quorate.Protocol.V1;
 using Quorate.Server.Api.Grpc;
-using Quorate.Server.Api.Grpc.Gateway;
 using Quorate.Server.Tests.Http;
 using Quorate.Server.Tests.OddRequests;
 using static Quorate.Server.Tests.Grpc.GrpcNode;
@@ -15,8 +14,8 @@ namespace Quorate.Server.Tests.Permissions;
 
 /// <summary>
 /// Calls every RPC and HTTP route that the server registers, anonymously and as a user without permissions. Each call
-/// must be denied unless this class lists it as open to that caller. When you add an RPC or route, declare its access
-/// level, and add it to the lists below if it needs no permission.
+/// must be denied unless this class lists it as open to that caller. When you add an RPC or route, name its
+/// operation, and add it to the lists below if it needs no permission.
 /// </summary>
 public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode>
 {
@@ -81,7 +80,7 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
         var before = await StateAsync();
         List<(string Call, string Expected, string Actual)> results = [];
 
-        Assert.Equal(tables.Grpc.Methods.Select(method => method.FullName).Order(), RpcAccess.Declared.Keys.Order());
+        Assert.Equal(tables.Grpc.Methods.Select(method => method.FullName).Order(), RpcTable.Operations.Keys.Order());
         foreach (var user in new[] { [], nobody })
         {
             var who = user.Count == 0 ? "anonymous" : "user";
@@ -91,13 +90,13 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
                 foreach (var invoker in new[] { node.Channel.CreateCallInvoker(), node.Node.Server.CallInvoker })
                 {
                     var call = $"{who} {invoker.GetType().Name} {method.FullName}";
-                    results.Add((call, expected, await CallAsync(invoker, method, user)));
+                    results.Add((call, expected, await CallAsync(invoker, method, user, RequestOf(method.FullName))));
                 }
             }
 
-            foreach (var path in GatewayPaths.All.Select(static path => $"/v3/{path}"))
+            foreach (var path in RpcTable.Paths.Keys.Select(static path => $"/v3/{path}"))
             {
-                var method = GatewayPaths.Find(path)!;
+                var method = RpcTable.FindMethod(path)!;
                 results.Add(($"{who} {path}", ExpectedOfRpc(method, user), await PostAsync(path, method, user)));
             }
 
@@ -156,24 +155,24 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
         return Array.Find(Requests, request => request.Descriptor == type) ?? type.Parser.ParseFrom(ByteString.Empty);
     }
 
-    private static Task<string> CallAsync(CallInvoker invoker, IMethod method, Metadata user)
+    internal static Task<string> CallAsync(CallInvoker invoker, IMethod method, Metadata user, IMessage request)
     {
         var descriptor = OddRpcs.Descriptors[method.FullName];
         return (Task<string>)typeof(EveryCallTests)
             .GetMethod(nameof(FirstResultAsync), BindingFlags.NonPublic | BindingFlags.Static)!
             .MakeGenericMethod(descriptor.InputType.ClrType, descriptor.OutputType.ClrType)
-            .Invoke(null, [invoker, method, user])!;
+            .Invoke(null, [invoker, method, user, request])!;
     }
 
     private static async Task<string> FirstResultAsync<TRequest, TResponse>(
-        CallInvoker invoker, IMethod bound, Metadata user)
+        CallInvoker invoker, IMethod bound, Metadata user, TRequest request)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
         var method = new Method<TRequest, TResponse>(
             bound.Type, bound.ServiceName, bound.Name, OddRpcs.MarshallerOf<TRequest>(),
             OddRpcs.MarshallerOf<TResponse>());
-        var (request, options) = ((TRequest)RequestOf(bound.FullName), new CallOptions(user));
+        var options = new CallOptions(user);
         try
         {
             if (bound.Type == MethodType.Unary)

@@ -7,7 +7,6 @@ using Grpc.Core;
 using Quorate.Protocol;
 using Quorate.Protocol.V1;
 using Quorate.Server.Api.Grpc;
-using Quorate.Server.Api.Grpc.Gateway;
 using Quorate.Server.Tests.Http;
 using Quorate.Server.Tests.Nodes;
 using Quorate.Server.Tests.OddRequests;
@@ -69,7 +68,8 @@ public sealed class NonInterferenceTests : IAsyncLifetime
             {
                 // Send an RPC that needs the root role only in the first round. The tested user is always denied, so
                 // more random requests would test nothing new.
-                if (round == 0 || RpcAccess.Declared[name] is not (Access.Admin or Access.Root or Access.Anyone))
+                if (round == 0
+                    || RpcTable.Operations[name].Access is not (Access.Admin or Access.Root or Access.Anyone))
                 {
                     await CompareRpcAsync(name, requests);
                 }
@@ -94,7 +94,8 @@ public sealed class NonInterferenceTests : IAsyncLifetime
         var method = OddRpcs.Descriptors[name];
         var request = requests.Message(method);
         await CompareAsync(name, request, world => world.CallAsync(name, method, request));
-        if (GatewayPaths.All.Order().FirstOrDefault(path => GatewayPaths.Find($"/v3/{path}") == name) is { } gateway)
+        if (RpcTable.Paths.Keys.Order().FirstOrDefault(path => RpcTable.FindMethod($"/v3/{path}") == name)
+            is { } gateway)
         {
             var json = JsonFormatter.Default.Format(requests.Message(method));
             await CompareAsync($"/v3/{gateway}", json, world => world.SendAsync("POST", $"/v3/{gateway}", json));

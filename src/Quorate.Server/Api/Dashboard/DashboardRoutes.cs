@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Quorate.Node;
 using Quorate.Server.Api.Http;
 using Quorate.Server.Services;
+using Op = Quorate.Server.Services.OperationTable;
 
 namespace Quorate.Server.Api.Dashboard;
 
@@ -37,19 +38,19 @@ internal static class DashboardRoutes
         var browse = new BrowseEndpoint(services, time, responder);
         return
         [
-            Row("ui_events", "/ui/api/events", "GET", Access.User, events.GetAsync),
-            Row("ui_login", "/ui/api/login", "POST", Access.Anyone, api.Cluster.Timed(login.PostAsync)),
-            Row("ui_leader", "/ui/api/leader", "POST", Access.Admin, api.Cluster.Timed(transfer.PostAsync)),
-            Row("ui_keys", "/ui/api/keys", "GET", Access.User, browse.ListAsync),
-            Row("ui_search", "/ui/api/keys/search", "GET", Access.User, browse.SearchAsync),
-            Row("ui_history", "/ui/api/keys/history", "GET", Access.Scoped, browse.HistoryAsync),
-            Row("ui_value", "/ui/api/keys/value", "GET", Access.Scoped, browse.ValueAsync),
-            Row("ui_leases", "/ui/api/leases", "GET", Access.User, browse.LeasesAsync),
-            Row("ui_locks", "/ui/api/locks", "GET", Access.User, browse.LocksAsync),
+            Row("ui_events", "/ui/api/events", "GET", Op.BrowseStream, events.GetAsync),
+            Row("ui_login", "/ui/api/login", "POST", Op.Authenticate, api.Cluster.Timed(login.PostAsync)),
+            Row("ui_leader", "/ui/api/leader", "POST", Op.MoveLeader, api.Cluster.Timed(transfer.PostAsync)),
+            Row("ui_keys", "/ui/api/keys", "GET", Op.Browse, browse.ListAsync),
+            Row("ui_search", "/ui/api/keys/search", "GET", Op.Browse, browse.SearchAsync),
+            Row("ui_history", "/ui/api/keys/history", "GET", Op.History, browse.HistoryAsync, HttpAudit.Keys),
+            Row("ui_value", "/ui/api/keys/value", "GET", Op.Range, browse.ValueAsync, HttpAudit.Keys),
+            Row("ui_leases", "/ui/api/leases", "GET", Op.Browse, browse.LeasesAsync),
+            Row("ui_locks", "/ui/api/locks", "GET", Op.Browse, browse.LocksAsync),
 
             // The first matching route wins, so the wildcard route for static files comes last.
-            Row("ui", Root, "GET", Access.Anyone, static (http, _, _) => RedirectAsync(http)),
-            Row("ui", "/ui/**", "GET", Access.Anyone, (http, name, _) =>
+            Row("ui", Root, "GET", Op.StaticContent, static (http, _, _) => RedirectAsync(http)),
+            Row("ui", "/ui/**", "GET", Op.StaticContent, (http, name, _) =>
                 options.DevDashboardUrl is { } url && name is DevScript.Name
                     ? DevScript.ServeAsync(http, url, isSupervisor: false)
                 : DashboardFiles.Contains(name.ToString()) ? DashboardFiles.ServeAsync(http, name.ToString())
@@ -71,6 +72,7 @@ internal static class DashboardRoutes
         return Task.CompletedTask;
     }
 
-    private static Route Row(string name, string path, string method, Access access, RouteHandler handler) =>
-        new(name, path, new Verb(method, access, handler));
+    private static Route Row(
+        string name, string path, string method, Operation operation, RouteHandler handler, UrlTarget? target = null) =>
+        new(name, path, new Verb(method, operation, handler)) { Target = target };
 }

@@ -22,6 +22,7 @@ internal sealed class TransferEndpoint(
         var http = request.Http;
         var fields = await JsonFields.ReadAsync(http);
         var to = fields.Required("to");
+        HttpAudit.SetTarget(http, AuditTargets.OfMember(to));
         if (fields.Fault is { } fault)
         {
             await responder.SendErrorAsync(http, ApiError.Invalid(fault));

@@ -8,8 +8,8 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Grpc;
 
 /// <summary>
-/// Runs around every call. It checks that this member can serve the call and that the caller may make it, records
-/// metrics and traces, and stops the node if an invariant is violated.
+/// Runs every call in a <see cref="CallScope"/>. It also checks that this member can serve the call, records metrics
+/// and traces, and stops the node if an invariant is violated.
 /// </summary>
 internal sealed class GrpcEdge(
     ServiceLayer services, LeaderRelay relay, TimeProvider time, ServerMetrics metrics, Action<Exception> mustStop)
@@ -54,8 +54,8 @@ internal sealed class GrpcEdge(
             new CountedMessages.Writer<TResponse>(responses, rpc.Stats, GrpcCalls.MemoryOf(context), record), context));
     }
 
-    /// <summary>Looks up a gRPC method's metrics, and the access level that its callers need.</summary>
-    public Rpc RpcOf(IMethod method) => new(metrics.Of(method), RpcAccess.Of(method));
+    /// <summary>Looks up a gRPC method's metrics and its operation.</summary>
+    public Rpc RpcOf(IMethod method) => new(metrics.Of(method), RpcTable.Operations[method.FullName]);
 
     /// <summary>Starts to count and trace a call. End it with <see cref="Succeed"/> or <see cref="Fail"/>.</summary>
     public Call Begin(ServerCallContext context, Rpc rpc, object? request)
@@ -64,28 +64,28 @@ internal sealed class GrpcEdge(
             ? ServerTraces.Begin(context.Method[1..], context.RequestHeaders.GetValue(HeaderNames.TraceParent))
             : null;
         rpc.Stats.Begin();
-        var bytes = request is null ? 0 : CountedMessages.SizeOf(request);
         if (request is not null)
         {
-            rpc.Stats.Receive(bytes);
+            rpc.Stats.Receive(CountedMessages.SizeOf(request));
         }
 
-        return new Call(
-            context, rpc.Stats, RpcAccess.Of(request, rpc.Access), request, bytes, span, time.GetTimestamp());
+        var scope = CallScope.Begin(services, RpcTable.Refine(rpc.Operation, request));
+        return new Call(context, rpc.Stats, scope, request, span);
     }
 
     /// <summary>Authenticates the caller, and throws unless this member may serve the call.</summary>
     public async ValueTask AdmitAsync(Call call)
     {
-        Validate(call.Context, call.Request);
-        var (caller, denial) = await services.Authorizer.AdmitAsync(
-            GrpcCallers.CredentialsOf(call.Context), call.Access, call.Context.CancellationToken);
-        GrpcCallers.SetCaller(call.Context, caller);
-        if (services.Limits.HasRate(caller))
+        var (context, operation) = (call.Context, call.Scope.Operation);
+        Validate(context, operation);
+        var (caller, denial) = await call.Scope.AdmitAsync(
+            services, GrpcCallers.CredentialsOf(context), call.Bytes, context.Deadline, context.CancellationToken);
+        GrpcCallers.SetCaller(context, caller);
+        if (operation.Effect == OperationEffect.Mixed && services.Limits.HasRate(caller))
         {
-            var over = denial is null ? RpcRates.Of(call) : OverRate.Delay;
-            var timeLeft = call.Context.Deadline - time.GetUtcNow().UtcDateTime;
-            denial = await services.Limits.AdmitAsync(caller, over, call.Bytes, timeLeft) ?? denial;
+            denial ??= await CallScope.AdmitTransactionAsync(
+                services.Limits, operation, caller, KvRequests.CommandOf(call.Request), call.Bytes,
+                context.Deadline - time.GetUtcNow().UtcDateTime);
         }
 
         if (denial is not null)
@@ -117,7 +117,7 @@ internal sealed class GrpcEdge(
             {
                 response = await handler(request, context);
             }
-            catch (DiskFullException own) when (LeaderRelay.Carries(method))
+            catch (DiskFullException own) when (call.Scope.Operation.ServedBy.HasFlag(ServedBy.Relayed))
             {
                 response = await relay.AskAsync(own, context, method, request);
             }
@@ -126,7 +126,7 @@ internal sealed class GrpcEdge(
             if (bytes >= SendBacklog.LargeBytes && GrpcCalls.MemoryOf(context) is { } memory
                 && !memory.TryReserve(bytes))
             {
-                throw GrpcErrors.Of(memory.Reject(wasApplied: MayWrite(request)));
+                throw GrpcErrors.Of(memory.Reject(wasApplied: MayWrite(call)));
             }
 
             Succeed(call, bytes);
@@ -166,22 +166,9 @@ internal sealed class GrpcEdge(
 
     private static RpcException Refused(StatusCode code, string words) => new(new Status(code, words));
 
-    // Whether the call is to one of etcd's services rather than Quorate's own. A learner rejects most calls to etcd's
-    // services, but serves Quorate's own, as it does the HTTP API.
-    private static bool IsEtcds(ServerCallContext context) =>
-        !context.Method.StartsWith("/quorate.", StringComparison.Ordinal);
-
-    // Treats every request as a write unless it is known to be a read. If a write were mistaken for a read, its error
-    // could wrongly tell the client that nothing was changed.
-    private static bool MayWrite(object request) => request switch
-    {
-        RangeRequest or LeaseTimeToLiveRequest or LeaseLeasesRequest or LeaderRequest or MemberListRequest
-            or Protocol.V1.ReadRequest or Protocol.V1.DescribeRequest or Protocol.V1.ConflictsRequest => false,
-        Protocol.V1.ChangesRequest or Protocol.V1.RangeAtRequest or Protocol.V1.DiffRequest => false,
-        TxnRequest txn => txn.Success.Concat(txn.Failure).Any(static operation =>
-            operation.RequestRange is null && (operation.RequestTxn is not { } nested || MayWrite(nested))),
-        _ => true,
-    };
+    private static bool MayWrite(in Call call) => call.Scope.Operation.Effect == OperationEffect.Mixed
+        ? KeyNeed.Of(KvRequests.CommandOf(call.Request)!).Any(static need => need.IsWrite)
+        : call.Scope.Operation.Effect != OperationEffect.Read;
 
     // Our listener decodes invalid UTF-8 as U+FFFD, so that character indicates invalid input.
     private static bool IsUtf8(string? text) => text?.Contains('\uFFFD') != true;
@@ -217,16 +204,15 @@ internal sealed class GrpcEdge(
         }
     }
 
-    private void Validate(ServerCallContext context, object? request)
+    private void Validate(ServerCallContext context, Operation operation)
     {
-        var isForLearners = request is StatusRequest or Protocol.SnapshotRequest or RangeRequest { Serializable: true };
         if (services.IsStopping)
         {
             throw GrpcErrors.Of(Failures.Of(RefusalReason.ShuttingDown));
         }
 
         var raft = services.Cluster.Raft;
-        if (!isForLearners && raft.Config.IsLearner(raft.Self) && IsEtcds(context)
+        if (raft.Config.IsLearner(raft.Self) && !operation.ServedBy.HasFlag(ServedBy.AnyMember)
             && ReconfigRules.IsLearner(services.Cluster.Status, raft.Self))
         {
             throw Refused(StatusCode.FailedPrecondition, "etcdserver: rpc not supported for learner");
@@ -247,18 +233,11 @@ internal sealed class GrpcEdge(
     private TimeSpan End(in Call call, StatusCode status, RpcException? error = null, int sentBytes = 0)
     {
         var (context, request) = (call.Context, call.Request ?? RpcAudit.RequestOf(error));
-        RpcAudit.Record(services.Audit, context, call.Access, request, error?.Status ?? new Status(status, ""));
-        var elapsed = time.GetElapsedTime(call.StartedAt);
-        if (GrpcCallers.FindCaller(context) is { } caller)
-        {
-            // Streams, Lock calls and Campaign calls mostly wait for other clients. Do not count their duration in the
-            // caller's usage statistics.
-            var waits = call.Request is null or LockRequest or CampaignRequest
-                || call.Stats.Name is "Observe" or "Watch";
-            elapsed -= caller.Usage.Delay;
-            services.Load.Record(caller, new Cost(1, (long)call.Bytes + sentBytes, waits ? default : elapsed));
-        }
-
+        var sent = error?.Status ?? new Status(status, "");
+        var elapsed = call.Scope.End(
+            services, GrpcCallers.FindCaller(context), call.Bytes + sentBytes, GrpcErrors.ResultOf(sent),
+            (context, request, sent), static of =>
+                RpcAudit.Describe(GrpcCallers.CredentialsOf(of.context), of.context.Method, of.request, of.sent));
         call.Stats.End(status, elapsed);
         metrics.RequestAnswered(context.Method, (int)status, elapsed);
         if (call.Span is { Recorded: true } span)
@@ -280,11 +259,13 @@ internal sealed class GrpcEdge(
         return false;
     }
 
-    /// <summary>A gRPC method's metrics, and the access level that its callers need.</summary>
-    public sealed record Rpc(MethodStats Stats, Access Access);
+    /// <summary>A gRPC method's metrics and its operation.</summary>
+    public sealed record Rpc(MethodStats Stats, Operation Operation);
 
     /// <summary>A call in progress.</summary>
     public readonly record struct Call(
-        ServerCallContext Context, MethodStats Stats, Access Access, object? Request, int Bytes, Activity? Span,
-        long StartedAt);
+        ServerCallContext Context, MethodStats Stats, CallScope Scope, object? Request, Activity? Span)
+    {
+        public long Bytes => Request is null ? 0 : CountedMessages.SizeOf(Request);
+    }
 }

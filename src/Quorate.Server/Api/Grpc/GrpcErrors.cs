@@ -95,17 +95,18 @@ internal static class GrpcErrors
         return $"rpc error: code = {status.StatusCode} desc = {status.Detail}";
     }
 
-    /// <summary>Whether a status reports invalid credentials or a missing permission.</summary>
-    public static bool IsDenial(Status status) =>
-        status.StatusCode is StatusCode.PermissionDenied or StatusCode.Unauthenticated
-        || status.Detail is NoUser or OldRevision or WrongPassword
-        || status.Detail == UserFailures.NoPassword.Message;
-
-    /// <summary>Whether a call that was started and ended with this status may have taken effect.</summary>
-    public static bool IsUnknownOutcome(Status status) =>
-        status is { StatusCode: StatusCode.Cancelled or StatusCode.DeadlineExceeded or StatusCode.Internal }
-            or { StatusCode: StatusCode.Unknown, Detail: "" }
-        || status.Detail.StartsWith(TimedOut, StringComparison.Ordinal);
+    /// <summary>Classifies the status with which a call ended.</summary>
+    public static CallResult ResultOf(Status status) => (status.StatusCode, status.Detail) switch
+    {
+        (StatusCode.OK, _) => CallResult.Ok,
+        (StatusCode.PermissionDenied or StatusCode.Unauthenticated, _) => CallResult.Denied,
+        (_, NoUser or OldRevision or WrongPassword) => CallResult.Denied,
+        _ when status.Detail == UserFailures.NoPassword.Message => CallResult.Denied,
+        (StatusCode.Cancelled, _) => CallResult.Abandoned,
+        (StatusCode.ResourceExhausted, _) => CallResult.Overloaded,
+        (StatusCode.DeadlineExceeded or StatusCode.Internal, _) or (StatusCode.Unknown, "") => CallResult.Unknown,
+        _ => status.Detail.StartsWith(TimedOut, StringComparison.Ordinal) ? CallResult.Unknown : CallResult.Failed,
+    };
 
     private static (StatusCode Code, string Text) AuthErrorOf(Failure failure) =>
         failure.Reason == AuthFailures.Anonymous.Reason ? (StatusCode.InvalidArgument, NoUser)

@@ -13,10 +13,6 @@ namespace Quorate.Server.Api.Grpc;
 /// <summary>Our own service <c>quorate.v1.History</c>.</summary>
 internal sealed class HistoryService(ServiceLayer services, GrpcCalls calls) : History.HistoryBase
 {
-    /// <summary>Whether a request is a revert, copy or move, and not a dry run.</summary>
-    public static bool IsEdit(object? request) =>
-        request is RevertRequest { Options: not { DryRun: true } } or CopyRequest { Options: not { DryRun: true } };
-
     /// <summary>
     /// Converts a revert request. Returns null if it names neither a point to revert to nor a revision to undo.
     /// </summary>

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Quorate.Mvcc;
 using Quorate.Protocol;
+using Quorate.Server.Api.Grpc.Marshalling;
 using Order = Quorate.Protocol.RangeRequest.Types.SortOrder;
 using Sort = Quorate.Protocol.RangeRequest.Types.SortTarget;
 using Union = Quorate.Protocol.Compare.TargetUnionOneofCase;
@@ -37,6 +38,18 @@ internal static class KvRequests
 
     public static TxnCommand ToCommand(TxnRequest request) => new(
         [.. request.Compare.Select(ToCompare)], ToOperations(request.Success), ToOperations(request.Failure));
+
+    /// <summary>Converts any request that writes or compacts keys. Returns null for other requests.</summary>
+    public static Command? CommandOf(object? request) => request switch
+    {
+        RequestBytes bytes => CommandOf(bytes.Message),
+        PutRequest put => ToCommand(put),
+        DeleteRangeRequest delete => ToCommand(delete),
+        TxnRequest txn => ToCommand(txn),
+        CompactionRequest compact => new CompactCommand(compact.Revision),
+        Protocol.V1.CommitRequest commit => TransactionMessages.ToCommand(commit),
+        _ => null,
+    };
 
     /// <summary>
     /// Whether every operation is a serializable read, in which case the transaction needs no quorum.

@@ -19,13 +19,6 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
     private readonly System.Threading.Lock _gate = new();
     private readonly Dictionary<string, NodeConnection?> _connections = [];
 
-    /// <summary>
-    /// Whether a method may be forwarded to the leader. Admin methods may not: with auth off, the leader would accept
-    /// them just because they come from a member.
-    /// </summary>
-    public static bool Carries(IMethod method) => method.ServiceName == Lease.Descriptor.FullName
-        || (method.ServiceName == KV.Descriptor.FullName && method.Name != nameof(KV.KVBase.Compact));
-
     /// <summary>Forwards a unary call to the leader.</summary>
     public Task<TResponse> AskAsync<TRequest, TResponse>(
         DiskFullException own, ServerCallContext context, Method<TRequest, TResponse> method, TRequest request)

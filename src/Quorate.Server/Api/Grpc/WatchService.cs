@@ -46,7 +46,7 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
         var stream = new WatchStream(
             session, calls, limits.RequestBytes, GrpcCalls.UnsentOf(context), GrpcCalls.MemoryOf(context))
         {
-            OnDenied = RpcAudit.ForWatchers(services.Audit, context),
+            OnDenied = RpcAudit.ForWatchers(services, context),
         };
         var interval = NextInterval();
         await using var notes = time.CreateTimer(
@@ -86,8 +86,7 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
                 await stream.HasRoomAsync(cancellationToken);
                 if (await stream.AuthorizeAsync(requests.Current, cancellationToken) is { } denial)
                 {
-                    var status = GrpcErrors.Of(denial).Status;
-                    RpcAudit.Record(services.Audit, context, Access.Scoped, requests.Current, status);
+                    RpcAudit.ForWatchers(services, context)(requests.Current, GrpcErrors.Of(denial).Status);
                     continue;
                 }
 

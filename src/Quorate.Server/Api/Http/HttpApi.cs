@@ -23,7 +23,6 @@ internal sealed class HttpApi
 
     private readonly ServiceLayer _services;
     private readonly WebAccess _web;
-    private readonly TimeProvider _time;
     private readonly ServerMetrics _metrics;
     private readonly ILogger _logger;
     private readonly Responder _responder;
@@ -44,7 +43,7 @@ internal sealed class HttpApi
     {
         _services = services;
         _web = options.Web;
-        _time = tools.Time;
+        var time = tools.Time;
         _metrics = tools.Metrics;
         _logger = tools.Logger;
         _mustStop = mustStop;
@@ -56,27 +55,27 @@ internal sealed class HttpApi
         var writes = new Writes(kv, services.Transactions, cluster, _responder, redirects, mode);
         var reads = new KeyReads(kv, services.History, cluster, _responder, redirects, mode);
         var ranges = new RangeReads(kv, services.History, cluster, _responder, redirects, services.Monitor);
-        var requests = new ClusterRequests(_responder, _time, usualTimeout, options.RequestTimeoutMax);
+        var requests = new ClusterRequests(_responder, time, usualTimeout, options.RequestTimeoutMax);
         var endpoints = new Endpoints(
-            new KvEndpoints(options, _time, usualTimeout, _responder, writes, reads),
-            new RangeEndpoint(options, _time, usualTimeout, _responder, writes, ranges),
-            new TxnEndpoint(options, _time, usualTimeout, _responder, writes, services.Limits),
-            new HistoryEndpoint(services, options, _time, _responder, redirects),
-            new WatchEndpoint(services, options, _time, _responder),
-            new CompactEndpoint(options, _time, usualTimeout, _responder, writes),
+            new KvEndpoints(options, time, usualTimeout, _responder, writes, reads),
+            new RangeEndpoint(options, time, usualTimeout, _responder, writes, ranges),
+            new TxnEndpoint(options, time, usualTimeout, _responder, writes, services.Limits),
+            new HistoryEndpoint(services, options, time, _responder, redirects),
+            new WatchEndpoint(services, options, time, _responder),
+            new CompactEndpoint(options, time, usualTimeout, _responder, writes),
             new AlarmsEndpoint(services.Alarms, cluster, _responder),
             new PoliciesEndpoint(services.Policies, cluster, _responder),
             new StatusEndpoint(
                 cluster, services.Transactions, options, settings, usualTimeout, _responder, tools.Security,
                 services.Backups),
-            new TopEndpoint(services, new OtherMembers(services, _time), _responder, options.RequestTimeoutMax),
+            new TopEndpoint(services, new OtherMembers(services, time), _responder, options.RequestTimeoutMax),
             new HealthEndpoints(services.Health, _responder, _metrics),
             new MetricsEndpoint(services, _metrics, () => Routes!.All, tools.Security?.Tls),
             requests,
             new MembersEndpoint(cluster, _responder, settings.TickInterval),
             new LeaderEndpoint(cluster, _responder, redirects, settings.TickInterval),
             new JoinEndpoint(cluster, requests, _responder),
-            new PlainKvEndpoint(_responder, writes, reads, _time, usualTimeout),
+            new PlainKvEndpoint(_responder, writes, reads, time, usualTimeout),
             new SetupEndpoint(services.Setup, cluster, _responder),
             new ProcessEndpoint(cluster, services.Ends, _responder, settings));
         Routes = new RouteTable(endpoints, _web.HasDashboard
@@ -92,59 +91,52 @@ internal sealed class HttpApi
     /// <summary>Handles one request.</summary>
     public async Task HandleAsync(HttpContext http)
     {
-        var startedAt = _time.GetTimestamp();
+        var scope = CallScope.Begin(_services, OperationTable.StaticContent);
         using var span = ServerTraces.AreWanted ? ServerTraces.Begin("HTTP", http.Request.Headers.TraceParent) : null;
         Route? route = null;
-        var isAbandoned = false;
+        int? status = null;
+        var sendingError = Task.CompletedTask;
         try
         {
-            await AnswerAsync(http, out route);
-        }
-        catch (BadHttpRequestException exception)
-        {
-            // The body was truncated, too slow or incorrectly framed.
-            await SendLateErrorAsync(http, ErrorOf(exception));
-        }
-        catch (OverBudgetException exception)
-        {
-            await SendLateErrorAsync(http, ApiError.Of(exception.Rejection));
+            await AnswerAsync(http, ref scope, out route);
         }
         catch (Exception exception) when (IsCallerGone(http, exception))
         {
-            isAbandoned = !http.Response.HasStarted;
+            status = http.Response.HasStarted ? null : StatusCodes.Status499ClientClosedRequest;
             http.Abort();
         }
         catch (Exception exception)
         {
-            // This is the only place where unexpected exceptions are logged and reported to the client.
-            _logger.RequestFailed(exception, http.Request.Method, RawTarget.Of(http));
-            if (exception is InvariantViolationException)
+            sendingError = SendLateErrorAsync(http, exception switch
             {
-                _mustStop(exception);
-            }
-
-            await SendLateErrorAsync(http, ApiError.Of(Failed));
+                BadHttpRequestException invalid => ErrorOf(invalid),
+                OverBudgetException over => ApiError.Of(over.Rejection),
+                _ => ReportUnexpected(http, exception),
+            });
         }
 
-        var status = isAbandoned ? StatusCodes.Status499ClientClosedRequest : http.Response.StatusCode;
-        Count(http, route, status, span, _time.GetElapsedTime(startedAt));
+        await sendingError;
+        End(http, scope, route, status ?? http.Response.StatusCode, span);
     }
 
-    private void Count(HttpContext http, Route? route, int status, Activity? span, TimeSpan elapsed)
+    private ApiError ReportUnexpected(HttpContext http, Exception exception)
     {
-        if (_services.Audit is { } audit && route?.Find(http.Request.Method) is { } verb)
+        _logger.RequestFailed(exception, http.Request.Method, RawTarget.Of(http));
+        if (exception is InvariantViolationException)
         {
-            HttpAudit.Record(audit, http, route, verb, status);
+            _mustStop(exception);
         }
 
-        if (http.Features.Get<Caller>() is { } caller && route?.Name != TopEndpoint.RouteName)
-        {
-            var bytes = RawTarget.Of(http).Length + caller.Usage.BodyBytes;
-            var waits = http.Response.ContentType == "text/event-stream";
-            elapsed -= caller.Usage.Delay;
-            _services.Load.Record(caller, new Cost(Requests: 1, bytes, waits ? default : elapsed));
-        }
+        return ApiError.Of(Failed);
+    }
 
+    private void End(HttpContext http, CallScope scope, Route? route, int status, Activity? span)
+    {
+        var caller = http.Features.Get<Caller>();
+        var elapsed = scope.End(
+            _services, caller, RawTarget.Of(http).Length + (caller?.Usage.BodyBytes ?? 0),
+            HttpAudit.ResultOf(status, http.Features.Get<ApiError>()), (http, route, status),
+            static of => HttpAudit.Describe(of.http, of.route, of.status));
         route?.Answered.Add(elapsed);
         _metrics.RequestAnswered(route?.Name ?? "none", status, elapsed);
         if (span is { Recorded: true })
@@ -155,7 +147,7 @@ internal sealed class HttpApi
         }
     }
 
-    private Task AnswerAsync(HttpContext http, out Route? route)
+    private Task AnswerAsync(HttpContext http, ref CallScope scope, out Route? route)
     {
         route = null;
         if (_services.IsStopping)
@@ -190,6 +182,8 @@ internal sealed class HttpApi
             return _responder.SendErrorAsync(http, WrongMethod(route, http.Request.Method));
         }
 
+        var isDryRun = verb.Operation.Effect == OperationEffect.Edit && HttpAudit.IsDryRun(target.Query);
+        scope = scope with { Operation = isDryRun ? verb.Operation.AsDryRun() : verb.Operation };
         var credentials = HttpCallers.CredentialsOf(http);
         if (HttpCallers.IsWebPage(http.Request.Headers))
         {
@@ -197,18 +191,11 @@ internal sealed class HttpApi
         }
 
         // Avoid RequestAborted for puts and gets, because Kestrel creates that token on demand, which has a cost.
-        var gone = verb.Access == Access.Scoped && credentials.Basic is null ? default : http.RequestAborted;
-        var admission = AdmitAsync(credentials, verb, gone);
+        var gone = verb.Operation.Access == Access.Scoped && credentials.Basic is null ? default : http.RequestAborted;
+        var admission = scope.AdmitAsync(_services, credentials, bytes: 0, deadline: null, gone);
         return admission.IsCompletedSuccessfully
             ? ServeAsync(http, verb, admission.Result, rest, target.Query)
             : ServeLaterAsync(http, verb, admission, rest.ToString(), target.Query.ToString());
-    }
-
-    private async ValueTask<(Caller, Failure?)> AdmitAsync(Credentials credentials, Verb verb, CancellationToken gone)
-    {
-        var (caller, denial) = await _services.Authorizer.AdmitAsync(credentials, verb.Access, gone);
-        var over = denial is null ? verb.OverRate : OverRate.Delay;
-        return (caller, await _services.Limits.AdmitAsync(caller, over) ?? denial);
     }
 
     private async Task ServeLaterAsync(
@@ -251,7 +238,8 @@ internal sealed class HttpApi
     }
 
     private static bool IsCallerGone(HttpContext http, Exception exception) =>
-        http.RequestAborted.IsCancellationRequested && exception is OperationCanceledException or IOException;
+        http.RequestAborted.IsCancellationRequested
+        && exception is (OperationCanceledException or IOException) and not BadHttpRequestException;
 
     private static ApiError ErrorOf(BadHttpRequestException exception) => exception.StatusCode switch
     {

@@ -1,11 +1,12 @@
 using Microsoft.AspNetCore.Http;
 using Quorate.Mvcc;
+using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
 /// <summary>
-/// Records the admin requests, edits and denied requests of the HTTP API. Handlers supply further details through two
-/// request features: an <see cref="AuditTarget"/> and an <see cref="ApiError"/>.
+/// Describes HTTP requests for the audit log. <see cref="CallScope"/> decides which are recorded. The target comes from
+/// the URL, because a denied request reaches no handler. A handler that reads a body sets an <see cref="AuditTarget"/>.
 /// </summary>
 internal static class HttpAudit
 {
@@ -19,67 +20,61 @@ internal static class HttpAudit
         "clientIds", "user", "prefixBase64",
     ];
 
-    /// <summary>Audits a completed request if it was an admin request or an edit, or if it was denied.</summary>
-    public static void Record(AuditLog log, HttpContext http, Route route, Verb verb, int status)
+    /// <summary>Describes a request. The route is null if the host or origin checks have rejected it.</summary>
+    public static AuditEvent Describe(HttpContext http, Route? route, int status)
     {
-        var (error, caller) = (http.Features.Get<ApiError>(), http.Features.Get<Caller>());
-        var isEdit = http.Features.Get<AuditTarget>() is { IsEdit: true };
-
-        // /top is not audited as an admin request, because a live view polls it every second.
-        var isAdmin = verb.Access is Access.Admin or Access.Setup or Access.Join && route.Name != TopEndpoint.RouteName;
-        status = error?.Status ?? status;
-        if (!isAdmin && !isEdit && status < StatusCodes.Status400BadRequest)
+        var action = $"{route?.Find(http.Request.Method)?.Method ?? http.Request.Method} {route?.Path ?? PathOf(http)}";
+        var target = http.Features.Get<AuditTarget>()?.Text;
+        if (route?.Target is { } find && RequestTarget.TryParse(RawTarget.Of(http), out var url))
         {
-            return;
+            target ??= find(route.HasStar && route.Matches(url.Path, out var rest) ? $"{rest}" : null, $"{url.Query}");
         }
 
-        // Also audit a login as failed if its password check never finished, because the client disconnected or the
-        // password hashing queue was full.
-        var credentials = HttpCallers.CredentialsOf(http);
-        var isAbandoned = status == StatusCodes.Status499ClientClosedRequest;
-        var isUnchecked = (isAbandoned || status == StatusCodes.Status429TooManyRequests)
-            && (route.Name == "ui_login" || (credentials.Basic is not null && caller is not { Error: null }));
-        var isDenied = isUnchecked || status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden
-            || error?.Message == Services.UserFailures.NoPassword.Message;
-        if (isDenied || isAdmin || isEdit)
+        return new AuditEvent(HttpCallers.CredentialsOf(http), User: null, action, IsDenied: route is null)
         {
-            log.Record(new AuditEvent(credentials, caller?.User, $"{verb.Method} {route.Path}", isDenied)
-            {
-                Target = !isEdit && route.HasStar && PathOf(http) != route.Path.TrimEnd('*')
-                    ? PathOf(http)
-                    : http.Features.Get<AuditTarget>()?.Text ?? QueryOf(http),
-                IsUnknown = caller is not null && (isAbandoned || error?.Outcome == "unknown"),
-                Error = isAbandoned ? AuditEvent.Abandoned
-                    : status < StatusCodes.Status300MultipleChoices ? null
-                    : $"HTTP status {status}",
-            });
-        }
+            Target = target ?? QueryOf(http),
+            Error = $"HTTP status {http.Features.Get<ApiError>()?.Status ?? status}",
+        };
     }
 
-    /// <summary>Records a request that the host or origin checks rejected before it was routed.</summary>
-    public static void RecordUnrouted(AuditLog? log, HttpContext http, int status) => log?.Record(
-        new AuditEvent(HttpCallers.CredentialsOf(http), null, $"{http.Request.Method} {PathOf(http)}", IsDenied: true)
-        {
-            Target = QueryOf(http),
-            Error = $"HTTP status {status}",
-        });
-
-    /// <summary>Records the keys or the revision that a command names as the request's audit target.</summary>
-    public static void SetTarget(HttpContext http, Command command) =>
-        http.Features.Set(TargetOf(command) is { } text ? new AuditTarget(text) : null);
-
-    private static string? TargetOf(Command command) => command switch
+    /// <summary>Classifies a response. A stream can end with an error after it has sent status 200.</summary>
+    public static CallResult ResultOf(int status, ApiError? error) => (error?.Status ?? status) switch
     {
-        PutCommand put => AuditKeys.Of(put.Key),
-        DeleteRangeCommand delete => AuditKeys.Of(delete.Key, delete.RangeEnd),
-        CompactCommand { Revision: { } revision } => $"revision {revision}",
-        TxnCommand txn => AuditKeys.Join(txn.Success.OfType<TxnOperation.Put>().Select(put => TargetOf(put.Command))),
-        CommitCommand commit => AuditKeys.Join(commit.Puts.Select(static put => AuditKeys.Of(put.Key))
-            .Concat(commit.Adjusts.Select(static adjust => AuditKeys.Of(adjust.Key)))
-            .Concat(commit.Conditions.Select(static compare => AuditKeys.Of(compare.Key, compare.RangeEnd)))
-            .Concat(commit.Removes.Concat(commit.Reads).Select(static span => AuditKeys.Of(span.Key, span.RangeEnd)))),
-        _ => null,
+        < StatusCodes.Status300MultipleChoices => CallResult.Ok,
+        StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden => CallResult.Denied,
+        _ when error?.Message == UserFailures.NoPassword.Message => CallResult.Denied,
+        _ when error?.Outcome == "unknown" => CallResult.Unknown,
+        StatusCodes.Status499ClientClosedRequest => CallResult.Abandoned,
+        StatusCodes.Status429TooManyRequests => CallResult.Overloaded,
+        _ => CallResult.Failed,
     };
+
+    public static void SetTarget(HttpContext http, Command command) => SetTarget(http, AuditTargets.Of(command));
+
+    public static void SetTarget(HttpContext http, string? text) =>
+        http.Features.Set(text is null ? null : new AuditTarget(text));
+
+    public static string? Keys(string? rest, string query) => AuditTargets.Of(Parse(rest, query).ToKeys());
+
+    public static string? Base64Key(string? rest, string query) =>
+        KeyQuery.Parse(query, TimeSpan.MaxValue, out var parsed, acceptsAt: true) is null && parsed.Key is { } key
+            ? AuditKeys.Of(key)
+            : null;
+
+    public static string? PlainKey(string? rest, string query) =>
+        Parameters.Of(query, "key").Text("key") is { } key ? $"key {key}" : null;
+
+    public static string? Reverted(string? rest, string query) => AuditTargets.Of(Parse(rest, query).ToRevert());
+
+    public static UrlTarget Copied(bool isMove) => (rest, query) => AuditTargets.Of(Parse(rest, query).ToCopy(isMove));
+
+    public static string? NamedMember(string? rest, string query) =>
+        AuditTargets.OfMember(Uri.UnescapeDataString(rest!));
+
+    public static bool IsDryRun(ReadOnlySpan<char> query) => Parse(rest: null, query).Flag("dry_run");
+
+    private static RangeParameters Parse(string? rest, ReadOnlySpan<char> query) => RangeParameters.OfHistory(
+        rest, query, ["prefix", "start", "end", "all", "to", "revision", "source", "destination", "dry_run"], default);
 
     private static string PathOf(HttpContext http) => RawTarget.Of(http).Split('?')[0];
 

@@ -37,7 +37,7 @@ internal sealed class JsonFields
         var fields = Parse(body.Text);
         var named = HttpAudit.TargetNames.Where(fields._fields.ContainsKey)
             .Select(name => $"{name}={Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(fields._fields[name]))}");
-        http.Features.Set(AuditKeys.Join(named) is { } target ? new AuditTarget(target) : null);
+        HttpAudit.SetTarget(http, AuditKeys.Join(named));
         return fields;
     }
 

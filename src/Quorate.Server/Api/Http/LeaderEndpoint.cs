@@ -16,6 +16,7 @@ internal sealed class LeaderEndpoint(ClusterCalls cluster, Responder responder, 
     {
         var fields = await JsonFields.ReadAsync(request.Http);
         var to = fields.Required("to");
+        HttpAudit.SetTarget(request.Http, AuditTargets.OfMember(to));
         if (fields.Fault is { } fault)
         {
             await responder.SendErrorAsync(request.Http, ApiError.Invalid(fault));

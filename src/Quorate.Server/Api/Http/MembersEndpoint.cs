@@ -59,7 +59,7 @@ internal sealed class MembersEndpoint(ClusterCalls cluster, Responder responder,
     {
         var fields = await JsonFields.ReadAsync(request.Http);
         var name = fields.Text("name") ?? "";
-        var urls = UrlsOf(fields);
+        var urls = ReadUrls(request, fields, name);
         var (learner, announce) = (fields.Flag("learner"), fields.Flag("announce"));
         var force = request.Force | fields.Flag("force");
         if (FaultOf(fields, urls) is { } fault)
@@ -83,7 +83,7 @@ internal sealed class MembersEndpoint(ClusterCalls cluster, Responder responder,
     {
         var fields = await JsonFields.ReadAsync(request.Http);
         var name = fields.Text("name") ?? "";
-        var urls = UrlsOf(fields);
+        var urls = ReadUrls(request, fields);
         var force = request.Force | fields.Flag("force");
         await (FaultOf(fields, urls) is { } fault
             ? responder.SendErrorAsync(request.Http, ApiError.Invalid(fault))
@@ -93,7 +93,7 @@ internal sealed class MembersEndpoint(ClusterCalls cluster, Responder responder,
     private async Task UpdateAsync(ClusterRequest request, MemberInfo member)
     {
         var fields = await JsonFields.ReadAsync(request.Http);
-        var urls = UrlsOf(fields);
+        var urls = ReadUrls(request, fields);
         var force = request.Force | fields.Flag("force");
         await (FaultOf(fields, urls) is { } fault
             ? responder.SendErrorAsync(request.Http, ApiError.Invalid(fault))
@@ -136,9 +136,13 @@ internal sealed class MembersEndpoint(ClusterCalls cluster, Responder responder,
     private static string? FaultOf(JsonFields fields, IReadOnlyList<string> urls) =>
         fields.Fault ?? (urls.Count == 0 ? NoUrls : null);
 
-    private static IReadOnlyList<string> UrlsOf(JsonFields fields)
+    // Reads the peer URLs, and adds them to the request's audit target.
+    private static IReadOnlyList<string> ReadUrls(ClusterRequest request, JsonFields fields, string name = "")
     {
-        var urls = (fields.Texts("peerUrls") ?? []).Select(PeerAddress.ToUrl);
-        return fields.Text("address") is { } address ? [.. urls.Prepend(PeerAddress.ToUrl(address))] : [.. urls];
+        var listed = (fields.Texts("peerUrls") ?? []).Select(PeerAddress.ToUrl);
+        string[] urls = fields.Text("address") is { } address ? [PeerAddress.ToUrl(address), .. listed] : [.. listed];
+        var member = request.Rest is "" ? name : Uri.UnescapeDataString(request.Rest);
+        HttpAudit.SetTarget(request.Http, AuditTargets.OfMember(member, urls));
+        return urls;
     }
 }

@@ -46,12 +46,15 @@ internal sealed class PoliciesEndpoint(PolicyCalls policies, ClusterCalls cluste
     public async Task DeleteAsync(ClusterRequest request, Parameters query)
     {
         var subject = SubjectOf(query.Text);
-        SetAuditTarget(request.Http, subject);
         await SendAsync(
             request.Http,
             subject is null ? Failure.Invalid(NoSubject) : await policies.DeleteAsync(subject, request.Options),
             static (json, result) => json.WriteBoolean("existed"u8, result.Deleted > 0));
     }
+
+    /// <inheritdoc cref="UrlTarget"/>
+    public static string? TargetOf(string? rest, string query) =>
+        PolicyText.TargetOf(SubjectOf(Parameters.Of(query, Subjects).Text));
 
     // Parses the prefix or user that a policy applies to. Spaces in base64 are changed back to "+", because an
     // unescaped "+" in a query arrives as a space, which the base64 decoder would skip.

@@ -10,13 +10,11 @@ namespace Quorate.Server.Api.Http;
 /// <param name="query">The query without its question mark.</param>
 internal delegate Task RouteHandler(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query);
 
-/// <summary>An HTTP method that a route supports, with the access that it requires and its handler.</summary>
-internal sealed record Verb(string Method, Access Access, RouteHandler Handler)
-{
-    /// <summary>What happens to a request that exceeds its user's rate limit.</summary>
-    public OverRate OverRate { get; init; } =
-        Access == Access.Scoped && HttpMethods.IsDelete(Method) ? OverRate.Delay : UserLimits.DefaultFor(Access);
-}
+/// <summary>Finds a request's audit target in its URL. <c>rest</c> is null if the route has no wildcard.</summary>
+internal delegate string? UrlTarget(string? rest, string query);
+
+/// <summary>An HTTP method that a route supports, with its operation and its handler.</summary>
+internal sealed record Verb(string Method, Operation Operation, RouteHandler Handler);
 
 /// <summary>One resource of the HTTP API, with its path, its methods and its name in metrics.</summary>
 /// <remarks>
@@ -50,6 +48,9 @@ internal sealed class Route
     public Durations Answered { get; } = new();
 
     public string Path { get; }
+
+    /// <summary>Null if the route's URLs name no target.</summary>
+    public UrlTarget? Target { get; init; }
 
     /// <summary>Whether the path contains a wildcard.</summary>
     public bool HasStar { get; }

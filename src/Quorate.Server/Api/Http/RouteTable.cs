@@ -2,80 +2,85 @@ using System.Collections.Frozen;
 using Quorate.Server.Api.Http.Compat;
 using Quorate.Server.Api.Http.Metrics;
 using Quorate.Server.Services;
+using static Quorate.Server.Api.Http.HttpAudit;
+using Op = Quorate.Server.Services.OperationTable;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Every route of the HTTP API, each written once: method, path, access, handler.</summary>
+/// <summary>Every route of the HTTP API, each written once: method, path, operation, handler.</summary>
 internal sealed class RouteTable
 {
-    // Each row has the route's name in metrics, its path, and the handlers of its methods.
-    private static readonly (string Name, string Path, Func<Endpoints, Verb[]> Verbs)[] Rows =
+    // Each row has the route's name in metrics, its path, the audit target in its URL, and its methods.
+    private static readonly (string Name, string Path, UrlTarget? Target, Func<Endpoints, Verb[]> Verbs)[] Rows =
     [
-        ("key", "/key/**", to => [Keys("GET", to.Kv.InPath(to.Kv.GetAsync)), Keys("PUT", to.Kv.InPath(to.Kv.PutAsync)),
-            Keys("DELETE", to.Kv.InPath(to.Kv.DeleteAsync))]),
-        ("keys", "/key", to => [Keys("GET", to.Kv.InQuery(to.Kv.GetAsync)), Keys("POST", to.Kv.PostAsync),
-            Keys("PUT", to.Kv.InQuery(to.Kv.PutAsync)), Keys("DELETE", to.Kv.InQuery(to.Kv.DeleteAsync))]),
-        ("range", "/range", to => [Keys("GET", to.Ranges.GetAsync), Keys("DELETE", to.Ranges.DeleteAsync)]),
+        ("key", "/key/**", Keys, to => [new("GET", Op.Range, to.Kv.InPath(to.Kv.GetAsync)),
+            new("PUT", Op.Put, to.Kv.InPath(to.Kv.PutAsync)),
+            new("DELETE", Op.DeleteRange, to.Kv.InPath(to.Kv.DeleteAsync))]),
+        ("keys", "/key", Base64Key, to => [new("GET", Op.Range, to.Kv.InQuery(to.Kv.GetAsync)),
+            new("POST", Op.Put, to.Kv.PostAsync), new("PUT", Op.Put, to.Kv.InQuery(to.Kv.PutAsync)),
+            new("DELETE", Op.DeleteRange, to.Kv.InQuery(to.Kv.DeleteAsync))]),
+        ("range", "/range", Keys, to =>
+            [new("GET", Op.Range, to.Ranges.GetAsync), new("DELETE", Op.DeleteRange, to.Ranges.DeleteAsync)]),
+        ("txn", "/txn", null, to => [new("POST", Op.Commit, to.Txn.PostAsync)]),
+        ("watch", "/watch", Keys, to => [new("GET", Op.Watch, to.Watch.GetAsync)]),
+        ("history", "/history", Keys, to => History(to, keyInPath: false)),
+        ("history", "/history/**", Keys, to => History(to, keyInPath: true)),
+        ("diff", "/diff", Keys, to => [new("GET", Op.History, to.History.Diff(keyInPath: false))]),
+        ("diff", "/diff/**", Keys, to => [new("GET", Op.History, to.History.Diff(keyInPath: true))]),
+        ("revert", "/revert", Reverted, to => [new("POST", Op.Revert, to.History.Revert(keyInPath: false))]),
+        ("revert", "/revert/**", Reverted, to => [new("POST", Op.Revert, to.History.Revert(keyInPath: true))]),
+        ("copy", "/copy", Copied(isMove: false), to => [new("POST", Op.Copy, to.History.Copy(isMove: false))]),
+        ("move", "/move", Copied(isMove: true), to => [new("POST", Op.Copy, to.History.Copy(isMove: true))]),
+        ("compact", "/compact", null, to => [new("POST", Op.Compact, to.Compact.PostAsync)]),
 
-        // The handler applies the rate limit itself, after parsing the body, because a transaction that only deletes
-        // keys is limited differently.
-        ("txn", "/txn", to => [Keys("POST", to.Txn.PostAsync) with { OverRate = OverRate.Ignore }]),
-        ("watch", "/watch", to => [Delayed("GET", to.Watch.GetAsync)]),
-        ("history", "/history", to => History(to, keyInPath: false)),
-        ("history", "/history/**", to => History(to, keyInPath: true)),
-        ("diff", "/diff", to => [Keys("GET", to.History.Diff(keyInPath: false))]),
-        ("diff", "/diff/**", to => [Keys("GET", to.History.Diff(keyInPath: true))]),
-        ("revert", "/revert", to => [Keys("POST", to.History.Revert(keyInPath: false))]),
-        ("revert", "/revert/**", to => [Keys("POST", to.History.Revert(keyInPath: true))]),
-        ("copy", "/copy", to => [Keys("POST", to.History.Copy(isMove: false))]),
-        ("move", "/move", to => [Keys("POST", to.History.Copy(isMove: true))]),
-        ("compact", "/compact", to => [Admin("POST", to.Compact.PostAsync)]),
+        ("alarms", "/alarms", null, to => [to.Timed("GET", Op.AlarmList, to.Alarms.ListAsync),
+            to.Timed("DELETE", Op.AlarmChange, to.Alarms.DisarmAsync)]),
+        ("policies", "/policies", PoliciesEndpoint.TargetOf, to => [
+            to.Timed("GET", Op.PolicyList, to.Policies.ListAsync),
+            to.Timed("POST", Op.PolicyChange, to.Policies.SetAsync),
+            new("DELETE", Op.PolicyChange, to.Cluster.Timed(to.Policies.DeleteAsync, PoliciesEndpoint.Subjects))]),
 
-        ("alarms", "/alarms", to => [User("GET", to.Cluster.Timed(to.Alarms.ListAsync)),
-            Admin("DELETE", to.Cluster.Timed(to.Alarms.DisarmAsync))]),
-        ("policies", "/policies", to => [new("GET", Access.Root, to.Cluster.Timed(to.Policies.ListAsync)),
-            Admin("POST", to.Cluster.Timed(to.Policies.SetAsync)),
-            Admin("DELETE", to.Cluster.Timed(to.Policies.DeleteAsync, PoliciesEndpoint.Subjects))]),
+        ("status", "/status", null, to => [new("GET", Op.Status, to.Status.GetAsync)]),
+        ("top", "/top", null, to => [new("GET", Op.Top, to.Top.GetAsync)]),
+        ("health", "/health", null, to => [new("GET", Op.Monitor, to.Health.HealthAsync)]),
+        ("readyz", "/readyz", null, to => [new("GET", Op.Monitor, to.Health.ReadyAsync)]),
+        ("readyz", "/readyz/*", null, to => [new("GET", Op.Monitor, to.Health.ReadyAsync)]),
+        ("livez", "/livez", null, to => [new("GET", Op.Monitor, to.Health.LiveAsync)]),
+        ("livez", "/livez/*", null, to => [new("GET", Op.Monitor, to.Health.LiveAsync)]),
+        ("version", "/version", null, to => [new("GET", Op.StaticContent, to.Health.VersionAsync)]),
+        ("metrics", "/metrics", null, to => [new("GET", Op.Monitor, to.Metrics.GetAsync)]),
 
-        ("status", "/status", to => [new("GET", Access.UserOrPeer, to.Status.GetAsync)]),
-        (TopEndpoint.RouteName, "/top", to => [Admin("GET", to.Top.GetAsync)]),
-        ("health", "/health", to => [Probe(to.Health.HealthAsync)]),
-        ("readyz", "/readyz", to => [Probe(to.Health.ReadyAsync)]),
-        ("readyz", "/readyz/*", to => [Probe(to.Health.ReadyAsync)]),
-        ("livez", "/livez", to => [Probe(to.Health.LiveAsync)]),
-        ("livez", "/livez/*", to => [Probe(to.Health.LiveAsync)]),
-        ("version", "/version", to => [Probe(to.Health.VersionAsync)]),
-        ("metrics", "/metrics", to => [Probe(to.Metrics.GetAsync)]),
-
-        ("members", "/members", ListOfMembers),
-        ("members", "/members/", ListOfMembers),
-        ("members", "/members/*", to => [User("GET", to.Cluster.Timed(to.Members.GetAsync)),
-            Admin("PUT", to.Cluster.Timed(to.Members.UpdateAsync)),
-            Admin("DELETE", to.Cluster.Timed(to.Members.RemoveAsync))]),
-        ("members", "/members/*/promote", to => [Admin("POST", to.Cluster.Timed(to.Members.PromoteAsync))]),
-        ("members", "/members/*/replace", to => [Admin("POST", to.Cluster.Timed(to.Members.ReplaceAsync))]),
-        ("leader", "/leader", to => [User("GET", to.Cluster.Timed(to.Leader.GetAsync)),
-            Admin("POST", to.Cluster.Timed(to.Leader.TransferAsync))]),
-        ("stepdown", "/leader/step-down", to => [Admin("POST", to.Cluster.Timed(to.Leader.StepDownAsync))]),
-        ("election", "/election", to => [Admin("POST", to.Cluster.Timed(to.Leader.ElectAsync))]),
+        ("members", "/members", null, ListOfMembers),
+        ("members", "/members/", null, ListOfMembers),
+        ("members", "/members/*", NamedMember, to => [to.Timed("GET", Op.MemberList, to.Members.GetAsync),
+            to.Timed("PUT", Op.MemberChange, to.Members.UpdateAsync),
+            to.Timed("DELETE", Op.MemberChange, to.Members.RemoveAsync)]),
+        ("members", "/members/*/promote", NamedMember, to =>
+            [to.Timed("POST", Op.MemberChange, to.Members.PromoteAsync)]),
+        ("members", "/members/*/replace", NamedMember, to =>
+            [to.Timed("POST", Op.MemberChange, to.Members.ReplaceAsync)]),
+        ("leader", "/leader", null, to => [to.Timed("GET", Op.MemberList, to.Leader.GetAsync),
+            to.Timed("POST", Op.MoveLeader, to.Leader.TransferAsync)]),
+        ("stepdown", "/leader/step-down", null, to => [to.Timed("POST", Op.MoveLeader, to.Leader.StepDownAsync)]),
+        ("election", "/election", null, to => [to.Timed("POST", Op.MoveLeader, to.Leader.ElectAsync)]),
 
         // Compatibility route for clients of the raftdb, hraftd and balsa stores. POST can be opened to other hosts,
         // but GET always needs admin access. Any web page can make a browser send a GET, without an Origin header that
         // would reveal the page.
-        ("join", "/join", to => [Admin("GET", to.Join.AnswerAsync), new("POST", Access.Join, to.Join.AnswerAsync)]),
+        ("join", "/join", null, to =>
+            [new("GET", Op.MemberChange, to.Join.AnswerAsync), new("POST", Op.MemberJoin, to.Join.AnswerAsync)]),
 
         // Compatibility routes for clients of the balsa key/value store.
-        ("set", "/set", to => [Keys("GET", to.PlainKv.SetAsync), Keys("POST", to.PlainKv.SetAsync)]),
-        ("get", "/get", to => [Keys("GET", to.PlainKv.GetAsync), Keys("POST", to.PlainKv.GetAsync)]),
-        ("remove", "/remove", to => [Delayed("GET", to.PlainKv.RemoveAsync), Delayed("POST", to.PlainKv.RemoveAsync)]),
+        ("set", "/set", PlainKey, to => GetOrPost(Op.Put, to.PlainKv.SetAsync)),
+        ("get", "/get", PlainKey, to => GetOrPost(Op.Range, to.PlainKv.GetAsync)),
+        ("remove", "/remove", PlainKey, to => GetOrPost(Op.DeleteRange, to.PlainKv.RemoveAsync)),
 
         // Compatibility routes for clients of EASC, another store. They imitate its cluster management API.
-        ("setup", "/setup", to => [new("POST", Access.Setup, to.Cluster.Timed(to.Setup.PostAsync))]),
-        ("shutdown", "/shutdown", to => [new("POST", Access.Setup, to.Cluster.Timed(to.Process.ShutdownAsync))]),
-        ("kill", "/kill", to => [Admin("POST", to.Cluster.Timed(to.Process.KillAsync))]),
-        ("init", "/init", to => [Admin("POST", to.Cluster.Timed(to.Process.InitAsync))]),
-        ("info", "/info", to => [User("GET", to.Cluster.Timed(to.Process.InfoAsync)),
-            User("POST", to.Cluster.Timed(to.Process.InfoAsync))]),
+        ("setup", "/setup", null, to => [to.Timed("POST", Op.ClusterControl, to.Setup.PostAsync)]),
+        ("shutdown", "/shutdown", null, to => [to.Timed("POST", Op.ClusterControl, to.Process.ShutdownAsync)]),
+        ("kill", "/kill", null, to => [to.Timed("POST", Op.NodeControl, to.Process.KillAsync)]),
+        ("init", "/init", null, to => [to.Timed("POST", Op.NodeControl, to.Process.InitAsync)]),
+        ("info", "/info", null, to => GetOrPost(Op.MemberList, to.Cluster.Timed(to.Process.InfoAsync))),
     ];
 
     private readonly FrozenDictionary<string, Route>.AlternateLookup<ReadOnlySpan<char>> _exact;
@@ -86,7 +91,8 @@ internal sealed class RouteTable
     /// <param name="dashboard">The routes of the dashboard; none if it is off.</param>
     public RouteTable(Endpoints endpoints, IEnumerable<Route> dashboard)
     {
-        All = [.. Rows.Select(row => new Route(row.Name, row.Path, row.Verbs(endpoints))), .. dashboard];
+        var own = Rows.Select(row => new Route(row.Name, row.Path, row.Verbs(endpoints)) { Target = row.Target });
+        All = [.. own, .. dashboard];
         Allowed = string.Join(", ", All.SelectMany(static route => route.Allowed.Split(", ")).Distinct());
         _exact = All.Where(static route => !route.HasStar)
             .ToFrozenDictionary(static route => route.Path, StringComparer.Ordinal)
@@ -131,22 +137,14 @@ internal sealed class RouteTable
         return null;
     }
 
-    private static Verb Probe(RouteHandler handler) => new("GET", Access.Anyone, handler);
-
-    private static Verb User(string method, RouteHandler handler) => new(method, Access.User, handler);
-
-    private static Verb Keys(string method, RouteHandler handler) => new(method, Access.Scoped, handler);
-
-    private static Verb Delayed(string method, RouteHandler handler) =>
-        Keys(method, handler) with { OverRate = OverRate.Delay };
-
-    private static Verb Admin(string method, RouteHandler handler) => new(method, Access.Admin, handler);
+    private static Verb[] GetOrPost(Operation operation, RouteHandler handler) =>
+        [new("GET", operation, handler), new("POST", operation, handler)];
 
     private static Verb[] History(Endpoints to, bool keyInPath) =>
-        [Keys("GET", to.History.Changes(keyInPath)), Admin("DELETE", to.History.Purge(keyInPath))];
+        [new("GET", Op.History, to.History.Changes(keyInPath)), new("DELETE", Op.Purge, to.History.Purge(keyInPath))];
 
     private static Verb[] ListOfMembers(Endpoints to) =>
-        [User("GET", to.Cluster.Timed(to.Members.ListAsync)), Admin("POST", to.Cluster.Timed(to.Members.AddAsync))];
+        [to.Timed("GET", Op.MemberList, to.Members.ListAsync), to.Timed("POST", Op.MemberChange, to.Members.AddAsync)];
 }
 
 /// <summary>The endpoints that handle the routes.</summary>
@@ -169,4 +167,8 @@ internal sealed record Endpoints(
     JoinEndpoint Join,
     PlainKvEndpoint PlainKv,
     SetupEndpoint Setup,
-    ProcessEndpoint Process);
+    ProcessEndpoint Process)
+{
+    public Verb Timed(string method, Operation operation, Func<ClusterRequest, Task> handler) =>
+        new(method, operation, Cluster.Timed(handler));
+}

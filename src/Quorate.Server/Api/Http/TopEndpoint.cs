@@ -11,8 +11,6 @@ namespace Quorate.Server.Api.Http;
 internal sealed class TopEndpoint(
     ServiceLayer services, OtherMembers others, Responder responder, TimeSpan timeoutMax)
 {
-    public const string RouteName = "top";
-
     private const int RowsMax = 100;
 
     private static readonly TimeSpan UsualTimeout = TimeSpan.FromSeconds(4);

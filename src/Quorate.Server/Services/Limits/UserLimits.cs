@@ -31,17 +31,6 @@ internal sealed class UserLimits(
     private readonly WatcherCounts _watchers = new();
     private readonly LeaseCounts _leases = new(() => ReadLeases(reads), time);
 
-    /// <summary>
-    /// Returns how a call with this access level is handled if it exceeds the rate limit. Callers may override this
-    /// default for calls that only free resources.
-    /// </summary>
-    public static OverRate DefaultFor(Access access) => access switch
-    {
-        Access.Anyone or Access.Admin or Access.Setup or Access.Join => OverRate.Ignore,
-        Access.Root or Access.UserOrPeer or Access.ScopedPerRequest => OverRate.Delay,
-        _ => OverRate.Reject,
-    };
-
     /// <summary>Whether the caller has a request rate limit. If not, <see cref="AdmitAsync"/> does nothing.</summary>
     public bool HasRate(Caller caller) => rules.Find(caller) is { Policy.MaxRequestsPerSecond: > 0 };
 

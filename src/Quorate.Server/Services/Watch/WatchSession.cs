@@ -41,13 +41,13 @@ internal sealed class WatchSession(
     /// </summary>
     public async ValueTask<Failure?> AuthorizeAsync(WatchQuery query, CancellationToken callerGone)
     {
-        var (current, denial) = await auth.AdmitAsync(_caller.Credentials, Access.Scoped, callerGone);
+        var (current, denial) = await auth.AdmitAsync(_caller.Credentials, OperationTable.Watch.Access, callerGone);
         if (denial is null)
         {
             _caller = current;
         }
 
-        await limits.AdmitAsync(current, OverRate.Delay);
+        await limits.AdmitAsync(current, OperationTable.Watch.OverRate);
         return denial ?? await auth.AuthorizeAsync(current, NeededFor(query));
     }
 

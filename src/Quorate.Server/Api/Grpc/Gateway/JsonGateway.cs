@@ -93,7 +93,7 @@ internal sealed class JsonGateway
 
     private Task RouteAsync(HttpContext http)
     {
-        if (GatewayPaths.Find(http.Request.Path.Value!) is not { } name)
+        if (RpcTable.FindMethod(http.Request.Path.Value!) is not { } name)
         {
             return RefuseAsync(http.Response, StatusCodes.Status404NotFound);
         }

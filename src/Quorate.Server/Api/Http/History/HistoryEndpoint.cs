@@ -45,7 +45,6 @@ internal sealed class HistoryEndpoint(
     public RouteHandler Purge(bool keyInPath) => Handle(keyInPath, OfWrites, (http, asked) =>
     {
         var keys = asked.ToWrittenKeys("purge");
-        http.Features.Set(new AuditTarget(AuditKeys.Of(keys.Key, keys.RangeEnd)));
         return RespondAsync(http, asked, call => services.History.PurgeAsync(keys, call), (json, purged) =>
         {
             responder.StampRevision(http.Response, purged.At);
@@ -73,7 +72,6 @@ internal sealed class HistoryEndpoint(
     private Task EditAsync(HttpContext http, RangeParameters asked, KeyEdit edit)
     {
         var (isDryRun, preview) = (asked.Flag("dry_run"), asked.ToPreview());
-        http.Features.Set(new AuditTarget(AuditKeys.Of(edit)) { IsEdit = !isDryRun && asked.Fault is null });
         return RespondAsync(http, asked, call => services.Edits.RunAsync(edit, isDryRun, preview, call), (json, done) =>
         {
             if (done.IsReplayed)

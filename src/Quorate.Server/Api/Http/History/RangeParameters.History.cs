@@ -96,7 +96,7 @@ internal sealed partial class RangeParameters
         return Token("preview");
     }
 
-    private KeySpan ToKeys()
+    public KeySpan ToKeys()
     {
         var (start, end) = ToRange();
         return _values.TryGetValue("key", out var key) ? new(key) : new(start, end);

@@ -22,10 +22,10 @@ internal sealed class TxnEndpoint(
         using var body = await RequestBody.RequireAsync(http.Request, options.BodyBytesMax, http.RequestAborted);
         var fields = JsonFields.Parse(body.Text);
         var commit = new TxnBody(query.Base64).Read(fields);
-        var over = fields.Fault is null && commit is { Removes.Count: > 0, Puts.Count: 0, Adjusts.Count: 0 }
-            ? OverRate.Delay
-            : OverRate.Reject;
-        if (await limits.AdmitAsync(call.Caller, over, body.Bytes.Length, call.Deadline.Left) is { } tooFast)
+        var tooFast = await CallScope.AdmitTransactionAsync(
+            limits, OperationTable.Commit, call.Caller, fields.Fault is null ? commit : null, body.Bytes.Length,
+            call.Deadline.Left);
+        if (tooFast is not null)
         {
             await responder.SendErrorAsync(http, tooFast);
             return;

@@ -26,7 +26,7 @@ internal sealed class JoinEndpoint(ClusterCalls cluster, ClusterRequests request
             return;
         }
 
-        http.Features.Set(new AuditTarget($"member {id}, {url}"));
+        HttpAudit.SetTarget(http, AuditTargets.OfMember(id, url));
         var outcome = await cluster.JoinAsync(id, url, options);
         if (!outcome.TryGet(out var status, out var refused))
         {
