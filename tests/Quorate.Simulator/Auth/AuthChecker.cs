@@ -17,6 +17,7 @@ internal sealed class AuthChecker(FaultTable table)
     private readonly List<(UInt128 Token, string User)> _tokens = [];
     private readonly Dictionary<ulong, string> _states = [];
     private readonly List<AuthState> _history = [AuthState.Empty];
+    private readonly Dictionary<ulong, ulong> _writeSlots = [];
     private ulong _authRevision = 1;
     private long _revision = 1;
     private bool _isEnabled;
@@ -39,7 +40,9 @@ internal sealed class AuthChecker(FaultTable table)
     /// <summary>Called for each committed entry, in order.</summary>
     public void Committed(EntryId id)
     {
-        var command = _seen.Remove(id, out var entry) && IsPermitted(entry.Head, entry.Command) ? entry.Command : null;
+        var command = _seen.Remove(id, out var entry) && IsPermitted(entry.Head, entry.Command) && IsNew(entry.Head)
+            ? entry.Command
+            : null;
         var isChanged = command is not null && Apply(command);
         if (isChanged)
         {
@@ -94,6 +97,14 @@ internal sealed class AuthChecker(FaultTable table)
         }
 
         _history.Add(state);
+    }
+
+    // A write with an id is applied only if its sequence number is the highest so far in its slot.
+    private bool IsNew(CommandHead head)
+    {
+        var latest = _writeSlots.GetValueOrDefault(head.Session);
+        _writeSlots[head.Session] = Math.Max(latest, head.Request);
+        return head.Session == 0 || head.Request > latest;
     }
 
     private string[] PrefixesOf(User user) =>

@@ -142,6 +142,8 @@ internal enum FaultKind
     CallDenied,
     CallFailed,
     CallGotEvents,
+    CallOverRate,
+    CallReplayed,
     CallInJoin,
     CallInReplay,
     CallInRestore,

@@ -108,21 +108,31 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
         }
     }
 
-    private async Task WriteAsync(SimServer server, Command command)
+    private Task<Failure?> WriteAsync(SimServer server, Command command) => server.CallAsync(
+        new Login(random.Pick(["alice", "bob", null])), command, caller => WriteAsync(server, command, caller),
+        DrawAddress());
+
+    private async Task<Failure?> WriteAsync(SimServer server, Command command, Caller caller)
     {
         var isStamped = server.Host.Member.Machine.FeatureLevel >= Stamp.FirstLevel;
-        var options = DrawOptions(server, random.Pick(["alice", "bob", null]));
+        var options = DrawOptions(server, caller);
         var outcome = await server.Services.Kv.WriteAsync(command, options);
         if (outcome.TryGet(out var done, out _) && isStamped && (command is PutCommand or TxnCommand
             || (command is DeleteRangeCommand && done.Deleted > 0)))
         {
             CheckAuthor(done.Revision.Value, options.Caller);
         }
+
+        return outcome.Refused;
     }
 
-    private async Task EditAsync(SimServer server, KeyEdit edit, string editor)
+    private Task<Failure?> EditAsync(SimServer server, KeyEdit edit, string editor) => server.CallAsync(
+        new Login(editor), edit is KeyEdit.Copy ? OperationTable.Copy : OperationTable.Revert,
+        caller => EditAsync(server, edit, editor, caller), DrawAddress());
+
+    private async Task<Failure?> EditAsync(SimServer server, KeyEdit edit, string editor, Caller caller)
     {
-        var (edits, options) = (server.Services.Edits, DrawOptions(server, editor) with { RequestId = Bytes(editor) });
+        var (edits, options) = (server.Services.Edits, DrawOptions(server, caller) with { RequestId = Bytes(editor) });
         var isStamped = server.Host.Member.Machine.FeatureLevel >= Stamp.FirstLevel;
         var sentAt = State.Revision;
         EditResult? preview = null;
@@ -138,14 +148,14 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
         {
             EditChecker.CheckRejection(State, edit, error, sentAt);
             cluster.Table.Count(FaultKind.EditRejected);
-            return;
+            return error;
         }
 
         EditChecker.Check(State, edit, result, isDryRun: false);
         if (result.IsReplayed)
         {
             cluster.Table.Count(FaultKind.EditReplayed);
-            return;
+            return null;
         }
 
         RequireSame((preview ?? result).Changes.Select(Describe), result.Changes.Select(Describe), "a previewed edit");
@@ -160,6 +170,8 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
                 _ => FaultKind.KeysCopied,
             });
         }
+
+        return null;
     }
 
     private void CheckAuthor(long revision, Caller caller)
@@ -171,13 +183,12 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
         Require((stamp.Kind, stamp.Author) == (kind, author), $"{author} wrote revision {revision}, which has {stamp}");
     }
 
-    private CallOptions DrawOptions(SimServer server, string? user)
+    // For any address but loopback, the check for admin access would resolve the members' host names.
+    private IPAddress DrawAddress() => IPAddress.Parse($"127.0.0.{random.Between(1, 3)}");
+
+    private CallOptions DrawOptions(SimServer server, Caller caller)
     {
         var timeout = TimeSpan.FromMicroseconds(random.Between(2, 6) * cluster.Plan.ElectionTimeoutUs);
-
-        // Use a loopback address. For any other address, the check for admin access would resolve the members' host
-        // names.
-        var caller = new Caller(new Credentials(IPAddress.Parse($"127.0.0.{random.Between(1, 3)}"))) { User = user };
         return new CallOptions(Deadline.After(server.Executor.Time, timeout), caller) { Wait = timeout };
     }
 

@@ -17,13 +17,19 @@ internal sealed class AccessChecker
     private readonly Dictionary<(NodeId, UInt128), ulong> _floors = [];
     private readonly Dictionary<int, (NodeId, UInt128)> _identities = [];
     private readonly Dictionary<string, Login> _writers = [];
+    private readonly Dictionary<string, long> _revisions = [];
     private ulong _appliedAnywhere;
 
     public AccessChecker(AuthChecker model)
     {
         _model = model;
         model.PutApplied = (key, value, state) =>
+        {
             Require(state.Allows(_writers[value], key), $"{_writers[value]} wrote {key} at {model.History.Count}");
+
+            // An empty store has revision 1, and only puts advance it.
+            Require(_revisions.TryAdd(value, _revisions.Count + 2), $"the put of {value} was applied twice");
+        };
     }
 
     /// <summary>Called when a member starts or restarts.</summary>
@@ -50,6 +56,10 @@ internal sealed class AccessChecker
         _writers.Add(value, login);
         return value;
     }
+
+    /// <summary>Checks that the response to a put, or to a resent copy, has the revision that it created.</summary>
+    public void CheckPut(string value, long revision) => Require(
+        _revisions.GetValueOrDefault(value) == revision, $"the put of {value} did not create revision {revision}");
 
     /// <summary>
     /// The log index that a read must reflect at least, if it starts now. Returns <c>ulong.MaxValue</c> for a removed

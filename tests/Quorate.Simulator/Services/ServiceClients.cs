@@ -3,22 +3,25 @@ using Quorate.Node;
 using Quorate.Server;
 using Quorate.Server.Services;
 using static Quorate.Simulator.OperationBook;
+using ServerOperation = Quorate.Server.Services.Operation;
 
 namespace Quorate.Simulator;
 
 /// <summary>
 /// Clients that call the real service layer of any machine, whether it is a member or not, with valid, revoked or no
 /// credentials. They change users and roles, write, read and watch. <see cref="AccessChecker"/> checks what they get.
+/// They also resend puts with write ids, and exceed a rate limit (<see cref="RateBurst"/>).
 /// </summary>
 internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom random)
 {
-    private const int TokensKept = 4, RequestsAtStartup = 12;
+    private const int TokensKept = 4, RequestsAtStartup = 12, Slots = 16;
     private static readonly string[] Users = ["u1", "u2"], Roles = ["r1", "r2"], Prefixes = ["a/", "b/"];
     private static readonly string[] Keys = ["a/1", "a/2", "b/1", "b/2"];
     private static readonly Login Root = new(AuthTable.Root), Anonymous = new(User: null);
     private readonly SimServer?[] _servers = new SimServer[cluster.Plan.Machines];
     private readonly List<Login> _tokens = [];
     private int _secrets;
+    private int _sequence;
 
     public AccessChecker Checker { get; } = new(cluster.Checker.Auth!);
 
@@ -47,7 +50,7 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
         // catching up after startup.
         for (var request = 0; request < RequestsAtStartup; request++)
         {
-            cluster.Events.After(random.Below(100 << request), () => Send(node));
+            cluster.Events.After(random.Below(100 << request), () => Send(node, RequestAsync));
         }
     }
 
@@ -59,7 +62,7 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
         {
             server.Executor.Start(async () =>
             {
-                while (await ReadAsync(server, Root, Access.Scoped, read => read.GetAsync(Keys[0])) is not null)
+                while (await ReadAsync(server, Root, OperationTable.Range, read => read.GetAsync(Keys[0])) is not null)
                 {
                     await Task.Delay(TimeSpan.FromMilliseconds(50), server.Executor.Time);
                 }
@@ -75,19 +78,20 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
     {
         if (cluster.IsFaulty)
         {
-            Send(random.Pick(cluster.Nodes));
+            Send(random.Pick(cluster.Nodes), random.Chance(0.02) ? ExceedRateAsync : RequestAsync);
             ScheduleRequest();
         }
     });
 
-    private void Send(SimNode node)
+    private void Send(SimNode node, Func<SimServer, Task<Failure?>> request)
     {
         if (cluster.IsFaulty && node is { IsUp: true, IsForeign: false } && _servers[node.Number] is { } server)
         {
             server.Executor.Start(async () =>
             {
                 CountState(server.Host.Member);
-                var error = await RequestAsync(server);
+                var error = await request(server);
+                RateBurst.RequireExempt(error);
                 cluster.Table.Count(error?.Code switch
                 {
                     null => FaultKind.CallServed,
@@ -123,21 +127,20 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
         {
             < 4 => AdministerAsync(server, random.Chance(0.9) ? Root : login),
             < 6 => LogInAsync(server, random.Pick(Users)),
-            < 11 => WriteAsync(
-                server, login, Access.Scoped, new PutCommand(Bytes(key), Bytes(Checker.NewValue(login)))),
-            < 15 => ReadAsync(server, login, Access.Scoped, read => read.GetAsync(key)),
-            < 17 => ReadAsync(server, login, Access.Scoped, read => read.RangeAsync(prefix, cursor)),
-            17 => ReadAsync(server, login, Access.Scoped, read => read.OverreachAsync(prefix, Keys)),
-            18 => ReadAsync(server, login, Access.Admin, read => read.SnapshotAsync()),
+            < 11 => PutAsync(server, login, key),
+            < 15 => ReadAsync(server, login, OperationTable.Range, read => read.GetAsync(key)),
+            < 17 => ReadAsync(server, login, OperationTable.Range, read => read.RangeAsync(prefix, cursor)),
+            17 => ReadAsync(server, login, OperationTable.Range, read => read.OverreachAsync(prefix, Keys)),
+            18 => ReadAsync(server, login, OperationTable.Snapshot, read => read.SnapshotAsync()),
             _ => ReadAsync(
-                server, login, Access.ScopedPerRequest,
+                server, login, OperationTable.MultiplexedWatch,
                 read => read.WatchAsync(prefix, () => cluster.Table.Count(FaultKind.CallGotEvents))),
         };
     }
 
     private async Task<Failure?> AdministerAsync(SimServer server, Login login)
     {
-        var error = await WriteAsync(server, login, Access.Admin, DrawChange());
+        var error = await WriteAsync(server, login, DrawChange());
         if (error is null && cluster.Plan.Has(FaultKind.Kill) && random.Chance(0.03))
         {
             // Cut the power right after the member has applied a change to users or roles. The commit index on its disk
@@ -172,18 +175,55 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
         return error;
     }
 
-    private async Task<Failure?> WriteAsync(SimServer server, Login login, Access access, Command command)
+    // Sometimes gives the put a write id and resends it to random members. A copy may overtake the original, or arrive
+    // after a restart or after its slot has been reused.
+    private Task<Failure?> PutAsync(SimServer first, Login login, string key)
     {
-        var (caller, denial) = await server.AdmitAsync(login, access);
-        return denial ?? (await server.Services.Kv.WriteAsync(command, DrawOptions(server, caller))).Refused;
+        var (value, responses) = (Checker.NewValue(login), 0);
+        var put = new PutCommand(Bytes(key), Bytes(value));
+        var floor = random.Chance(0.3) ? WriteIds.FloorAt(first.Services.Kv.Reads, Caller.Node) : 0;
+        var id = floor > 0 ? $"{random.Between(1, Slots):x16}{++_sequence:x16}{floor:x16}" : null;
+        foreach (var meanUs in id is null ? [] : new[] { 2_000, 2_000_000 })
+        {
+            cluster.Events.After(random.Exponential(meanUs), () => Send(random.Pick(cluster.Nodes), SendCopyAsync));
+        }
+
+        return SendCopyAsync(first);
+
+        Task<Failure?> SendCopyAsync(SimServer server) => server.CallAsync(login, put, async caller =>
+        {
+            var outcome = await server.Services.Kv.WriteAsync(put, DrawOptions(server, caller) with { WriteId = id });
+            if (outcome.TryGet(out var done, out var error))
+            {
+                Checker.CheckPut(value, done.Revision.Value);
+                if (++responses > 1)
+                {
+                    cluster.Table.Count(FaultKind.CallReplayed);
+                }
+            }
+
+            return error;
+        });
     }
 
-    private async Task<Failure?> ReadAsync(
-        SimServer server, Login login, Access access, Func<ServiceRead, Task<Failure?>> read)
+    // Sends a burst, and sets up the limited user and its policy if they are missing.
+    private Task<Failure?> ExceedRateAsync(SimServer server)
     {
-        var (caller, denial) = await server.AdmitAsync(login, access);
-        return denial ?? await read(new ServiceRead(Checker, server, login, DrawOptions(server, caller)));
+        new RateBurst(server, cluster.Table).Start();
+        return !RateBurst.IsLimitedAt(server) ? WriteAsync(server, Root, RateBurst.Policy)
+            : server.Host.Member.Auth.Users.Find(RateBurst.User) is null
+                ? WriteAsync(server, Root, new AuthCommand.AddUser(RateBurst.User, Bytes("hash")))
+            : RequestAsync(server);
     }
+
+    private Task<Failure?> WriteAsync(SimServer server, Login login, Command command) => server.CallAsync(
+        login, command,
+        async caller => (await server.Services.Kv.WriteAsync(command, DrawOptions(server, caller))).Refused);
+
+    private Task<Failure?> ReadAsync(
+        SimServer server, Login login, ServerOperation operation, Func<ServiceRead, Task<Failure?>> read) =>
+        server.CallAsync(
+            login, operation, caller => read(new ServiceRead(Checker, server, login, DrawOptions(server, caller))));
 
     private CallOptions DrawOptions(SimServer server, Caller caller)
     {
