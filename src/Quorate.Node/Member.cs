@@ -32,7 +32,10 @@ public sealed partial class Member : IDisposable
         _group = new RaftGroup(GroupId.First, _process, start.First, state, standing);
         _committedAtStart = _group.Status.Raft.Commit;
         _appliedAtStart = _group.Status.Raft.Applied;
-        _catchUp = new CatchUpTracker(state, Raft, start.First.LastHeld, start.First.LastAuthChange);
+        _catchUp = new CatchUpTracker(state, Raft, start.First.LastHeld, start.First.LastAuthChange)
+        {
+            RequiresAuth = options.RequiresAuth,
+        };
         _startsFromSnapshot = start.First.Snapshot is not null;
     }
 

@@ -44,6 +44,9 @@ public sealed class MemberOptions
     /// <summary>Whether the node is configured to find other members, by joining them or through DNS.</summary>
     internal bool SeeksPeers { get; init; }
 
+    /// <summary>Whether the member starts to serve clients only once authentication is enabled.</summary>
+    internal bool RequiresAuth { get; init; }
+
     /// <summary>
     /// Whether a new data directory belongs to no cluster. The node then waits, with an empty log, to be added to one.
     /// </summary>

@@ -22,6 +22,9 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
 
     private volatile bool _isDone;
 
+    /// <inheritdoc cref="MemberOptions.RequiresAuth"/>
+    public bool RequiresAuth { get; init; }
+
     /// <summary>The member's current catch-up phase.</summary>
     public CatchUp Current => _isDone ? CatchUp.Done : Update();
 
@@ -81,6 +84,7 @@ internal sealed class CatchUpTracker(StateInUse state, RaftStatus atStartup, Ent
         return applied.Index < atStartup.Commit ? CatchUp.Replaying
             : applied < lastHeld ? CatchUp.Restoring
             : applied < lastAuthChange ? CatchUp.ConfirmingAuth
+            : RequiresAuth && !root.Tables.Auth.IsEnabled ? CatchUp.EnablingAuth
             : _isSoleVoter || root.Members.Find(atStartup.Self.Value) is not null ? CatchUp.Done
             : CatchUp.Joining;
     }

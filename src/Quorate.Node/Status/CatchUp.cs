@@ -26,4 +26,7 @@ internal enum CatchUp
 
     /// <summary>The member is applying the entries that were committed before it first reached a leader.</summary>
     Joining,
+
+    /// <summary>The member was given a root password, and has not applied an entry that enables auth yet.</summary>
+    EnablingAuth,
 }

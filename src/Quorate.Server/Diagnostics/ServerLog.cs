@@ -126,6 +126,9 @@ internal static partial class ServerLog
         "Local disk is stalled; sending clients to other members until the pending WAL write completes.")]
     public static partial void DiskStalled(this ILogger logger);
 
+    [LoggerMessage(2295, LogLevel.Information, "Enabled authentication with the configured root password.")]
+    public static partial void AuthBootstrapped(this ILogger logger);
+
     [LoggerMessage(2006, LogLevel.Critical, "Fatal error; the node must stop.")]
     public static partial void MustStop(this ILogger logger, Exception exception);
 

@@ -37,6 +37,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     private readonly TaskCompletionSource _mustStop = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private Task _join = Task.CompletedTask;
+    private Task _auth = Task.CompletedTask;
     private Task _ready = Task.CompletedTask;
     private Task _availability = Task.CompletedTask;
     private Task _backups = Task.CompletedTask;
@@ -64,7 +65,8 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             Audit = audit,
             IoThreads = ioThreads,
         };
-        _security = new SecurityStatus(options, tls, () => _services.Authorizer.Table.IsEnabled);
+        _security = new SecurityStatus(
+            options, tls, () => _services.Authorizer.Table.IsEnabled || Member.CatchUp == CatchUp.EnablingAuth);
         var tools = new HttpApiServices(time, _metrics, _logger) { Security = _security };
         var api = new HttpApi(_services, options, settings, tools, MustStop);
         _grpc = new GrpcApi(_services, options, time, _metrics, MustStop, loggers);
@@ -285,6 +287,12 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
             _logger.ServingMetrics(string.Join(", ", MetricsUrls));
         }
 
+        if (_options.RootPassword is { } password)
+        {
+            var auth = new AuthBootstrap(_node.Host, password, _options.Auth.BcryptCost, _logger);
+            _auth = Supervise("auth bootstrap", auth.RunAsync);
+        }
+
         _ready = Supervise("readiness check", stopping => Readiness.LogWhenReadyAsync(
             _node.Host, _settings, _security, _logger, TimeProvider.System, stopping));
         _backups = _services.Backups is { } backups ? Supervise("backup scheduler", backups.RunAsync) : _backups;
@@ -307,7 +315,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         _logger.Stopping(asker);
         _progress.Dispose();
         await _starting.CancelAsync();
-        await Task.WhenAll(_join, _ready, _availability);
+        await Task.WhenAll(_join, _auth, _ready, _availability);
         using var cut = new CancellationTokenSource();
         if (isGraceful)
         {

@@ -52,6 +52,9 @@ public sealed class ServerOptions
     /// </summary>
     internal string? DiscoveryDomain { get; init; }
 
+    /// <summary>If set, startup enables authentication with this password for root, unless it is enabled.</summary>
+    internal string? RootPassword { get; init; }
+
     /// <summary>The file system of a test node, which survives the node's restarts.</summary>
     internal Storage.IFileSystem? Files { get; init; }
 

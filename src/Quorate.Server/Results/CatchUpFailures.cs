@@ -19,6 +19,7 @@ internal static class CatchUpFailures
         CatchUp.Replaying => "is still replaying its log after a restart",
         CatchUp.ConfirmingAuth => "restarted during a change of users or roles, and needs a leader to confirm it",
         CatchUp.Restoring => "has lost its data and has not restored it from the leader yet",
+        CatchUp.EnablingAuth => "has a root password, and is waiting for its cluster to enable authentication",
         _ => "has not caught up with its cluster yet",
     };
 }

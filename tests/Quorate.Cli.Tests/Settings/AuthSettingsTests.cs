@@ -59,6 +59,22 @@ public sealed class AuthSettingsTests
         Assert.DoesNotContain("hunter2", fault, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Root_password_is_literal_and_its_file_overrides_the_variable()
+    {
+        var file = Path.GetTempFileName();
+        File.WriteAllText(file, "from file\r\n");
+        var variable = ("ETCD_ROOT_PASSWORD", "'a b'\n");
+
+        var fromFile = StartLineRun.Of("", variable, ("ETCD_ROOT_PASSWORD_FILE", file));
+        File.Delete(file);
+
+        Assert.Equal("from file", fromFile.Settings.RootPassword);
+        Assert.Equal("'a b'", StartLineRun.Of("", variable).Settings.RootPassword);
+        Assert.Contains("cannot be read", StartLineRun.Of($"--root-password-file={file}", variable).Fault);
+        Assert.Contains("72 bytes", StartLineRun.Of("", ("QUORATE_ROOT_PASSWORD", new string('x', 73))).Fault);
+    }
+
     private static AuthOptions AuthOf(StartLineRun run)
     {
         Assert.Empty(run.Faults);

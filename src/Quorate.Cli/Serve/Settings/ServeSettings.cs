@@ -34,6 +34,8 @@ internal sealed record ServeSettings
 
     public bool HasDefaultQuota => Node.HasDefaultQuota;
 
+    internal string? RootPassword => Node.RootPassword;
+
     public bool AllowsRemoteSetup => Node.AllowsRemoteSetup;
 
     /// <summary>Whether clients are served on a loopback port that is saved in the data directory.</summary>

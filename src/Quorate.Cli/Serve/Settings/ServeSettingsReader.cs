@@ -36,6 +36,7 @@ internal sealed class ServeSettingsReader(
         _node.InitialClusterIsAssumed = _node.InitialCluster.Count == 0;
         _node.InitialCluster = CheckCluster(_node.InitialCluster, _node.MemberName, _node.AdvertisePeerUrls);
         _node.DiscoveryDomain = _values.DiscoverySrv?.TrimEnd('.');
+        _node.RootPassword = PasswordSettings.ReadRoot(raw);
         _node.RequestTimeout = draft.RequestTimeout;
         _node.AllowsRemoteSetup = draft.AllowsRemoteSetup && !_values.RestrictsAdmin;
         return new ServeSettings
@@ -212,7 +213,7 @@ internal sealed class ServeSettingsReader(
         _node.Join = _node.Join with
         {
             Addresses = [.. urls.Union(hostless).Select(static url => NodeUrl.ToAddress(url.ToString()))],
-            Credentials = JoinCredentials.Read(raw),
+            Credentials = PasswordSettings.ReadJoin(raw),
         };
         _node.BootstrapsBeforeJoin = _values.Bootstrap == "auto";
         _node.StartsUnconfigured = _values.Bootstrap is { } bootstrap

@@ -189,6 +189,9 @@ public sealed class EmbeddedNodeOptions
     /// <inheritdoc cref="ServerOptions.AllowsRemoteSetup"/>
     internal bool AllowsRemoteSetup { get; set; }
 
+    /// <inheritdoc cref="ServerOptions.RootPassword"/>
+    internal string? RootPassword { get; set; }
+
     /// <inheritdoc cref="MemberOptions.SlowApply"/>
     internal TimeSpan SlowApply { get; set; } = Member.SlowApply;
 
@@ -292,6 +295,7 @@ public sealed class EmbeddedNodeOptions
             DevDashboardUrl = DevDashboardUrl,
             DiscoveryDomain = DiscoveryDomain,
             AllowsRemoteSetup = AllowsRemoteSetup,
+            RootPassword = RootPassword,
         };
 
         string? Full(string? path) => root is null || string.IsNullOrEmpty(path) ? path : Path.Combine(root, path);
@@ -319,6 +323,7 @@ public sealed class EmbeddedNodeOptions
         InMemory = InMemory,
         InitialCluster = InitialCluster.Count > 0 ? InitialCluster : [new StartMember(MemberName, PeerUrls)],
         InitialClusterIsAssumed = InitialClusterIsAssumed || InitialCluster.Count == 0,
+        RequiresAuth = RootPassword is not null,
         SeeksPeers = Join.Targets.Count > 0 || DiscoveryDomain is not null,
         InitialClusterToken = InitialClusterToken,
         StartsUnconfigured = StartsUnconfigured || (Join.Targets.Count > 0 && !BootstrapsBeforeJoin),

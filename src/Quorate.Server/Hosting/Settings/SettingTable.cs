@@ -218,6 +218,12 @@ internal static class SettingTable
 
     private static Setting[] AuthRows() =>
     [
+        Row("root-password", key: null, Secret.Then((input, _) => input.Raw.Written.TrimEnd('\r', '\n')),
+            "If authentication is off at startup, enable it with this password for root.",
+            (o, v) => o.RootPassword = v) with { Scope = SettingScope.VariableOnly },
+        HostRow("root-password-file", key: null, FilePath,
+            "If authentication is off at startup, enable it. The file's first line is the password for root.",
+            (o, v) => o.RootPasswordFile = v) with { DerivedDefault = "$QUORATE_ROOT_PASSWORD" },
         Row("auth-token", key: null, AuthSettingTypes.Token.EmptyIsDefault(),
             "Token type. For JWTs: jwt,sign-method=ES256,priv-key=FILE,pub-key=FILE,ttl=5m.",
             (o, v) => o.Auth = o.Auth with { Jwt = v }, o => o.Auth.Jwt),

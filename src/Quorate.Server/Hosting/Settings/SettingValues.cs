@@ -34,6 +34,8 @@ internal sealed class SettingValues(EmbeddedNodeOptions node)
 
     public string? JoinPasswordFile { get; set; }
 
+    public string? RootPasswordFile { get; set; }
+
     public string? ClientUser { get; set; }
 
     public string? ClientPassword { get; set; }
