@@ -9,7 +9,7 @@ public abstract class InputFixture(RealNode node) : IClassFixture<RealNode>, IAs
 
     protected string Home { get; } = Directory.CreateTempSubdirectory("quorate-input-").FullName;
 
-    public Task InitializeAsync() => ShellAsync("del -range \"\"; put keep me");
+    public async Task InitializeAsync() => Succeeded(await ShellAsync("del -range \"\"; put keep me"));
 
     public Task DisposeAsync()
     {
@@ -26,7 +26,7 @@ public abstract class InputFixture(RealNode node) : IClassFixture<RealNode>, IAs
 
     /// <summary>Returns all keys and values in the store, formatted as <c>a=1|b=2</c>.</summary>
     protected async Task<string> StoreAsync() => string.Join(
-        '|', (await node.RunAsync("get", "--prefix", "")).Out.Split('\n')[..^1].Chunk(2).Select(
+        '|', Succeeded(await node.RunAsync("get", "--prefix", "")).Out.Split('\n')[..^1].Chunk(2).Select(
             pair => string.Join('=', pair)));
 
     private protected Task<TestRun> ShellAsync(string commands) => RunAsync([], "shell", "-c", commands);
@@ -34,4 +34,10 @@ public abstract class InputFixture(RealNode node) : IClassFixture<RealNode>, IAs
     private protected Task<TestRun> RunAsync(byte[] input, params string[] words) => TestRun.OfAsync(
         ["--endpoints", node.Endpoint, .. words],
         input: input, environment: $"HOME={Home}");
+
+    private static TestRun Succeeded(TestRun run)
+    {
+        Assert.True(run.ExitCode == 0, run.Error);
+        return run;
+    }
 }
