@@ -17,7 +17,7 @@ public sealed class IoThreadRulesTests
     [InlineData(@"(?i:socket|dialer)\.Connect\w*\(|\b(Tcp|Udp)Client\b", "OutgoingHttp TcpPeerTransport")]
     [InlineData(@"\bLookupClient\b", "NameLookups")]
     [InlineData(@"\bDns\.GetHost(Addresses|Entry)", "CliContext ListenUrl NameLookups")]
-    [InlineData(@"new Amazon\w+Client\b", "S3Connection")]
+    [InlineData(@"new Amazon\w+Client\b", "CredentialServices S3Connection")]
     [InlineData(@"Otlp\w*Exporter", "TraceExport")]
     public void Network_apis_are_used_only_in_their_designated_files(string pattern, string allowed) => Assert.Equal(
         allowed.Split(' '),
@@ -25,7 +25,7 @@ public sealed class IoThreadRulesTests
             .Select(static file => Path.GetFileNameWithoutExtension(file)).Order(StringComparer.Ordinal));
 
     [Theory]
-    [InlineData("src/Quorate.Cli/Common/S3/S3Connection.cs", "HttpClientFactory = ")]
+    [InlineData("src/Quorate.Cli/Common/S3/AwsHttp.cs", ": HttpClientFactory")]
     [InlineData("src/Quorate.Cli/Serve/TraceExport.cs", "HttpClientFactory = ")]
     [InlineData("src/Quorate.Server/Transport/Outgoing/NodeConnection.cs", "HttpClient = ")]
     public void Libraries_are_given_our_http_client(string file, string setting)
@@ -33,4 +33,10 @@ public sealed class IoThreadRulesTests
         Assert.Contains("new OutgoingHttp", Repository.Read(file));
         Assert.Contains(setting, Repository.Read(file));
     }
+
+    [Fact]
+    public void Every_aws_client_is_given_our_http_client() => Assert.All(
+        NodeFiles.Select(Repository.Read),
+        text => Assert.Equal(
+            Regex.Count(text, @"new Amazon\w+Client\b"), Regex.Count(text, "HttpClientFactory = _?http")));
 }

@@ -44,13 +44,13 @@ internal sealed class BackupDirectory(string path) : IBackupDestination
            select new StoredFile(file.Name, file.Length, file.LastWriteTimeUtc),
     ];
 
-    public long Save(string name, Action<Stream> write, CancellationToken cancellationToken)
+    public long Save(string name, Action<Stream> write, Func<long> expectedBytes, CancellationToken cancellationToken)
     {
         var partial = PathOf($".{name}{PartialSuffix}");
         try
         {
             Write(partial, write);
-            Verify(partial, name, cancellationToken);
+            VerifyFile(partial, name, cancellationToken);
             File.Move(partial, PathOf(name), overwrite: true);
             DiskSync.Directory(path);
             return new FileInfo(PathOf(name)).Length;
@@ -60,6 +60,9 @@ internal sealed class BackupDirectory(string path) : IBackupDestination
             File.Delete(partial);
         }
     }
+
+    public void Verify(string name, long bytes, CancellationToken cancellationToken) =>
+        VerifyFile(PathOf(name), name, cancellationToken);
 
     public void Delete(string name, CancellationToken cancellationToken) => File.Delete(PathOf(name));
 
@@ -91,14 +94,14 @@ internal sealed class BackupDirectory(string path) : IBackupDestination
         DiskSync.File(file);
     }
 
-    private static void Verify(string partial, string name, CancellationToken cancellationToken)
+    private static void VerifyFile(string location, string name, CancellationToken cancellationToken)
     {
-        using var stored = File.OpenRead(partial);
+        using var stored = File.OpenRead(location);
         BackupContent.Verify(name, stored, cancellationToken);
         if (!BackupContent.IsGzip(name))
         {
             // Opening the backup validates every page, which needs a file with random access.
-            using var file = new RealFileSystem().Open(partial, writable: false);
+            using var file = new RealFileSystem().Open(location, writable: false);
             _ = new BackupFile(file, cancellationToken);
         }
     }

@@ -6,8 +6,12 @@ internal sealed record SavedBackup(BackupName Name, long Bytes);
 /// <summary>The backups of one cluster since it was created or restored, and which of them may be deleted.</summary>
 internal sealed class BackupHistory(IEnumerable<SavedBackup> backups)
 {
+    // A backup that is listed twice must not supersede itself.
     private readonly SavedBackup[] _all =
-        [.. backups.OrderBy(static backup => (backup.Name.TakenAt, backup.Name.Revision))];
+    [
+        .. backups.DistinctBy(static backup => backup.Name.ToString())
+            .OrderBy(static backup => (backup.Name.TakenAt, backup.Name.Revision)),
+    ];
 
     public SavedBackup? Latest => _all.LastOrDefault();
 
@@ -20,15 +24,19 @@ internal sealed class BackupHistory(IEnumerable<SavedBackup> backups)
         .Skip(Enumerable.Range(0, _all.Length).LastOrDefault(IsRollback, -1) + 1)
         .SkipLast(1);
 
-    /// <summary>
-    /// Returns the backups that may be deleted: those in <c>Superseded</c> that are not among the newest <paramref
-    /// name="keep"/> backups.
-    /// </summary>
-    public IEnumerable<SavedBackup> Beyond(int keep) => Superseded.SkipLast(keep - 1);
+    /// <summary>Returns the backups in <see cref="Superseded"/> that no retention rule keeps.</summary>
+    public IEnumerable<SavedBackup> Beyond(BackupOptions retention) => Superseded.SkipLast(retention.Keep - 1)
+        .Except(LastOfEachPeriod(days: 1).TakeLast(retention.KeepDaily))
+        .Except(LastOfEachPeriod(days: 7).TakeLast(retention.KeepWeekly));
 
-    public BackupHistory With(SavedBackup backup) => new([.. _all, backup]);
+    public BackupHistory With(SavedBackup backup) => new([backup, .. _all]);
 
     public BackupHistory Without(SavedBackup backup) => new(_all.Where(other => other != backup));
+
+    // Ticks count from a Monday, so periods of seven days are ISO weeks.
+    private IEnumerable<SavedBackup> LastOfEachPeriod(int days) => _all
+        .GroupBy(backup => backup.Name.TakenAt.UtcTicks / (days * TimeSpan.TicksPerDay))
+        .Select(static period => period.Last());
 
     private bool IsRollback(int at) => at > 0 && _all[at].Name.Revision < _all[at - 1].Name.Revision;
 }

@@ -21,8 +21,16 @@ internal interface IBackupDestination : IDisposable
     /// Stores a backup, verifies it by reading it back, and returns its size. An incomplete backup never appears under
     /// <paramref name="name"/>.
     /// </summary>
-    /// <exception cref="InvalidDataException">It did not read back correctly.</exception>
-    long Save(string name, Action<Stream> write, CancellationToken cancellationToken);
+    /// <param name="name">The file name.</param>
+    /// <param name="write">Writes the content.</param>
+    /// <param name="expectedBytes">Returns the size before compression, once the first piece is written.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="InvalidDataException">The stored copy is damaged.</exception>
+    long Save(string name, Action<Stream> write, Func<long> expectedBytes, CancellationToken cancellationToken);
+
+    /// <summary>Reads a backup that is listed with this size, and checks its checksum.</summary>
+    /// <exception cref="InvalidDataException">The stored copy is damaged.</exception>
+    void Verify(string name, long bytes, CancellationToken cancellationToken);
 
     void Delete(string name, CancellationToken cancellationToken);
 

@@ -12,6 +12,17 @@ public sealed record BackupOptions
     /// <summary>Gets how many of its backups the node keeps. The default is 24.</summary>
     public int Keep { get; init; } = 24;
 
+    /// <summary>
+    /// Gets for how many days (UTC) the node also keeps the day's last backup. Days without a backup do not count.
+    /// </summary>
+    public int KeepDaily { get; init; }
+
+    /// <summary>
+    /// Gets for how many weeks, Monday to Sunday in UTC, the node also keeps the week's last backup. Weeks without a
+    /// backup do not count.
+    /// </summary>
+    public int KeepWeekly { get; init; }
+
     /// <summary>Gets whether backups are compressed with gzip.</summary>
     public bool Gzip { get; init; }
 
@@ -42,6 +53,11 @@ public sealed record BackupOptions
         if (Keep < 1)
         {
             yield return "--backup-keep must be at least 1";
+        }
+
+        if (KeepDaily < 0 || KeepWeekly < 0)
+        {
+            yield return $"--backup-keep-{(KeepDaily < 0 ? "daily" : "weekly")} must not be negative";
         }
     }
 }

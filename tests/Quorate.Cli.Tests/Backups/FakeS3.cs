@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.Http;
+using Quorate.Cli.Common.S3;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Eng;
 
@@ -24,6 +25,11 @@ internal sealed class FakeS3 : IAsyncDisposable
     /// <summary>Returns the error status for a request, or null to serve it.</summary>
     public Func<HttpRequest, int?> Reject { get; set; } = static _ => null;
 
+    /// <summary>Handles each request. It is given the normal handler, which it may call.</summary>
+    public Func<HttpContext, Func<Task>, Task> Intercept { get; set; } = static (_, serve) => serve();
+
+    public string ETag { get; set; } = "\"0-1\"";
+
     public bool DamagesObjects { get; set; }
 
     /// <summary>A download breaks after this many bytes.</summary>
@@ -31,13 +37,33 @@ internal sealed class FakeS3 : IAsyncDisposable
 
     public int LargestRequestBytes => _server.Seen.Max(static request => request.Body.Length);
 
-    public string[] Variables => S3Server.VariablesFor($"http://{_server.Endpoint}");
+    public string Url => $"http://{_server.Endpoint}";
+
+    public string[] Variables => S3Server.VariablesFor(Url);
+
+    public static Task FailAsync(HttpResponse response, int status, string code)
+    {
+        response.StatusCode = status;
+        return response.WriteAsync($"<Error><Code>{code}</Code><Message>The reason.</Message></Error>");
+    }
+
+    /// <summary>Opens the prefix "p". Each <c>NAME=VALUE</c> overrides those after it.</summary>
+    public S3Destination Open(TimeProvider time, params string[] variables) => new(
+        new S3Url("bucket", "p"),
+        new S3Settings(
+            name => variables.Concat(Variables).Select(static pair => pair.Split('=', 2))
+                .FirstOrDefault(pair => pair[0] == name)?[1],
+            addressing: "auto", kmsKeyId: null)
+        {
+            Time = time,
+        });
 
     public async Task StartAsync()
     {
         // The AWS SDK reads this variable from the process environment, not from a command's context.
         Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
-        _server = await FakeNode.StartAsync((seen, response) => ServeAsync(response.HttpContext, seen.Body));
+        _server = await FakeNode.StartAsync((seen, response) =>
+            Intercept(response.HttpContext, () => ServeAsync(response.HttpContext, seen.Body)));
     }
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
@@ -73,6 +99,8 @@ internal sealed class FakeS3 : IAsyncDisposable
                 whole[whole.Length / 2] ^= DamagesObjects ? (byte)1 : (byte)0;
                 Objects[key] = whole;
                 return response.WriteAsync("<CompleteMultipartUploadResult></CompleteMultipartUploadResult>");
+            case "POST":
+                return FailAsync(response, 404, "NoSuchUpload");
             case "DELETE":
                 _ = query.ContainsKey("uploadId") ? Uploads.TryRemove(key, out _) : Objects.TryRemove(key, out _);
                 response.StatusCode = 204;
@@ -80,12 +108,6 @@ internal sealed class FakeS3 : IAsyncDisposable
             default:
                 return FailAsync(response, 400, "InvalidRequest");
         }
-    }
-
-    private static Task FailAsync(HttpResponse response, int status, string code)
-    {
-        response.StatusCode = status;
-        return response.WriteAsync($"<Error><Code>{code}</Code><Message>{code}</Message></Error>");
     }
 
     private Task ListAsync(HttpContext http, IEnumerable<string> keys, string item, string marker, string nextMarker)
@@ -112,7 +134,7 @@ internal sealed class FakeS3 : IAsyncDisposable
         var rest = stored.AsMemory((int)(http.Request.GetTypedHeaders().Range?.Ranges.Single().From ?? 0));
         http.Response.StatusCode = rest.Length == stored.Length ? 200 : 206;
         http.Response.ContentLength = rest.Length;
-        http.Response.Headers.ETag = "\"0-1\"";
+        http.Response.Headers.ETag = ETag;
         await http.Response.Body.WriteAsync(rest[..Math.Min(rest.Length, ResponseBytesMax)]);
     }
 }

@@ -232,7 +232,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
     private T CallS3<T>(Func<AmazonS3Client, CancellationToken, Task<T>> send)
     {
         var variables = _s3.Variables.ToDictionary(pair => pair.Split('=')[0], pair => pair.Split('=')[1]);
-        using var connection = new S3Connection(variables.GetValueOrDefault);
+        using var connection = new S3Connection(S3Settings.Read(variables.GetValueOrDefault));
         return connection.Call("call S3", send, Patience, CancellationToken.None);
     }
 

@@ -51,7 +51,7 @@ public sealed class SlowS3Tests
             await response.WriteAsync("<KeyCount>7</KeyCount></Result>");
         });
         Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
-        using var connection = new S3Connection(VariablesFor(s3).ToDictionary().GetValueOrDefault);
+        using var connection = new S3Connection(S3Settings.Read(VariablesFor(s3).ToDictionary().GetValueOrDefault));
 
         var listing = Task.Run(() => connection.Call(
             "list", static (client, token) => client.ListObjectsV2Async(new() { BucketName = "bucket" }, token),

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Node;
 using Quorate.Raft;
@@ -84,6 +85,55 @@ public sealed class BackupRetentionTests : IAsyncLifetime
         }
     }
 
+    // The model chooses from all backups ever saved, whereas the catalog sees only those that it has not yet deleted.
+    [Fact]
+    public void Daily_and_weekly_retention_match_a_calendar_model()
+    {
+        _destination.IsShared = true;
+        for (var seed = 0; seed < 60; seed++)
+        {
+            var (random, saved) = (new Random(seed), new List<(long Revision, DateTime At)>());
+            var options = new BackupOptions
+            {
+                Keep = random.Next(1, 5),
+                KeepDaily = random.Next(6),
+                KeepWeekly = random.Next(4),
+            };
+            _destination.Files.Clear();
+            _now = new DateTimeOffset(2026, 12, random.Next(1, 29), 0, 0, 0, TimeSpan.FromHours(random.Next(-12, 13)));
+            for (var revision = 1; revision <= 60; revision++)
+            {
+                _now = _now.AddHours(random.Next(random.Next(15) == 0 ? 500 : 16));
+                (_status, _destination.TimesListed) = (StatusOf(random.Next(3), generation: 0), random.Next(1, 3));
+
+                Save(new BackupCatalog(_destination, space: null, options, NullLogger.Instance), revision, bytes: 1);
+
+                saved.Insert(0, (revision, _now.UtcDateTime));
+                var daily = saved.DistinctBy(one => one.At.Date).Take(options.KeepDaily);
+                var weekly = saved.DistinctBy(one => (ISOWeek.GetYear(one.At), ISOWeek.GetWeekOfYear(one.At)));
+                var kept = saved.Take(options.Keep).Union(daily).Union(weekly.Take(options.KeepWeekly));
+                Assert.True(kept.Select(one => one.Revision).Order().SequenceEqual(Revisions), $"seed {seed}");
+            }
+        }
+    }
+
+    [Fact]
+    public void Backup_that_could_not_be_read_back_is_deleted_only_if_it_proves_damaged()
+    {
+        var catalog = NewCatalog(keep: 4);
+        Save(catalog, revision: 1, bytes: 1);
+        _destination.ReadError = static _ => new IOException();
+        Assert.Throws<IOException>(() => Save(catalog, revision: 2, bytes: 1));
+        Assert.Throws<IOException>(() => Save(catalog, revision: 3, bytes: 1));
+        Assert.Equal(1, catalog.Latest!.Name.Revision);
+
+        _destination.ReadError = static revision => revision == 3 ? new InvalidDataException() : null;
+        Save(catalog, revision: 4, bytes: 1);
+        Save(catalog, revision: 5, bytes: 1);
+
+        Assert.Equal([1, 2, 4, 5], Revisions);
+    }
+
     [Fact]
     public void Pruning_deletes_only_the_backups_of_this_member_and_its_current_data_directory()
     {
@@ -165,6 +215,10 @@ public sealed class BackupRetentionTests : IAsyncLifetime
 
         public Func<bool> Fails { get; set; } = static () => false;
 
+        public Func<long, Exception?> ReadError { get; set; } = static _ => null;
+
+        public int TimesListed { get; set; } = 1;
+
         public long NextBytes { get; set; }
 
         public bool IsShared { get; set; }
@@ -174,17 +228,29 @@ public sealed class BackupRetentionTests : IAsyncLifetime
         public IReadOnlyList<StoredFile> List(CancellationToken cancellationToken)
         {
             MayFail();
-            return [.. Files.Select(static file => new StoredFile(file.Key, file.Value, default))];
+            var files = Files.Select(static file => new StoredFile(file.Key, file.Value, default));
+            return [.. files.SelectMany(file => Enumerable.Repeat(file, TimesListed))];
         }
 
         // An injected failure happens after the file is created, so a failed save leaves a file behind. The test
         // ignores such files when it checks which writes are backed up.
-        public long Save(string name, Action<Stream> write, CancellationToken cancellationToken)
+        public long Save(
+            string name, Action<Stream> write, Func<long> expectedBytes, CancellationToken cancellationToken)
         {
             write(Stream.Null);
+            Assert.Equal(NextBytes, expectedBytes());
             Files[name] = NextBytes;
-            MayFail();
+            Verify(name, NextBytes, cancellationToken);
             return NextBytes;
+        }
+
+        public void Verify(string name, long bytes, CancellationToken cancellationToken)
+        {
+            MayFail();
+            if (ReadError(BackupName.Parse(name)!.Revision) is { } error)
+            {
+                throw error;
+            }
         }
 
         public void Delete(string name, CancellationToken cancellationToken)

@@ -127,7 +127,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
         Assert.Contains("SHA-256", fault.Message);
         Assert.Empty(Files);
 
-        void Save(Action<Stream> write) => directory.Save("x.db", write, CancellationToken.None);
+        void Save(Action<Stream> write) => directory.Save("x.db", write, () => 0, CancellationToken.None);
     }
 
     private async Task<string> MetricAsync(string name) =>

@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Quorate.Server;
@@ -10,22 +13,34 @@ internal sealed class S3Download(S3Connection s3, S3Url url, CancellationToken c
 {
     private readonly string _action = $"download {url}";
     private readonly byte[] _buffer = new byte[64 << 10];
+    private readonly IncrementalHash _digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private ReadOnlyMemory<byte> _unread;
     private GetObjectResponse? _response;
     private string? _etag;
+
+    /// <summary>The size above which the download fails, so that an endless response cannot stall backups.</summary>
+    public long BytesMax { get; init; } = long.MaxValue;
 
     public long ReceivedBytes { get; private set; }
 
     /// <summary>The size of the object; null before the first read.</summary>
     public long? TotalBytes { get; private set; }
 
+    /// <summary>The SHA-256 of the bytes that were received.</summary>
+    public string Digest => Convert.ToHexString(_digest.GetCurrentHash());
+
     public override int Read(Span<byte> buffer)
     {
         if (_unread.IsEmpty && ReceivedBytes != TotalBytes)
         {
-            var received = s3.Call(_action, ReceiveAsync, S3Connection.RequestTimeout, cancellationToken);
+            var received = s3.Call(_action, ReceiveAsync, AwsHttp.RequestTimeout, cancellationToken);
             _unread = _buffer.AsMemory(0, received);
+            _digest.AppendData(_unread.Span);
             ReceivedBytes += received;
+            if (ReceivedBytes > BytesMax)
+            {
+                throw new IOException($"cannot {_action}: it is larger than the expected {BytesMax} bytes");
+            }
         }
 
         var count = Math.Min(buffer.Length, _unread.Length);
@@ -37,6 +52,7 @@ internal sealed class S3Download(S3Connection s3, S3Url url, CancellationToken c
     protected override void Dispose(bool disposing)
     {
         _response?.Dispose();
+        _digest.Dispose();
         base.Dispose(disposing);
     }
 
@@ -44,24 +60,50 @@ internal sealed class S3Download(S3Connection s3, S3Url url, CancellationToken c
     {
         try
         {
-            _response ??= await client.GetObjectAsync(
-                new GetObjectRequest
+            if (_response is null)
+            {
+                var request = new GetObjectRequest { BucketName = url.Bucket, Key = url.Key };
+                if (ReceivedBytes > 0)
                 {
-                    BucketName = url.Bucket,
-                    Key = url.Key,
-                    EtagToMatch = _etag,
-                    ByteRange = ReceivedBytes > 0 ? new ByteRange($"bytes={ReceivedBytes}-") : null,
-                },
-                token);
-            _etag ??= _response.ETag;
-            TotalBytes ??= _response.ContentLength > 0 ? _response.ContentLength : null;
-            return await _response.ResponseStream.ReadAsync(_buffer, token);
+                    (request.EtagToMatch, request.ByteRange) = (_etag, new ByteRange($"bytes={ReceivedBytes}-"));
+                }
+
+                _response = await client.GetObjectAsync(request, token);
+                await SeekAsync(_response, token);
+            }
+
+            var received = await _response.ResponseStream.ReadAsync(_buffer, token);
+            return received == 0 && ReceivedBytes < TotalBytes ? throw AwsException.Invalid("it ends early") : received;
         }
         catch
         {
             _response?.Dispose();
             _response = null;
             throw;
+        }
+    }
+
+    // Skips to the first missing byte. A server or proxy may ignore both Range and If-Match.
+    private async Task SeekAsync(GetObjectResponse response, CancellationToken token)
+    {
+        var etag = response.Metadata[AwsResponseFilter.ETagHeader];
+        var range = ContentRangeHeaderValue.TryParse(response.ContentRange, out var parsed) ? parsed : null;
+        var start = range?.From ?? (response.HttpStatusCode == HttpStatusCode.PartialContent ? ReceivedBytes : 0);
+        var total = range?.Length ?? (response.ContentLength > 0 ? start + response.ContentLength : (long?)null);
+        if (ReceivedBytes == 0)
+        {
+            (_etag, TotalBytes) = (etag, total);
+        }
+
+        if (start > ReceivedBytes || etag != _etag || total < TotalBytes || total > TotalBytes)
+        {
+            throw AwsException.Invalid("it holds another range or version of the object");
+        }
+
+        for (var skip = ReceivedBytes - start; skip > 0; skip -= _buffer.Length)
+        {
+            var count = (int)Math.Min(skip, _buffer.Length);
+            await response.ResponseStream.ReadExactlyAsync(_buffer.AsMemory(0, count), token);
         }
     }
 }

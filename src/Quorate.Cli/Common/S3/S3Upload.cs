@@ -1,34 +1,47 @@
 using System.Security.Cryptography;
+using Amazon.S3;
 using Amazon.S3.Model;
 using Quorate.Server;
 
 namespace Quorate.Cli.Common.S3;
 
 /// <summary>A multipart upload that holds one part in memory. Disposing it aborts it, unless it is complete.</summary>
-internal sealed class S3Upload(S3Connection s3, S3Url url, CancellationToken cancellationToken)
+internal sealed class S3Upload(
+    S3Connection s3, S3Url url, string? kmsKeyId, Func<long> expectedBytes, CancellationToken cancellationToken)
     : SequentialStream(FileAccess.Write)
 {
-    // Parts start at this size and grow, so that S3's maximum of 10,000 parts holds 484 GiB.
-    private const int FirstPartBytes = 8 << 20;
-    private const int PartsPerDoubling = 2000;
+    private const int PartsMax = 10_000;
+    private const int PartBytesMin = 8 << 20;
+    private const int PartBytesMax = 1 << 30;
 
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(3);
 
     private readonly List<PartETag> _parts = [];
-    private byte[] _part = GC.AllocateUninitializedArray<byte>(FirstPartBytes);
+    private readonly IncrementalHash _digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private byte[] _part = GC.AllocateUninitializedArray<byte>(PartBytesMin);
     private int _filled;
-    private long _bytes;
     private string? _id;
 
-    public static void Abort(S3Connection s3, S3Url url, string id, CancellationToken cancellationToken) => s3.Call(
+    public long SentBytes { get; private set; }
+
+    /// <summary>The SHA-256 of the parts that were sent.</summary>
+    public string Digest => Convert.ToHexString(_digest.GetCurrentHash());
+
+    public static void Abort(S3Connection s3, S3Url url, string id, CancellationToken cancellationToken) => s3.Delete(
         $"abort the upload of {url}",
-        (client, token) => client.AbortMultipartUploadAsync(url.Bucket, url.Key, id, token),
-        S3Connection.RequestTimeout, cancellationToken);
+        (client, token) => client.AbortMultipartUploadAsync(url.Bucket, url.Key, id, token), cancellationToken);
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         while (!buffer.IsEmpty)
         {
+            if (_filled == PartBytesMin && _parts.Count == 0)
+            {
+                // R2 requires parts of equal size, so choose it once. A tenth of the parts are spare, because gzip
+                // can enlarge data.
+                Array.Resize(ref _part, (int)Math.Clamp(expectedBytes() / (PartsMax * 0.9), _filled, PartBytesMax));
+            }
+
             if (_filled == _part.Length)
             {
                 SendPart();
@@ -41,22 +54,34 @@ internal sealed class S3Upload(S3Connection s3, S3Url url, CancellationToken can
         }
     }
 
-    /// <summary>Makes the object visible, and returns its size.</summary>
-    public long Complete()
+    /// <summary>
+    /// Makes the object visible. Returns the server's error if the outcome is unknown: the upload no longer exists,
+    /// perhaps because an attempt whose response was lost has completed it.
+    /// </summary>
+    public AwsException? Complete()
     {
         SendPart();
-        s3.Call(
-            $"upload {url}",
-            (client, token) => client.CompleteMultipartUploadAsync(
-                new() { BucketName = url.Bucket, Key = url.Key, UploadId = _id, PartETags = _parts }, token),
-            S3Connection.TransferTimeout, cancellationToken);
-        _id = null;
-        return _bytes;
+        try
+        {
+            s3.Call(
+                $"upload {url}",
+                (client, token) => client.CompleteMultipartUploadAsync(
+                    new() { BucketName = url.Bucket, Key = url.Key, UploadId = _id, PartETags = _parts }, token),
+                AwsHttp.TransferTimeout, cancellationToken);
+            _id = null;
+            return null;
+        }
+        catch (AwsException fault) when (fault.Code == "NoSuchUpload")
+        {
+            _id = null;
+            return fault;
+        }
     }
 
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);
+        _digest.Dispose();
         if (Interlocked.Exchange(ref _id, null) is not { } id)
         {
             return;
@@ -75,17 +100,35 @@ internal sealed class S3Upload(S3Connection s3, S3Url url, CancellationToken can
 
     private void SendPart()
     {
-        _id ??= s3.Call(
-            $"upload {url}", (client, token) => client.InitiateMultipartUploadAsync(url.Bucket, url.Key, token),
-            S3Connection.RequestTimeout, cancellationToken).UploadId;
         var number = _parts.Count + 1;
-        var sent = s3.Call(
-            $"upload {url}", (client, token) => client.UploadPartAsync(PartRequest(number), token),
-            S3Connection.TransferTimeout, cancellationToken);
-        _parts.Add(new PartETag(number, sent.ETag));
-        (_bytes, _filled) = (_bytes + _filled, 0);
-        _part = number % PartsPerDoubling == 0 ? new byte[2 * _part.Length] : _part;
+        if (number > PartsMax)
+        {
+            throw new IOException($"cannot upload {url}: it exceeds {PartsMax} parts of {_part.Length >> 20} MiB");
+        }
+
+        // Without an upload id, sending a part would overwrite the object, and aborting would delete it.
+        _id ??= s3.Call(
+            $"upload {url}",
+            async (client, token) => AwsException.Require(
+                (await client.InitiateMultipartUploadAsync(StartRequest(), token)).UploadId, "UploadId"),
+            AwsHttp.RequestTimeout, cancellationToken);
+        var etag = s3.Call(
+            $"upload {url}",
+            async (client, token) =>
+                AwsException.Require((await client.UploadPartAsync(PartRequest(number), token)).ETag, "ETag"),
+            AwsHttp.TransferTimeout, cancellationToken);
+        _parts.Add(new PartETag(number, etag));
+        _digest.AppendData(_part, 0, _filled);
+        (SentBytes, _filled) = (SentBytes + _filled, 0);
     }
+
+    private InitiateMultipartUploadRequest StartRequest() => new()
+    {
+        BucketName = url.Bucket,
+        Key = url.Key,
+        ServerSideEncryptionMethod = kmsKeyId is null ? null : ServerSideEncryptionMethod.AWSKMS,
+        ServerSideEncryptionKeyManagementServiceKeyId = kmsKeyId,
+    };
 
     private UploadPartRequest PartRequest(int number) => new()
     {
@@ -97,7 +140,10 @@ internal sealed class S3Upload(S3Connection s3, S3Url url, CancellationToken can
         InputStream = new MemoryStream(_part, 0, _filled, writable: false),
         MD5Digest = Convert.ToBase64String(MD5.HashData(_part.AsSpan(0, _filled))),
 
-        // Disable S3's signed chunk encoding, which some servers lack.
+        // Disable S3's signed chunk encoding, which R2 lacks.
         UseChunkEncoding = false,
+
+        // A part's ETag is not always its MD5, so the SDK must not compare them. The server checks Content-MD5.
+        DisableDefaultChecksumValidation = true,
     };
 }

@@ -65,7 +65,7 @@ internal static class SaveCommand
         ClientCall call, string endpoint, SnapshotOutput output, CancellationToken cancellationToken)
     {
         using var progress = new ProgressDisplay(call.Context);
-        var hasBegun = false;
+        var (hasBegun, totalBytes) = (false, 0L);
         return await call.AskAsync(client => Task.Run(() => Save(client), cancellationToken), cancellationToken);
 
         SavedSnapshot Save(IQuorateClient client)
@@ -76,7 +76,7 @@ internal static class SaveCommand
                 output.Write(
                     target => saved = client.Maintenance.SaveSnapshotAsync(endpoint, target, Report, cancellationToken)
                         .GetAwaiter().GetResult(),
-                    cancellationToken);
+                    () => totalBytes, cancellationToken);
                 return saved;
             }
             catch (QuorateException fault) when (hasBegun && output.IsStream)
@@ -89,7 +89,7 @@ internal static class SaveCommand
 
         void Report(long done, long total)
         {
-            hasBegun = true;
+            (hasBegun, totalBytes) = (true, total);
             progress.Report("saving", done, total);
         }
     }

@@ -46,12 +46,13 @@ internal sealed class SnapshotOutput : IDisposable
     public bool IsStream => IsStandardOutput || _pipe is not null;
 
     /// <summary>Blocks until the content is written.</summary>
-    public void Write(Action<Stream> write, CancellationToken cancellationToken)
+    public void Write(Action<Stream> write, Func<long> expectedBytes, CancellationToken cancellationToken)
     {
         if (_url is not null)
         {
-            using var bucket = new S3Destination(_url.Parent, _context.Environment);
-            bucket.Save(_url.Name, target => BackupContent.Write(_url.Name, target, write), cancellationToken);
+            using var bucket = new S3Destination(_url.Parent, S3Settings.Read(_context.Environment));
+            bucket.Save(
+                _url.Name, target => BackupContent.Write(_url.Name, target, write), expectedBytes, cancellationToken);
             DeleteEarlierAttempts(bucket, _url.Name, cancellationToken);
         }
         else if (IsStream)

@@ -38,7 +38,7 @@ internal static class ListCommand
     private static Backup[] Find(string location, CliContext context)
     {
         using IBackupDestination destination = BackupUrl.IsUrl(location)
-            ? new S3Destination(S3Url.Parse(location), context.Environment)
+            ? new S3Destination(S3Url.Parse(location), S3Settings.Read(context.Environment))
             : Directory.Exists(location) ? new BackupDirectory(location)
             : throw new CommandException($"directory not found: {location}") { Code = "not_found" };
         try

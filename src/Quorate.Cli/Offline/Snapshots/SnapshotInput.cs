@@ -66,7 +66,7 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
             throw NotOneFile();
         }
 
-        using var bucket = new S3Destination(url.Parent, context.Environment);
+        using var bucket = new S3Destination(url.Parent, S3Settings.Read(context.Environment));
         using var download = bucket.Open(url.Name, CancellationToken.None);
         return Copy(download);
     }

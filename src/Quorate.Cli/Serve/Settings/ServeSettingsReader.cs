@@ -229,6 +229,7 @@ internal sealed class ServeSettingsReader(
             return;
         }
 
+        raw.Require(_values.S3KmsKeyId is null, "--backup-s3-kms-key-id needs --backup-dir s3://BUCKET/PREFIX");
         if (_node.Backup.Directory is { } path)
         {
             var expanded = HomePath.ExpandNew(raw.SourceOf("backup-dir"), path, environment);
@@ -236,7 +237,8 @@ internal sealed class ServeSettingsReader(
             return;
         }
 
-        foreach (var flag in (string[])["backup-interval", "backup-keep", "backup-gzip"])
+        foreach (var flag in (string[])
+            ["backup-interval", "backup-keep", "backup-keep-daily", "backup-keep-weekly", "backup-gzip"])
         {
             raw.Require(raw.Find(flag) is null, $"{raw.SourceOf(flag)} needs --backup-dir");
         }
@@ -247,8 +249,8 @@ internal sealed class ServeSettingsReader(
         try
         {
             var url = S3Url.Parse(text);
-            _ = S3Connection.ReadEndpoint(environment);
-            _node.Backup = _node.Backup with { OpenRemote = () => new S3Destination(url, environment) };
+            var settings = new S3Settings(environment, _values.S3Addressing, _values.S3KmsKeyId);
+            _node.Backup = _node.Backup with { OpenRemote = () => new S3Destination(url, settings) };
         }
         catch (CommandException fault)
         {

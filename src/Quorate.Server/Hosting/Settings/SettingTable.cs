@@ -154,8 +154,17 @@ internal static class SettingTable
             (o, v) => o.Backup = o.Backup with { Interval = v }, o => o.Backup.Interval),
         Row("backup-keep", "Backup:Keep", Number(1), "Number of scheduled backups to keep.",
             (o, v) => o.Backup = o.Backup with { Keep = v }, o => o.Backup.Keep),
+        Row("backup-keep-daily", "Backup:KeepDaily", Count, "Also keep the last backup of this many days (UTC).",
+            (o, v) => o.Backup = o.Backup with { KeepDaily = v }, o => o.Backup.KeepDaily),
+        Row("backup-keep-weekly", "Backup:KeepWeekly", Count, "Also keep the last backup of this many weeks.",
+            (o, v) => o.Backup = o.Backup with { KeepWeekly = v }, o => o.Backup.KeepWeekly),
         Row("backup-gzip", "Backup:Gzip", Switch, "Compress scheduled backups with gzip.",
             (o, v) => o.Backup = o.Backup with { Gzip = v }, o => o.Backup.Gzip),
+        HostRow("backup-s3-kms-key-id", key: null, OptionalText("KEY"),
+            "Encrypt backups in S3 with this KMS key (SSE-KMS).", (o, v) => o.S3KmsKeyId = v),
+        HostRow("backup-s3-addressing", key: null, OneOf("auto", "path", "virtual").EmptyIsDefault(),
+            "Put the bucket in the URL's path or host name; auto uses the path for a custom endpoint.",
+            (o, v) => o.S3Addressing = v, o => o.S3Addressing),
     ];
 
     private static Setting[] LimitRows() =>

@@ -42,6 +42,10 @@ internal sealed class SettingValues(EmbeddedNodeOptions node)
 
     public string CompactionMode { get; set; } = "periodic";
 
+    public string? S3KmsKeyId { get; set; }
+
+    public string S3Addressing { get; set; } = "auto";
+
     public bool RestrictsAdmin { get; set; }
 
     public string LogLevel { get; set; } = "info";

@@ -18,9 +18,10 @@ internal sealed partial class BackupCatalog(
     private const long MeasureEveryBytes = 1 << 20;
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
 
-    // The files of failed saves, which must not count as backups. A save can fail after its file has appeared, for
-    // example while it is read back.
-    private readonly HashSet<string> _unverified = [];
+    // The files of failed saves, with their listed sizes. A save can fail after its file has appeared, for example
+    // while it is read back. Such a file neither counts as a backup nor is deleted until it has been verified.
+    private readonly Dictionary<string, long> _unverified = [];
+    private readonly HashSet<string> _damaged = [];
     private volatile BackupHistory _history = new([]);
 
     public IBackupDestination Destination => destination;
@@ -29,7 +30,7 @@ internal sealed partial class BackupCatalog(
     public SavedBackup? Latest => _history.Latest;
 
     /// <summary>The number of failed saves whose files may still exist.</summary>
-    public int Unverified => _unverified.Count;
+    public int Unverified => _unverified.Count + _damaged.Count;
 
     /// <summary>Returns null if backups are off. An unreachable remote destination does not fail startup.</summary>
     /// <exception cref="IOException">A local directory cannot be used.</exception>
@@ -43,11 +44,14 @@ internal sealed partial class BackupCatalog(
         _ => null,
     };
 
-    /// <summary>Reloads the list of backups from the destination, and deletes the files of failed saves.</summary>
+    /// <summary>Reloads the list of backups from the destination, and deletes the damaged ones.</summary>
     public void Refresh(MemberStatus status, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var files = destination.List(cancellationToken);
-        _unverified.IntersectWith(files.Select(static file => file.Name));
+        var unverified = files.Where(file => _unverified.ContainsKey(file.Name)).ToList();
+        _unverified.Clear();
+        unverified.ForEach(file => _unverified[file.Name] = file.Bytes);
+        _damaged.IntersectWith(files.Select(static file => file.Name));
 
         // Ignore backups that are dated far in the future. They come from a wrong clock, and would postpone new
         // backups.
@@ -55,9 +59,9 @@ internal sealed partial class BackupCatalog(
             from file in files
             let name = BackupName.Parse(file.Name)
             where name is not null && IsOwn(name, status) && name.TakenAt <= now + options.Interval
-                && !_unverified.Contains(file.Name)
+                && !_unverified.ContainsKey(file.Name) && !_damaged.Contains(file.Name)
             select new SavedBackup(name, file.Bytes));
-        foreach (var name in _unverified)
+        foreach (var name in _damaged)
         {
             CleanUp(() => destination.Delete(name, cancellationToken));
         }
@@ -72,16 +76,22 @@ internal sealed partial class BackupCatalog(
     {
         CleanUp(() => destination.DeleteUnfinished(IsAbandoned, cancellationToken));
         var name = new BackupName(status.Raft.Self, (uint)status.DirectoryId, now, revision, options.Gzip);
-        var file = name.ToString();
-        _unverified.Add(file);
-        var bytes = destination.Save(
+        var (file, expectedBytes) = (name.ToString(), 0L);
+        var measured = pieces.Select(piece =>
+        {
+            expectedBytes = Math.Max(expectedBytes, piece.Bytes.Length + piece.Remaining);
+            return piece;
+        });
+        _unverified[file] = 0;
+        var saved = Accept(name, destination.Save(
             file,
-            target => BackupContent.Write(file, target, content => Copy(pieces, content, cancellationToken)),
-            cancellationToken);
-        _unverified.Remove(file);
-        _history = _history.With(new SavedBackup(name, bytes));
-        LogSaved(logger, destination.PathOf(file), revision, bytes);
-        CleanUp(() => Delete(_history.Beyond(options.Keep), cancellationToken));
+            target => BackupContent.Write(file, target, content => Copy(measured, content, cancellationToken)),
+            () => expectedBytes, cancellationToken));
+        LogSaved(logger, destination.PathOf(file), revision, saved.Bytes);
+        VerifyFailedSaves(cancellationToken);
+
+        // The new backup is not the latest if another member's clock is ahead, but only it is known to be readable.
+        CleanUp(() => Delete(_history.Beyond(options).Where(backup => backup != saved), cancellationToken));
 
         bool IsAbandoned(string unfinished) => BackupName.Parse(unfinished) is { } other
             && (other.Member == status.Raft.Self || IsOwn(other, status) || now - other.TakenAt > AbandonedAfter);
@@ -93,6 +103,36 @@ internal sealed partial class BackupCatalog(
 
     private bool IsOwn(BackupName name, MemberStatus status) => name.IsFrom(status.Raft.Self, status.DirectoryId)
         || (destination.IsShared && status.Members.Any(member => name.IsFrom(member.Id, member.Directory)));
+
+    private SavedBackup Accept(BackupName name, long bytes)
+    {
+        var backup = new SavedBackup(name, bytes);
+        _unverified.Remove(name.ToString());
+        _history = _history.With(backup);
+        return backup;
+    }
+
+    // Runs after a backup was read back correctly, which shows that the destination's responses can be trusted.
+    private void VerifyFailedSaves(CancellationToken cancellationToken)
+    {
+        foreach (var (file, bytes) in _unverified.ToArray())
+        {
+            try
+            {
+                destination.Verify(file, bytes, cancellationToken);
+                Accept(BackupName.Parse(file)!, bytes);
+            }
+            catch (InvalidDataException)
+            {
+                _unverified.Remove(file);
+                _damaged.Add(file);
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                LogNotPruned(logger, error.Message.TrimEnd('.'));
+            }
+        }
+    }
 
     // Checks the free disk space repeatedly while copying, because this node and other members also write to the disk.
     private void Copy(

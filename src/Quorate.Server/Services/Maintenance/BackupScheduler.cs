@@ -15,7 +15,7 @@ internal sealed partial class BackupScheduler(
     TimeProvider time, ILogger logger)
 {
     // How many unverified files may pile up before failed backups are no longer retried early. A failed backup leaves
-    // such a file if it can neither verify nor delete it, so frequent retries could fill the destination.
+    // such a file if it cannot read it back, so frequent retries could fill the destination.
     private const int UnverifiedMax = 2;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);

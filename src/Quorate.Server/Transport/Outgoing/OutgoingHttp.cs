@@ -24,6 +24,9 @@ internal sealed class OutgoingHttp
     /// <summary>Called whenever data was sent or received. It must not block.</summary>
     public Action? OnProgress { get; init; }
 
+    /// <summary>Wraps the HTTP handler, for example to validate responses.</summary>
+    public Func<HttpMessageHandler, HttpMessageHandler> Wrap { get; init; } = static handler => handler;
+
     /// <summary>Creates a client that does not follow redirects.</summary>
     /// <param name="timeout">The timeout of each request.</param>
     /// <param name="configure">Changes the handler's other settings.</param>
@@ -32,7 +35,7 @@ internal sealed class OutgoingHttp
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = SetupTimeout };
         configure?.Invoke(handler);
         handler.ConnectCallback = ConnectAsync;
-        return new HttpClient(new ThreadPoolHandler(handler)) { Timeout = timeout };
+        return new HttpClient(new ThreadPoolHandler(Wrap(handler))) { Timeout = timeout };
     }
 
     private async ValueTask<Stream> ConnectAsync(
