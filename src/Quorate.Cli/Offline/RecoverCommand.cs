@@ -47,7 +47,7 @@ internal static class RecoverCommand
                 CliVersion.Number, new WalOptions());
             if (parsed.GetValue(json))
             {
-                context.Out.WriteLine(RecoverJson.Of(plan, cluster));
+                context.Out.WriteLine(OfflineJson.OfRecovery(plan, cluster));
             }
             else
             {

@@ -31,7 +31,7 @@ internal static class ResetCommand
 
             directory.Reset(new CryptoRandom(), new WalOptions());
             context.Out.WriteLine(parsed.GetValue(json)
-                ? ResetJson.Of(directory.Path, before, directory.Identity)
+                ? OfflineJson.OfReset(directory.Path, before, directory.Identity)
                 : $"done: {TablePrinter.Printable($"{directory.Identity}")}. Start the node with its usual flags; "
                     + "it waits until it is added to a cluster.");
             return ExitCodes.Ok;
