@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Server.Api.Http;
 using Quorate.Server.Services;
@@ -45,41 +44,12 @@ internal sealed class ClusterEvents(
         Utf8JsonWriter json, Caller caller, Failure? adminDenial, Dictionary<NodeId, MemberReport?> reports)
     {
         var status = services.Cluster.Status;
-        json.WriteStartObject();
-        json.WriteString("user"u8, services.Authorizer.Table.IsEnabled ? caller.User : null);
-        json.WriteString("adminDenial"u8, adminDenial?.Message);
-        json.WritePropertyName("self"u8);
-        own.Write(json, status);
-        json.WriteStartArray("members"u8);
-        foreach (var member in status.Members)
-        {
-            MemberWriter.Write(json, status, member, tick);
-        }
-
-        json.WriteEndArray();
-        WriteReports(json, status, reports);
-        AlarmsEndpoint.Write(json, status, status.Alarms);
-        json.WriteEndObject();
-    }
-
-    private static void WriteReports(
-        Utf8JsonWriter json, MemberStatus status, Dictionary<NodeId, MemberReport?> reports)
-    {
-        json.WriteStartObject("reports"u8);
-        foreach (var (id, report) in reports)
-        {
-            json.WriteStartObject($"{id.Value:x16}");
-            json.WriteBoolean("linked"u8, !status.Away.Any(away => away.Id == id));
-            json.WriteString("error"u8, report?.Error);
-            if (report?.Status is { } theirs)
-            {
-                json.WritePropertyName("status"u8);
-                theirs.WriteTo(json);
-            }
-
-            json.WriteEndObject();
-        }
-
-        json.WriteEndObject();
+        var body = new ClusterBody(
+            services.Authorizer.Table.IsEnabled ? caller.User : null, adminDenial?.Message, own.Describe(status),
+            status.Members.Select(member => MemberJson.Of(status, member, tick)),
+            reports.ToDictionary(report => $"{report.Key.Value:x16}", report => new ReportJson(
+                !status.Away.Any(away => away.Id == report.Key), report.Value?.Error, report.Value?.Status)),
+            AlarmsEndpoint.Describe(status, status.Alarms));
+        JsonSerializer.Serialize(json, body, AdminJson.Default.ClusterBody);
     }
 }

@@ -1,10 +1,9 @@
-using System.Globalization;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Server.Services;
+using AlarmInfo = Quorate.Client.Admin.AlarmInfo;
 
 namespace Quorate.Server.Api.Http;
 
@@ -22,35 +21,11 @@ internal sealed class AlarmsEndpoint(AlarmCalls alarms, ClusterCalls cluster, Re
     /// <summary>etcd's name for an alarm.</summary>
     public static string NameOf(AlarmKind kind) => kind.ToString().ToUpperInvariant();
 
-    /// <summary>Writes the <c>alarms</c> property.</summary>
-    public static void Write(Utf8JsonWriter json, MemberStatus status, IEnumerable<Alarm> raised)
-    {
-        json.WriteStartArray("alarms"u8);
-        foreach (var alarm in raised)
-        {
-            json.WriteStartObject();
-            json.WriteString("alarm"u8, NameOf(alarm.Kind));
-            json.WriteString("memberId"u8, alarm.MemberId.ToString("x16", CultureInfo.InvariantCulture));
-            json.WriteString("member"u8, LeaderInfo.NameOf(status, new NodeId(alarm.MemberId)));
-            json.WriteEndObject();
-        }
+    public static IEnumerable<AlarmInfo> Describe(MemberStatus status, IEnumerable<Alarm> raised) =>
+        raised.Select(alarm => new AlarmInfo(
+            NameOf(alarm.Kind), $"{alarm.MemberId:x16}", LeaderInfo.NameOf(status, new NodeId(alarm.MemberId))));
 
-        json.WriteEndArray();
-    }
-
-    private Task AnswerAsync(HttpContext http, Outcome<Alarm[]> outcome)
-    {
-        if (!outcome.TryGet(out var found, out var refused))
-        {
-            return responder.SendErrorAsync(http, refused);
-        }
-
-        var status = cluster.Status;
-        var buffer = responder.Rent();
-        buffer.Json.WriteStartObject();
-        Write(buffer.Json, status, found);
-        buffer.Json.WriteEndObject();
-        responder.StampMember(http.Response, status.Raft);
-        return responder.SendAsync(http.Response, buffer);
-    }
+    private Task AnswerAsync(HttpContext http, Outcome<Alarm[]> outcome) => outcome.TryGet(out var all, out var error)
+        ? responder.SendJsonAsync(http, new(Describe(cluster.Status, all)), AdminJson.Default.AlarmsBody, cluster.Raft)
+        : responder.SendErrorAsync(http, error);
 }

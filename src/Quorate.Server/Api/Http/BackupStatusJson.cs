@@ -1,45 +1,20 @@
-using System.Text.Json;
 using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
 /// <summary>Scheduled backups in <c>GET /status</c>.</summary>
-internal static class BackupStatusJson
+internal sealed record BackupStatusJson(
+    string Destination, bool Standby, SavedBackupJson? Latest, long Failures, string? Error, bool Overdue)
 {
-    public static void Write(Utf8JsonWriter json, BackupScheduler? backups)
-    {
-        if (backups is null)
-        {
-            json.WriteNull("backup"u8);
-            return;
-        }
+    public static BackupStatusJson Of(BackupScheduler backups) => new(
+        backups.Destination.PathOf(""), backups.IsStandby,
+        backups.Latest is not { } latest ? null : new(
+            backups.Destination.PathOf(latest.Name.ToString()), $"{latest.Name.TakenAt.UtcDateTime:s}Z",
+            (long)backups.AgeOf(latest).TotalSeconds, latest.Name.Revision, latest.Bytes),
+        backups.Failures, backups.Error, backups.IsOverdue);
 
-        json.WriteStartObject("backup"u8);
-        json.WriteString("destination"u8, backups.Destination.PathOf(""));
-        json.WriteBoolean("standby"u8, backups.IsStandby);
-        if (backups.Latest is { } latest)
-        {
-            json.WriteStartObject("latest"u8);
-            json.WriteString("path"u8, backups.Destination.PathOf(latest.Name.ToString()));
-            json.WriteString("takenAt"u8, $"{latest.Name.TakenAt.UtcDateTime:s}Z");
-            json.WriteNumber("ageSeconds"u8, (long)backups.AgeOf(latest).TotalSeconds);
-            json.WriteNumber("revision"u8, latest.Name.Revision);
-            json.WriteNumber("bytes"u8, latest.Bytes);
-            json.WriteEndObject();
-        }
-        else
-        {
-            json.WriteNull("latest"u8);
-        }
-
-        json.WriteNumber("failures"u8, backups.Failures);
-        json.WriteString("error"u8, backups.Error);
-        json.WriteBoolean("overdue"u8, backups.IsOverdue);
-        json.WriteEndObject();
-    }
-
-    /// <summary>Adds an element to the array of warnings if backups need attention.</summary>
-    public static void WriteWarning(Utf8JsonWriter json, BackupScheduler? backups)
+    /// <summary>Null unless backups need attention.</summary>
+    public static string? WarningOf(BackupScheduler? backups)
     {
         var problem = backups switch
         {
@@ -49,11 +24,10 @@ internal static class BackupStatusJson
             { IsOverdue: true } => "overdue: check whether the destination is slow or unresponsive",
             _ => null,
         };
-        if (problem is not null)
-        {
-            json.WriteStringValue($"Scheduled backups are {problem}. " + (backups!.Latest is { } latest
-                ? $"The last good backup is from {latest.Name.TakenAt.UtcDateTime:s}Z."
-                : "No good backup is known."));
-        }
+        return problem is null ? null : $"Scheduled backups are {problem}. " + (backups!.Latest is { } latest
+            ? $"The last good backup is from {latest.Name.TakenAt.UtcDateTime:s}Z."
+            : "No good backup is known.");
     }
 }
+
+internal sealed record SavedBackupJson(string Path, string TakenAt, long AgeSeconds, long Revision, long Bytes);

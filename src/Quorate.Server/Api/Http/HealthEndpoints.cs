@@ -57,15 +57,10 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
     /// <summary><c>GET /version</c>.</summary>
     public Task VersionAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query)
     {
-        var buffer = responder.Rent();
-        buffer.Json.WriteStartObject();
-        buffer.Json.WriteString("etcdserver"u8, ProductVersion.Etcd);
-        buffer.Json.WriteString("etcdcluster"u8, health.HasElected ? ProductVersion.Etcd : "not_decided");
-        buffer.Json.WriteString("storage"u8, ProductVersion.Etcd);
-        buffer.Json.WriteString("quorate"u8, ProductVersion.Text);
-        buffer.Json.WriteEndObject();
+        var etcd = ProductVersion.Etcd;
+        var body = new VersionBody(etcd, health.HasElected ? etcd : "not_decided", etcd, ProductVersion.Text);
         http.Response.Headers.Server = $"quorate/{ProductVersion.Text}";
-        return responder.SendAsync(http.Response, buffer);
+        return responder.SendJsonAsync(http, body, AdminJson.Default.VersionBody);
     }
 
     private async Task SendHealthAsync(HttpContext http, HealthQuery query)
@@ -76,14 +71,8 @@ internal sealed class HealthEndpoints(HealthCalls health, Responder responder, S
         http.Response.StatusCode = illness is null
             ? StatusCodes.Status200OK
             : StatusCodes.Status503ServiceUnavailable;
-        var buffer = responder.Rent();
-        buffer.Json.WriteStartObject();
-
-        // etcd returns a string here, not a boolean, and its clients depend on that.
-        buffer.Json.WriteString("health"u8, illness is null ? "true"u8 : "false"u8);
-        buffer.Json.WriteString("reason"u8, ReasonOf(illness));
-        buffer.Json.WriteEndObject();
-        await responder.SendAsync(http.Response, buffer);
+        var body = new HealthBody(illness is null ? "true" : "false", ReasonOf(illness));
+        await responder.SendJsonAsync(http, body, AdminJson.Default.HealthBody);
     }
 
     private static string ReasonOf(Illness? illness) => illness switch

@@ -65,9 +65,7 @@ internal sealed class HttpApi
             new CompactEndpoint(options, time, usualTimeout, _responder, writes),
             new AlarmsEndpoint(services.Alarms, cluster, _responder),
             new PoliciesEndpoint(services.Policies, cluster, _responder),
-            new StatusEndpoint(
-                cluster, services.Transactions, options, settings, usualTimeout, _responder, tools.Security,
-                services.Backups),
+            new StatusEndpoint(services, options, settings, tools.Security, _responder),
             new TopEndpoint(services, new OtherMembers(services, time), _responder, options.RequestTimeoutMax),
             new HealthEndpoints(services.Health, _responder, _metrics),
             new MetricsEndpoint(services, _metrics, () => Routes!.All, tools.Security?.Tls),

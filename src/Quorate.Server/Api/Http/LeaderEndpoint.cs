@@ -54,22 +54,8 @@ internal sealed class LeaderEndpoint(ClusterCalls cluster, Responder responder, 
 
     private Task SendAsync(HttpContext http, MemberStatus status)
     {
-        var buffer = responder.Rent();
-        var json = buffer.Json;
-        json.WriteStartObject();
-        if (status.Leader is { } leader)
-        {
-            json.WritePropertyName("leader"u8);
-            MemberWriter.Write(json, status, leader, tick);
-        }
-        else
-        {
-            json.WriteNull("leader"u8);
-        }
-
-        json.WriteNumber("term"u8, status.Raft.HardState.Term.Value);
-        json.WriteEndObject();
-        responder.StampMember(http.Response, status.Raft);
-        return responder.SendAsync(http.Response, buffer);
+        var leader = status.Leader is { } member ? MemberJson.Of(status, member, tick) : null;
+        var body = new LeaderBody(leader, status.Raft.HardState.Term.Value);
+        return responder.SendJsonAsync(http, body, AdminJson.Default.LeaderBody, status.Raft);
     }
 }

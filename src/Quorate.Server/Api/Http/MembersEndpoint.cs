@@ -33,23 +33,10 @@ internal sealed class MembersEndpoint(ClusterCalls cluster, Responder responder,
     /// <summary>Lists all members.</summary>
     public Task ListAsync(ClusterRequest request)
     {
-        var http = request.Http;
         var status = cluster.Status;
-        var buffer = responder.Rent();
-        var json = buffer.Json;
-        json.WriteStartObject();
-        json.WriteStartArray("members"u8);
-        foreach (var member in status.Members)
-        {
-            MemberWriter.Write(json, status, member, tick);
-        }
-
-        json.WriteEndArray();
-        json.WriteBoolean("changing"u8, status.Raft.IsChanging);
-        json.WriteNumber("configIndex"u8, status.Raft.ConfigIndex.Value);
-        json.WriteEndObject();
-        responder.StampMember(http.Response, status.Raft);
-        return responder.SendAsync(http.Response, buffer);
+        var members = status.Members.Select(member => MemberJson.Of(status, member, tick));
+        var body = new MembersBody(members, status.Raft.IsChanging, status.Raft.ConfigIndex.Value);
+        return responder.SendJsonAsync(request.Http, body, AdminJson.Default.MembersBody, status.Raft);
     }
 
     /// <summary>
@@ -124,13 +111,8 @@ internal sealed class MembersEndpoint(ClusterCalls cluster, Responder responder,
     private Task SendAsync(HttpContext http, MemberInfo member)
     {
         var status = cluster.Status;
-        var buffer = responder.Rent();
-        buffer.Json.WriteStartObject();
-        buffer.Json.WritePropertyName("member"u8);
-        MemberWriter.Write(buffer.Json, status, member, tick);
-        buffer.Json.WriteEndObject();
-        responder.StampMember(http.Response, status.Raft);
-        return responder.SendAsync(http.Response, buffer);
+        var body = new MemberBody(MemberJson.Of(status, member, tick));
+        return responder.SendJsonAsync(http, body, AdminJson.Default.MemberBody, status.Raft);
     }
 
     private static string? FaultOf(JsonFields fields, IReadOnlyList<string> urls) =>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 using Quorate.Mvcc;
@@ -71,6 +72,19 @@ internal sealed class Responder(ClusterCalls cluster)
         response.StatusCode = StatusCodes.Status204NoContent;
         response.Headers[HeaderNames.Allow] = allowed;
         return Task.CompletedTask;
+    }
+
+    /// <summary>Sends an object as JSON, with the headers of <see cref="StampMember"/> if a status is given.</summary>
+    public Task SendJsonAsync<T>(HttpContext http, T body, JsonTypeInfo<T> type, RaftStatus? raft = null)
+    {
+        if (raft is not null)
+        {
+            StampMember(http.Response, raft);
+        }
+
+        var buffer = Rent();
+        JsonSerializer.Serialize(buffer.Json, body, type);
+        return SendAsync(http.Response, buffer);
     }
 
     /// <summary>Sends a JSON response and returns its buffer to the pool.</summary>

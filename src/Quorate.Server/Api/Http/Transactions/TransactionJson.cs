@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Quorate.Mvcc;
 using Quorate.Node;
-using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
@@ -32,19 +31,6 @@ internal static class TransactionJson
         json.WriteStartObject();
         json.WriteString("op"u8, change.IsDelete ? "remove" : "put");
         WriteBytes(json, wantsBase64, change.IsDelete ? [key] : [key, value]);
-        json.WriteEndObject();
-    }
-
-    /// <summary>Writes the <c>transactions</c> field of the status.</summary>
-    public static void WriteStatus(Utf8JsonWriter json, TransactionCalls transactions, ClaimTable claims)
-    {
-        var report = transactions.Conflicts.Report();
-        json.WriteStartObject("transactions"u8);
-        json.WriteNumber("commits"u8, report.Commits);
-        json.WriteNumber("conflicts"u8, report.Conflicts);
-        json.WriteNumber("pins"u8, claims.Claims.Count(static claim => claim.Terms.IsPin));
-        json.WriteNumber("reservations"u8, claims.Claims.Count(static claim => !claim.Terms.IsPin));
-        json.WriteString("lastLinearizable"u8, transactions.LastLinearizable?.UtcDateTime.ToString("O"));
         json.WriteEndObject();
     }
 
