@@ -92,7 +92,7 @@ internal sealed class HttpApi
         var scope = CallScope.Begin(_services, OperationTable.StaticContent);
         using var span = ServerTraces.AreWanted ? ServerTraces.Begin("HTTP", http.Request.Headers.TraceParent) : null;
         Route? route = null;
-        int? status = null;
+        var isAbandoned = false;
         var sendingError = Task.CompletedTask;
         try
         {
@@ -100,7 +100,7 @@ internal sealed class HttpApi
         }
         catch (Exception exception) when (IsCallerGone(http, exception))
         {
-            status = http.Response.HasStarted ? null : StatusCodes.Status499ClientClosedRequest;
+            isAbandoned = !http.Response.HasStarted;
             http.Abort();
         }
         catch (Exception exception)
@@ -114,7 +114,8 @@ internal sealed class HttpApi
         }
 
         await sendingError;
-        End(http, scope, route, status ?? http.Response.StatusCode, span);
+        var status = isAbandoned ? StatusCodes.Status499ClientClosedRequest : http.Response.StatusCode;
+        End(http, scope, route, status, span);
     }
 
     private ApiError ReportUnexpected(HttpContext http, Exception exception)
