@@ -87,6 +87,15 @@ def test_the_advice_for_a_lost_disk_keeps_the_writes_made_since_a_restore(nodes,
     assert_color(nodes, "blue")
 
 
+def test_the_advice_for_a_lost_disk_works_twice(nodes):
+    for _ in range(2):
+        wipe(nodes[2])
+        start(nodes[2])
+        obey(nodes[2], "member replace", at=nodes[0])
+
+        assert_color(nodes, "green")
+
+
 def test_the_start_command_that_restore_prints_never_bootstraps(nodes):
     lines = [shlex.split(re.search(" (serve .*)", output)[1]) for output in restore_all(nodes)]
     for node, line in zip(nodes, lines):

@@ -6,7 +6,7 @@ namespace Quorate.Node;
 /// During bootstrap, keeps a voter out of elections until it has contacted all other initial voters and persisted their
 /// directory ids. Otherwise a voter that has lost its disk and a voter that starts for the first time could together
 /// elect a leader with an empty log. The barrier lifts permanently once all voters (optionally, a majority) have been
-/// contacted.
+/// contacted. It can also guard a restore, where two voters that are restored again could elect an outdated leader.
 /// </summary>
 internal sealed class BootstrapBarrier
 {
@@ -27,7 +27,8 @@ internal sealed class BootstrapBarrier
     /// <summary>Creates a barrier that waits for the initial voters that this node has not contacted yet.</summary>
     public static BootstrapBarrier Of(GroupContext context, ClusterConfig config, RecoveredGroup start, PeerNotes notes)
     {
-        var missing = start.IsFirstStart && config.IsVoter(context.Self)
+        var isNew = start.IsFirstStart || (context.Options.RestoreWaitsForAll && start.IsUnusedRestore);
+        var missing = isNew && config.IsVoter(context.Self)
             ? Roster.Of(config).Members.Where(member => member.Id != context.Self && notes.Find(member.Id) is null)
             : [];
         return new BootstrapBarrier(missing, context.Options.BootstrapQuorum ? (config.Voters.Length - 1) / 2 : 0);

@@ -160,7 +160,9 @@ internal sealed class Membership
     /// <summary>Handles a peer's report that this member was removed.</summary>
     public void ToldRemoved()
     {
-        if (!_isToldRemoved)
+        // A node that has lost its disk bootstraps with its initial id, which an earlier replacement may have removed.
+        // It has never taken part in Raft, so the cluster can still add it under a new id.
+        if (!_isToldRemoved && _bootstrap.IsOver)
         {
             _isToldRemoved = true;
             _context.Facts.WasRemoved(_context.Identity.Name, _context.Options);

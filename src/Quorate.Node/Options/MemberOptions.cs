@@ -76,6 +76,9 @@ public sealed class MemberOptions
     /// <summary>Whether bootstrap waits for only a majority of the initial members instead of all.</summary>
     public bool BootstrapQuorum { get; init; }
 
+    /// <summary>Whether a newly restored member waits for all initial members, as in a bootstrap.</summary>
+    public bool RestoreWaitsForAll { get; init; }
+
     /// <summary>How long one tick is.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(10);
 

@@ -26,8 +26,9 @@ internal static class ClusterMismatch
             // The cluster ids differ although the tokens and member lists match, so at least one member was restored
             // from a backup. The message must not simply advise restoring again: that would lose any writes accepted
             // since the first restore.
-            return own.State == NodeState.FirstStart ? NotRestored(own, other)
-                : other.State == NodeState.FirstStart ? NotRestored(other, own)
+            var (isOwnNew, isOtherNew) = (own.State == NodeState.FirstStart, other.State == NodeState.FirstStart);
+            return isOwnNew && !isOtherNew ? NotRestored(own, other)
+                : isOtherNew && !isOwnNew ? NotRestored(other, own)
                 : $"{both} were not restored from the same snapshot with the same flags. Check both with `quorate "
                     + "status`. If the cluster that you want has a leader, replace the member that is outside it: "
                     + $"{TypedCommand.SetDataAside}; then run `quorate member replace`. If it has never had a leader, "

@@ -26,6 +26,10 @@ internal sealed record RecoveredGroup(
     public bool IsFirstStart =>
         Snapshot is null && Log.Recovered.Entries.Count == 1 && Log.Recovered.HardState.Term.Value <= 1;
 
+    /// <summary>Whether the member was restored from a backup, and has neither voted nor received an entry.</summary>
+    public bool IsUnusedRestore =>
+        Snapshot is { Last.Index.Value: 1 } && Log.Recovered is { Entries.Count: 0, HardState.Term.Value: 1 };
+
     /// <summary>Builds the initial state of the Raft core.</summary>
     public RaftStart ToRaftStart() => new()
     {

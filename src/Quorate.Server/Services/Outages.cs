@@ -121,6 +121,11 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
 
     private Outage AtFirstStart(MemberStatus status)
     {
+        if (status.Away.Any(static away => away is { Refused: RefusedBecause.Removed, IsByPeer: true }))
+        {
+            return new Outage("removed", OfNoCluster(status.Name));
+        }
+
         if (status.Away.Any(static away => away is { Refused: RefusedBecause.OtherDirectory, IsByPeer: true }))
         {
             return new Outage(

@@ -10,6 +10,7 @@ public sealed class BootstrapTests : IDisposable
     private static readonly StartMember[] List = [Entry(1), Entry(2), Entry(3)];
     private readonly TestCluster _cluster = new();
     private readonly LineLogger[] _logs = [new(), new(), new(), new()];
+    private bool _restoreWaitsForAll;
 
     public BootstrapTests()
     {
@@ -145,9 +146,43 @@ public sealed class BootstrapTests : IDisposable
         Assert.EndsWith("Restored from a snapshot at revision 42.", _logs[0].Usual[0]);
     }
 
-    [Fact]
-    public void Members_restored_from_different_snapshots_report_that_and_keep_their_data()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restored_majority_elects_a_leader_unless_it_waits_for_all(bool waitsForAll)
     {
+        _restoreWaitsForAll = waitsForAll;
+
+        RestoreAndStart(seed: 0, 1, 2);
+        _cluster.Tick(1000);
+
+        Assert.Equal(!waitsForAll, _cluster.Running.Any(node => node.Leads));
+
+        RestoreAndStart(seed: 0, 3);
+
+        AssertOneCluster();
+    }
+
+    [Fact]
+    public void A_majority_that_is_restored_again_and_waits_for_all_elects_no_leader()
+    {
+        _restoreWaitsForAll = true;
+        RestoreAndStart(seed: 0, 1, 2, 3);
+        AssertOneCluster();
+
+        RestoreAndStart(seed: 10, 1, 2);
+        _cluster.Tick(1000);
+
+        Assert.DoesNotContain(_cluster.Running, node => node.Leads);
+        Assert.True(_cluster[3].Holds("key"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Members_restored_from_different_snapshots_report_that_and_keep_their_data(bool waitsForAll)
+    {
+        _restoreWaitsForAll = waitsForAll;
         Restore(1, hash: 1);
         Restore(2, hash: 2);
         Start(1);
@@ -190,9 +225,44 @@ public sealed class BootstrapTests : IDisposable
         Assert.DoesNotContain(_logs[2].Warnings, line => line.StartsWith("Ignoring", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_that_loses_its_disk_twice_is_replaced_although_its_initial_id_was_removed(bool restores)
+    {
+        _restoreWaitsForAll = true;
+        Array.ForEach([1, 2, 3], id => StartOnNewDisk(id, seed: 0));
+        AssertOneCluster();
+
+        foreach (var seed in (ulong[])[10, 20])
+        {
+            var lost = _cluster[3].Member.Raft.Self;
+            StartOnNewDisk(3, seed);
+            _cluster.Tick(1000);
+
+            Assert.Equal(NodeState.FirstStart, _cluster[3].Member.Status().NodeState);
+
+            _cluster.Change(_cluster.Leader, new MemberChange.Replace(lost, "", [_cluster[3].Url]));
+            _cluster.Until(() => _cluster[3].Holds("key") && !_cluster.Leader.Member.Raft.Config.IsVoter(lost));
+            _cluster.UntilSettled();
+        }
+
+        void StartOnNewDisk(int id, ulong seed)
+        {
+            _cluster[id].Stop();
+            _cluster[id].LoseDisk();
+            if (restores)
+            {
+                Restore(id, hash: 1, seed);
+            }
+
+            Start(id);
+        }
+    }
+
     private static StartMember Entry(int id) => new($"n{id}", [TestCluster.UrlOf(id)]);
 
-    private static MemberOptions OptionsOf(int id, StartMember[] list, string token, bool bootstrapQuorum) => new()
+    private MemberOptions OptionsOf(int id, StartMember[] list, string token, bool bootstrapQuorum) => new()
     {
         Name = $"n{id}",
         DataDirectory = TestNode.Path,
@@ -200,6 +270,7 @@ public sealed class BootstrapTests : IDisposable
         InitialCluster = list,
         InitialClusterToken = token,
         BootstrapQuorum = bootstrapQuorum,
+        RestoreWaitsForAll = _restoreWaitsForAll,
         SegmentBytes = 64 * 1024,
     };
 
@@ -210,9 +281,20 @@ public sealed class BootstrapTests : IDisposable
         _cluster[id].Start();
     }
 
-    private void Restore(int id, ulong hash) => BackupRestore.Run(
+    private void Restore(int id, ulong hash, ulong seed = 0) => BackupRestore.Run(
         new StateImport(new Revision(42), new Revision(42), [], [], hash),
-        OptionsOf(id, List, Token, bootstrapQuorum: false), _cluster[id].Files, new TestRandom((ulong)id));
+        OptionsOf(id, List, Token, bootstrapQuorum: false), _cluster[id].Files, new TestRandom(seed + (ulong)id));
+
+    private void RestoreAndStart(ulong seed, params int[] ids)
+    {
+        foreach (var id in ids)
+        {
+            _cluster[id].Stop();
+            _cluster[id].LoseDisk();
+            Restore(id, hash: 1, seed);
+            Start(id);
+        }
+    }
 
     private void AssertOneCluster()
     {

@@ -74,6 +74,9 @@ public sealed class EmbeddedNodeOptions
     /// </summary>
     public bool BootstrapQuorum { get; set; }
 
+    /// <inheritdoc cref="MemberOptions.RestoreWaitsForAll"/>
+    public bool RestoreWaitsForAll { get; set; }
+
     /// <inheritdoc cref="ServerOptions.Join"/>
     public JoinOptions Join { get; set; } = new();
 
@@ -328,6 +331,7 @@ public sealed class EmbeddedNodeOptions
         InitialClusterToken = InitialClusterToken,
         StartsUnconfigured = StartsUnconfigured || (Join.Targets.Count > 0 && !BootstrapsBeforeJoin),
         BootstrapQuorum = BootstrapQuorum,
+        RestoreWaitsForAll = RestoreWaitsForAll,
         AdvertisePeerUrls = PeerUrls,
         AdvertisedIsAssumed = PeerHostIsAssumed,
         AdvertiseClientUrls = AdvertiseClientUrls,

@@ -49,6 +49,9 @@ internal static class SettingTable
         Row("bootstrap-quorum", "BootstrapQuorum", Switch,
             "Bootstrap with a majority of --initial-cluster instead of all.",
             (o, v) => o.BootstrapQuorum = v, o => o.BootstrapQuorum),
+        Row("restore-waits-for-all", "RestoreWaitsForAll", Switch,
+            "After a restore, wait for all members before the first election.",
+            (o, v) => o.RestoreWaitsForAll = v, o => o.RestoreWaitsForAll),
     ]);
 
     /// <summary>
