@@ -27,6 +27,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'quorate_build_info{instance="a", job="bad"}', values: 1x10 stale}
+      - {series: 'up{instance="a", job="bad"}', values: 1x10 stale}
+      - {series: 'up{instance="b", job="quorate-never-started"}', values: 0x10 stale}
+      - {series: 'quorate_build_info{instance="c", job="moved"}', values: 1x10 stale}
+      - {series: 'up{instance="c", job="moved"}', values: 1x10 stale}
+      - {series: 'up{instance="d", job="moved"}', values: _x11 1x50}
+      - {series: 'up{instance="e", job="other"}', values: 1x10 stale}
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="QuorateClusterMissing", alertstate="firing"})
+        eval_time: 45m
+        exp_samples: [{labels: '{job="bad"}', value: 1}, {labels: '{job="quorate-never-started"}', value: 1}]
+
+  - interval: 1m
+    input_series:
       - {series: 'quorate_build_info{instance="bad"}', values: 1x60}
       - {series: 'quorate_build_info{instance="good"}', values: 1x60}
       - {series: 'etcd_network_active_peers{instance="bad"}', values: 0x60}

@@ -23,6 +23,17 @@ groups:
           summary: "No member of {{ $labels.job }} can be scraped."
           runbook_url: docs/troubleshooting.md#there-is-no-leader
 
+      # Deleted or unscheduled pods leave service discovery, so their "up" series end instead of turning 0.
+      - alert: QuorateClusterMissing
+        expr: |
+          group by (job) (max_over_time(quorate_build_info[1d]) or max_over_time(up{job=~".*quorate.*"}[1d]))
+          unless on (job) up
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Service discovery finds no member of {{ $labels.job }}."
+          runbook_url: docs/troubleshooting.md#all-members-are-missing
+
       - alert: QuoratePeerDisconnected
         expr: |
           min by (job, instance) (etcd_network_active_peers) == 0
