@@ -1,14 +1,50 @@
+# Generated from deploy/helm/quorate by deploy/helm/generate.sh.
 # A three-member cluster for any namespace. Clients connect to http://quorate:2379.
-# Set the image to one that you have built from the Containerfile and pushed. Then:
+# Set both images to one that you have built from the Containerfile and pushed. Then:
 #
 #   kubectl apply -f deploy/kubernetes.yaml
+---
+# Users and roles do not protect the peer port, so only members may reach it.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: quorate
+  labels:
+    app.kubernetes.io/name: quorate
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: quorate
+  ingress:
+    - ports: [{port: metrics}]
+    - ports: [{port: client}]
+    - ports: [{port: client}, {port: peer}]
+      from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: quorate
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: quorate
+  labels:
+    app.kubernetes.io/name: quorate
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: quorate
+---
 apiVersion: v1
 kind: Service
 metadata:
   name: quorate
-  labels: {app.kubernetes.io/name: quorate}
+  labels:
+    app.kubernetes.io/name: quorate
 spec:
-  selector: {app.kubernetes.io/name: quorate}
+  selector:
+    app.kubernetes.io/name: quorate
   ports:
     - {name: client, port: 2379, targetPort: client}
 ---
@@ -16,12 +52,14 @@ apiVersion: v1
 kind: Service
 metadata:
   name: quorate-peers
-  labels: {app.kubernetes.io/name: quorate}
+  labels:
+    app.kubernetes.io/name: quorate
 spec:
   clusterIP: None
   # A member is not ready until it has reached the others, so their names must resolve before that.
   publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: quorate}
+  selector:
+    app.kubernetes.io/name: quorate
   ports:
     - {name: client, port: 2379, targetPort: client}
     - {name: peer, port: 2380, targetPort: peer}
@@ -31,7 +69,8 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: quorate
-  labels: {app.kubernetes.io/name: quorate}
+  labels:
+    app.kubernetes.io/name: quorate
 spec:
   serviceName: quorate-peers
   # Changing this number does not change the cluster's membership. See docs/operations/kubernetes.md.
@@ -39,21 +78,25 @@ spec:
   # Bootstrap needs all members. By default, Kubernetes would wait for the first to be ready before starting the second.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {app.kubernetes.io/name: quorate}
+    matchLabels:
+      app.kubernetes.io/name: quorate
   template:
     metadata:
-      labels: {app.kubernetes.io/name: quorate}
-      annotations: {kubectl.kubernetes.io/default-container: quorate}
+      labels:
+        app.kubernetes.io/name: quorate
+      annotations:
+        kubectl.kubernetes.io/default-container: quorate
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -61,24 +104,45 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {app.kubernetes.io/name: quorate}
+                  matchLabels:
+                    app.kubernetes.io/name: quorate
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: quorate
       containers:
         - name: quorate
-          image: &image quorate:0.1.0
-          env: &env
+          image: quorate:0.1.0
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/quorate}
+            - {name: scratch, mountPath: /mnt}
+          envFrom:
+            - configMapRef: {name: quorate-maintenance, optional: true}
+          env:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
-            - name: DOMAIN
-              value: quorate-peers.$(POD_NAMESPACE).svc
+            - {name: DOMAIN, value: "quorate-peers.$(POD_NAMESPACE).svc"}
+            - {name: SCHEME, value: http}
             # The members to bootstrap or restore. Do not extend the list: further pods wait to be added.
             - name: MEMBERS
               value: "quorate-0=http://quorate-0.$(DOMAIN):2380,\
                 quorate-1=http://quorate-1.$(DOMAIN):2380,\
                 quorate-2=http://quorate-2.$(DOMAIN):2380"
+            # Unlike the flag, this variable does not stop an image that lacks the setting.
+            - {name: ETCD_RESTORE_WAITS_FOR_ALL, value: "true"}
           args:
             - serve
             - --name=$(POD_NAME)
@@ -111,31 +175,49 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
-          # Keys are held in memory, and puts stop before they outgrow the limit. The quota is half of the volume.
-          resources: &resources
-            requests: {cpu: 250m, memory: 512Mi}
-            limits: {memory: 4Gi}
-          securityContext: &security
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
-          volumeMounts:
-            - {name: data, mountPath: /var/lib/quorate}
+          resources:
+            limits:
+              memory: 4Gi
+            requests:
+              cpu: 250m
+              memory: 512Mi
       initContainers:
         # A pod that starts while the ConfigMap quorate-maintenance exists waits here, so that offline commands such
         # as a restore can use its volume.
         - name: maintenance
-          image: *image
-          env: *env
-          envFrom:
-            - configMapRef: {name: quorate-maintenance, optional: true}
-          command: [sh, -c, 'if [ -n "$MAINTENANCE" ]; then trap "exit 1" TERM; sleep infinity & wait; exit 1; fi']
-          resources: *resources
-          securityContext: *security
+          image: quorate:0.1.0
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
           volumeMounts:
             - {name: data, mountPath: /var/lib/quorate}
             - {name: scratch, mountPath: /mnt}
+          envFrom:
+            - configMapRef: {name: quorate-maintenance, optional: true}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            - {name: DOMAIN, value: "quorate-peers.$(POD_NAMESPACE).svc"}
+            - {name: SCHEME, value: http}
+            # The members to bootstrap or restore. Do not extend the list: further pods wait to be added.
+            - name: MEMBERS
+              value: "quorate-0=http://quorate-0.$(DOMAIN):2380,\
+                quorate-1=http://quorate-1.$(DOMAIN):2380,\
+                quorate-2=http://quorate-2.$(DOMAIN):2380"
+          command: [sh, -c, 'if [ -n "$MAINTENANCE" ]; then trap "exit 1" TERM; sleep infinity & wait; exit 1; fi']
+          resources:
+            limits:
+              memory: 4Gi
+            requests:
+              cpu: 250m
+              memory: 512Mi
       volumes:
         - {name: scratch, emptyDir: {}}
   volumeClaimTemplates:
@@ -145,29 +227,3 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {storage: 10Gi}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: quorate
-  labels: {app.kubernetes.io/name: quorate}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app.kubernetes.io/name: quorate}
----
-# Users and roles do not protect the peer port, so only members may reach it.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: quorate
-  labels: {app.kubernetes.io/name: quorate}
-spec:
-  podSelector:
-    matchLabels: {app.kubernetes.io/name: quorate}
-  ingress:
-    - ports: [{port: client}, {port: metrics}]
-    - ports: [{port: peer}]
-      from:
-        - podSelector:
-            matchLabels: {app.kubernetes.io/name: quorate}

@@ -34,10 +34,10 @@ class Network(Switch):
         (folder / "bin/quorate").write_text(f'#!/bin/sh\nexec {shlex.quote(os.environ["QUORATE"])} "$@"\n')
         (folder / "bin/quorate").chmod(0o755)
 
-    def add(self, name):
+    def add(self, name, host_type=None):
         """Creates a host. A name that is used again keeps its volume and gets a new address, like a pod."""
         number = len(self.hosts) + 1
-        host = Container(self, name, f"10.0.0.{number}")
+        host = (host_type or Container)(self, name, f"10.0.0.{number}")
         self.hosts.append(host)
         self.connect(host, f"link{number}", host.address)
         addresses = {"localhost": "127.0.0.1"} | {each.name: each.address for each in self.hosts}
@@ -52,22 +52,25 @@ class Network(Switch):
 
 
 class Container(Namespace):
-    """A host with its own /var/lib/quorate and /mnt."""
+    """A host with its own /var/lib/quorate, /mnt and /run."""
 
     def __init__(self, network, name, address):
         super().__init__(network)
         self.name, self.address, self.folder = name, address, network.folder / name
         self.data = self.folder / "lib/quorate/data"
         self.process, self.variables = None, {}
-        for path in ["lib/quorate", "mnt"]:
+        for path in ["lib/quorate", "mnt", "run"]:
             (self.folder / path).mkdir(parents=True, exist_ok=True)
 
     def inside(self, *command):
         """Returns a command line that runs the command on this host."""
         mounts = ('mount --bind "$0/../hosts" /etc/hosts && mount --bind "$0/lib" /var/lib && '
-                  'mount --bind "$0/mnt" /mnt && cd /var/lib/quorate && PATH="$0/../bin:$PATH" exec env "$@"')
+                  'mount --bind "$0/mnt" /mnt && mount --no-mtab --bind "$0/run" /run && '
+                  'cd /var/lib/quorate && PATH="$0/../bin:$PATH" exec env "$@"')
+        unset = [f"--unset={name}" for name in os.environ if re.search("^AWS_|_PROXY$", name.upper())]
+        variables = self.variables | {"AWS_EC2_METADATA_DISABLED": "true"}
         return [*self.enter, "unshare", "--mount", "sh", "-c", mounts, str(self.folder),
-                *(f"{name}={value}" for name, value in self.variables.items()), *command]
+                *unset, *(f"{name}={value}" for name, value in variables.items()), *command]
 
     def launch(self, command, variables):
         self.variables = variables
@@ -86,11 +89,15 @@ class Container(Namespace):
     def quorate(self, *arguments):
         return self.shell(shlex.join(["quorate", *arguments, "--wait=60s", "--command-timeout=60s"]))
 
+    def curl_target(self, path):
+        return [f"http://127.0.0.1:2379{path}"]
+
     def http(self, path, *arguments):
         """Returns the body, or None if the request fails."""
-        with contextlib.suppress(RuntimeError):
-            return self.run("curl", "--disable", "--noproxy", "*", "-sfL", "--max-time", "15", *arguments,
-                            f"http://127.0.0.1:2379{path}")
+        with contextlib.suppress(AssertionError):
+            return self.shell(shlex.join(
+                ["curl", "--disable", "-sf", "--location-trusted", "--max-time", "15", *arguments,
+                 *self.curl_target(path)]))
         return None
 
     def status(self):

@@ -138,10 +138,8 @@ class Kubectl:
 
     def __init__(self, machine: Machine) -> None:
         self.machine = machine
-        self.command = [
-            "kubectl", f"--kubeconfig={machine.root}/etc/kubernetes/super-admin.conf",
-            f"--cache-dir={machine.root}/cache", "--namespace=default",
-        ]
+        self.kubeconfig = f"--kubeconfig={machine.root}/etc/kubernetes/super-admin.conf"
+        self.command = ["kubectl", self.kubeconfig, f"--cache-dir={machine.root}/cache", "--namespace=default"]
 
     def __call__(self, *arguments: str, stdin: str = "") -> str:
         return self.machine.run(*self.command, *arguments, stdin=stdin)

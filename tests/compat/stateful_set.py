@@ -1,6 +1,5 @@
-"""Simulates kubectl, the StatefulSet controller and the kubelet for deploy/kubernetes.yaml."""
+"""Simulates kubectl, Helm's releases and the StatefulSet controller. The real helm renders the chart."""
 
-import re
 import shlex
 import shutil
 import signal
@@ -8,35 +7,31 @@ import socket
 import subprocess
 import time
 
-import yaml
+from chart import NAMESPACE, by_kind, render
 from cluster import PATIENCE, until
 from containers import ROOT
+from pod import Pod
 
-# Sends its arguments to the test, and runs the command line that it gets back.
-KUBECTL = r"""
-kubectl() { { printf '%s\1' "$@"; printf '\0'; } >&"$socket"; read -r -d '' -u "$socket" reply || exit; eval "$reply"; }
+# kubectl and helm send their arguments to the test, and run the command line that they get back.
+PROGRAMS = r"""
+PATH=$PWD/bin:$PATH
+call() { { printf '%s\1' "$@"; printf '\0'; } >&"$socket"; read -r -d '' -u "$socket" reply || exit; eval "$reply"; }
+kubectl() { call kubectl "$@"; }
+helm() { call helm "$@"; }
 """
-
-
-def expand(text, variables):
-    return re.sub(r"\$\((\w+)\)", lambda reference: variables[reference[1]], text)
 
 
 class StatefulSet:
     def __init__(self, network):
-        manifests = yaml.safe_load_all((ROOT / "deploy/kubernetes.yaml").read_text())
-        self.spec = next(item for item in manifests if item["kind"] == "StatefulSet")["spec"]
-        template = self.spec["template"]
-        (self.main,), (self.init,) = template["spec"]["containers"], template["spec"]["initContainers"]
-        (self.selector,) = (f"{name}={value}" for name, value in template["metadata"]["labels"].items())
-        self.network, self.pods, self.running, self.config_maps, self.deleted_claims = network, {}, {}, {}, set()
+        self.network, self.spec, self.selector, self.values = network, None, None, []
+        self.pods, self.config_maps, self.secrets, self.deleted_claims = {}, {}, {}, set()
 
     def run(self, script):
-        """Runs a bash script that calls kubectl."""
+        """Runs a bash script that calls kubectl and helm."""
         ours, theirs = socket.socketpair()
         with theirs:
             shell = subprocess.Popen(
-                ["bash", "-ec", f"socket={theirs.fileno()}{KUBECTL}{script}"],
+                ["bash", "-ec", f"socket={theirs.fileno()}{PROGRAMS}{script}"],
                 pass_fds=[theirs.fileno()], stdin=subprocess.DEVNULL, cwd=self.network.folder)
         deadline, request = time.monotonic() + 4 * PATIENCE, b""
         with shell, ours:
@@ -44,9 +39,21 @@ class StatefulSet:
                 assert time.monotonic() < deadline, f"the script does not finish:\n{script}"
                 request += received
                 if request.endswith(b"\0"):
-                    ours.sendall(f"{self.kubectl(request.decode().split(chr(1))[:-1])}\0".encode())
+                    program, *arguments = request.decode().split("\1")[:-1]
+                    ours.sendall(f"{getattr(self, program)(arguments)}\0".encode())
                     request = b""
         assert shell.returncode == 0, script
+
+    def helm(self, arguments):
+        match arguments:
+            case ["install", "quorate", "deploy/helm/quorate", *values]:
+                self.values = values
+            case ["upgrade", "quorate", "deploy/helm/quorate", "--reset-then-reuse-values", *values]:
+                self.values += values
+            case _:
+                raise NotImplementedError(f"helm {shlex.join(arguments)}")
+        self.apply(render(*self.values, folder=self.network.folder))
+        return "true"
 
     def kubectl(self, arguments):
         match arguments:
@@ -56,17 +63,13 @@ class StatefulSet:
                 return f"{self.exec(pod, rest)} < /dev/null"
             case ["get", "pods", "-l", self.selector, "-o", "name"]:
                 return shlex.join(["printf", r"pod/%s\n", *self.pods])
-            case ["apply", "-f", "deploy/kubernetes.yaml"]:
-                self.scale(self.spec["replicas"])
-            case ["scale", "statefulset/quorate", replicas]:
-                self.scale(int(replicas.removeprefix("--replicas=")))
+            case ["apply", "-f", file]:
+                self.apply((ROOT / file).read_text())
             case ["rollout", "status", "statefulset/quorate"]:
-                self.wait_for("readiness", *self.pods)
-            case ["set", "env", "statefulset/quorate", assignment]:
-                self.main["env"].append(dict(zip(["name", "value"], assignment.split("="), strict=True)))
                 self.roll()
-            case ["set", "image", "statefulset/quorate", _]:
-                self.roll()
+            case ["create", "secret", "generic", name, *flags]:
+                files = (flag.removeprefix("--from-file=").split("=") for flag in flags)
+                self.secrets[name] = {key: (self.network.folder / file).read_text() for key, file in files}
             case ["create", "configmap", name, literal]:
                 self.config_maps[name] = dict([literal.removeprefix("--from-literal=").split("=")])
             case ["delete", "configmap", name]:
@@ -84,11 +87,17 @@ class StatefulSet:
                 raise NotImplementedError(f"kubectl {shlex.join(arguments)}")
         return "true"
 
-    def exec(self, pod, arguments):
-        name = pod.removeprefix("pod/")
-        assert self.running[name] == (arguments[1] if arguments[0] == "-c" else self.main["name"])
-        assert self.pods[name].process.poll() is None, (self.pods[name].folder / "log").read_text()[-2000:]
-        return shlex.join(self.pods[name].inside(*arguments[arguments.index("--") + 1:]))
+    def exec(self, name, arguments):
+        pod = self.pods[name.removeprefix("pod/")]
+        assert pod.running == (arguments[1] if arguments[0] == "-c" else "quorate")
+        assert pod.process.poll() is None, pod.log()[-2000:]
+        return shlex.join(pod.inside(*arguments[arguments.index("--") + 1:]))
+
+    def apply(self, manifests, replicas=None):
+        """Running pods keep their spec until they are deleted, or until the script waits for the rollout."""
+        self.spec = by_kind(manifests)["StatefulSet"]["spec"]
+        (self.selector,) = (f"{name}={value}" for name, value in self.spec["selector"]["matchLabels"].items())
+        self.scale(replicas or self.spec["replicas"])
 
     def scale(self, replicas):
         for index in range(replicas, len(self.pods)):
@@ -98,7 +107,8 @@ class StatefulSet:
 
     def roll(self):
         for name in sorted(self.pods, reverse=True):
-            self.recreate(name)
+            if self.pods[name].spec != self.spec["template"]["spec"]:
+                self.recreate(name)
             self.wait_for("readiness", name)
 
     def recreate(self, *names):
@@ -113,33 +123,19 @@ class StatefulSet:
         pod.run("ip", "link", "set", "eth0", "down")
 
     def create(self, name):
-        pod = self.pods[name] = self.network.add(f"{name}.{self.spec['serviceName']}.shop.svc")
+        pod = self.network.add(f"{name}.{self.spec['serviceName']}.{NAMESPACE}.svc", Pod)
         if f"data-{name}" in self.deleted_claims:
             self.deleted_claims.remove(f"data-{name}")
-            shutil.rmtree(pod.data)
-        self.start(name, self.init)
-        if not self.config_maps:
-            assert pod.process.wait(PATIENCE) == 0
-            self.start(name, self.main)
+            shutil.rmtree(pod.data.parent)
+            pod.data.parent.mkdir()
+        pod.start_containers(self.spec["template"]["spec"], self.config_maps, self.secrets)
+        self.pods[name] = pod
 
-    def start(self, name, container):
-        fields, variables = {"metadata.name": name, "metadata.namespace": "shop"}, {}
-        for source in container.get("envFrom", []):
-            variables |= self.config_maps.get(source["configMapRef"]["name"], {})
-        for item in container["env"]:
-            source = item.get("valueFrom", {}).get("fieldRef")
-            variables[item["name"]] = fields[source["fieldPath"]] if source else expand(item["value"], variables)
-        command = container.get("command", ["quorate"]) + container.get("args", [])
-        self.pods[name].launch([expand(word, variables) for word in command], variables)
-        self.running[name] = container["name"]
-
-    def passes(self, kind, name):
-        probe = self.main[f"{kind}Probe"]
-        port = next(port["containerPort"] for port in self.main["ports"] if port["name"] == probe["httpGet"]["port"])
-        url = f"http://{self.pods[name].address}:{port}{probe['httpGet']['path']}"
-        curl = ["curl", "--disable", "--noproxy", "*", "-sf", "--max-time", str(probe["timeoutSeconds"]), url]
-        return subprocess.call([*self.pods[name].enter, *curl], stdout=subprocess.DEVNULL) == 0
+    def lose_volumes(self, *names):
+        self.deleted_claims.update(f"data-{name}" for name in names)
+        self.recreate(*names)
 
     def wait_for(self, kind, *names):
-        for name in names:
-            until(f"{kind} of {name}", lambda name=name: self.passes(kind, name), interval=0.2)
+        for pod in map(self.pods.get, names):
+            until(f"{kind} of {pod.name}", lambda pod=pod: pod.process.poll() or pod.passes(kind), interval=0.2)
+            assert pod.process.poll() is None, pod.log()[-2000:]

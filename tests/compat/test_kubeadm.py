@@ -6,13 +6,13 @@ import json
 import os
 import shutil
 import time
-from pathlib import Path
 
 import pytest
+from chart import ALL_VALUES, BEFORE_CHART, CHART, MANIFEST, render
 from cluster import until
 from kubeadm import ADDRESSES, ETCD_PKI, Kubectl, Machine, StaticPod, Switch
 
-PROGRAMS = ["kubeadm", "kube-apiserver", "kubectl", "curl", "ip", "nsenter", "unshare"]
+PROGRAMS = ["kubeadm", "kube-apiserver", "kubectl", "helm", "curl", "ip", "nsenter", "unshare"]
 BATCH = 30
 CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
 STORED = {
@@ -148,12 +148,50 @@ def test_kube_apiserver_survives_a_leader_kill(members, apiserver, cleanup):
     apiserver.wait_for_probes()
 
 
+def define_custom_resources(kubectl):
+    """Uses the operators' own definitions if CRDS names a folder with them, and otherwise ones without a schema."""
+    if folder := os.environ.get("CRDS"):
+        kubectl("create", f"--filename={folder}")
+    else:
+        schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+        for kind, group in [("Certificate", "cert-manager.io"), ("PodMonitor", "monitoring.coreos.com"),
+                            ("PrometheusRule", "monitoring.coreos.com")]:
+            kubectl("create", "--filename=-", stdin=json.dumps({
+                "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+                "metadata": {"name": f"{kind.lower()}s.{group}"},
+                "spec": {
+                    "group": group, "scope": "Namespaced", "names": {"kind": kind, "plural": f"{kind.lower()}s"},
+                    "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}],
+                },
+            }))
+    until("custom resources", lambda: kubectl("get", "certificates,podmonitors,prometheusrules", "--output=json"))
+
+
 def test_kube_apiserver_accepts_our_manifests_as_restricted_pods(apiserver):
-    manifests = Path(__file__).parents[2] / "deploy/kubernetes.yaml"
-    kubectl = Kubectl(apiserver.machine)
+    machine, kubectl = apiserver.machine, Kubectl(apiserver.machine)
     until("default namespace", lambda: kubectl("get", "namespace", "default"))
     kubectl("label", "namespace", "default", "pod-security.kubernetes.io/warn=restricted")
+    define_custom_resources(kubectl)
 
-    created = kubectl("apply", "--validate=strict", "--warnings-as-errors", f"--filename={manifests}")
+    def apply(manifests):
+        applied = kubectl("apply", "--validate=strict", "--warnings-as-errors", "--filename=-", stdin=manifests)
+        assert len(applied.splitlines()) == manifests.count("\nkind: ")
+        return applied
 
-    assert created.count(" created\n") == manifests.read_text().count("\nkind: ")
+    def helm(verb, *flags):
+        machine.run("env", f"HOME={machine.root}", "helm", verb, "store", CHART, kubectl.kubeconfig, *flags)
+
+    apply(BEFORE_CHART.read_text())
+    kubectl("set", "env", "statefulset/quorate", "QUORATE_INITIAL_CLUSTER_STATE=existing")
+    assert " created" not in apply(MANIFEST.read_text())
+    assert "QUORATE_INITIAL_CLUSTER_STATE=existing" in kubectl("set", "env", "statefulset/quorate", "--list")
+
+    assert apply(render(ALL_VALUES, release="second")).count(" created\n") == 9
+
+    helm("install")
+    helm("upgrade", "--reset-then-reuse-values", "--set=replicas=5,bootstrap=false")
+    secure = [ALL_VALUES, "--set=persistence.storageClass="]
+    with pytest.raises(RuntimeError, match="cannot turn TLS on or off"):
+        helm("upgrade", *secure)
+    kubectl("create", "configmap", "store-quorate-maintenance")
+    helm("upgrade", *secure)
