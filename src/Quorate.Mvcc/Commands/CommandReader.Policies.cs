@@ -5,8 +5,8 @@ internal partial struct CommandReader
     private PolicyCommand ReadPolicy()
     {
         var isForUser = Choice(1, "subject of a policy") == 1;
-        var (first, second, third) = (ReadSetting(), ReadSetting(), ReadSetting());
-        var policy = new PolicyCommand(isForUser, Bytes(UInt16()), first, second, third);
+        long?[] settings = [ReadSetting(), ReadSetting(), ReadSetting()];
+        var policy = PolicyCommand.Of(isForUser, Bytes(UInt16()), settings);
         if (policy.Problem is { } problem)
         {
             Fail(problem);

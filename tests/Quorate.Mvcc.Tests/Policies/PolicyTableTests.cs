@@ -42,8 +42,9 @@ public sealed class PolicyTableTests : IDisposable
     {
         PolicyCommand[] invalid =
         [
-            OneKey with { Name = new byte[PolicyTable.NameBytesMax + 1] }, OneKey with { Second = -2 },
-            OneKey with { First = long.MaxValue }, OneKey with { IsForUser = true, Name = Bytes("\u00ff") },
+            OneKey with { Name = new byte[PolicyTable.NameBytesMax + 1] }, OneKey with { MaxBytes = -2 },
+            OneKey with { KeepHistorySeconds = long.MaxValue },
+            OneKey with { IsForUser = true, Name = Bytes("\u00ff") },
             PolicyCommand.ForUser("", 1), PolicyCommand.ForUser(AuthTable.System, 1),
         ];
 
@@ -60,7 +61,7 @@ public sealed class PolicyTableTests : IDisposable
         _store.Administer(Enumerable.Range(0, max).Select(Numbered));
 
         Assert.Equal(ApplyError.TooManyPolicies, _store.Apply(Numbered(max)).Error);
-        Assert.Equal(ApplyError.None, _store.Apply(Numbered(0) with { Third = 2 }).Error);
+        Assert.Equal(ApplyError.None, _store.Apply(Numbered(0) with { MaxKeys = 2, MaxLeases = 2 }).Error);
     }
 
     [Fact]

@@ -135,7 +135,7 @@ public sealed class RetentionModelTests : IDisposable
         switch (command)
         {
             case PolicyCommand policy:
-                _model.SetPolicy(Text(policy.Name), policy.First!.Value, _nowMs);
+                _model.SetPolicy(Text(policy.Name), policy.KeepHistorySeconds!.Value, _nowMs);
                 break;
             case PurgeCommand purge:
                 _model.Purge(new KeySpan(purge.Key, purge.RangeEnd), revision);

@@ -110,8 +110,8 @@ internal sealed class RevisionModel(FaultTable table)
         var prefix = Text(command.Name);
         var old = State.Policies.GetValueOrDefault(prefix) ?? new PrefixPolicy(Bytes(prefix));
         var policy = new PrefixPolicy(
-            old.Prefix, command.First ?? old.KeepHistorySeconds, command.Second ?? old.MaxBytes,
-            command.Third ?? old.MaxKeys);
+            old.Prefix, command.KeepHistorySeconds ?? old.KeepHistorySeconds, command.MaxBytes ?? old.MaxBytes,
+            command.MaxKeys ?? old.MaxKeys);
         State = State with
         {
             Policies = policy is (_, 0, 0, 0) ? State.Policies.Remove(prefix) : State.Policies.SetItem(prefix, policy),

@@ -105,7 +105,7 @@ internal sealed class PolicyTable : ReplicatedTable
     internal override ReplicatedTable WithRow(ReadOnlySpan<byte> row, in StateLimits limits)
     {
         var policy = new CommandReader(row.ToArray()).ReadWhole(CommandFormat.Policy) as PolicyCommand;
-        Require(policy is { First: not null, Second: not null, Third: not null }, "has a whole policy in each row");
+        Require(policy is { Settings: [not null, not null, not null] }, "has a whole policy in each row");
         var table = With(policy!);
         Require(table?.Rows == Rows + 1, "has a bounded number of distinct policies, each with a setting");
         var last = table!.CommandOf(Rows);
@@ -124,7 +124,8 @@ internal sealed class PolicyTable : ReplicatedTable
     {
         var at = SearchPrefix(change.Name.Span);
         var (prefix, seconds, bytes, keys) = at >= 0 ? Prefixes[at] : new PrefixPolicy(change.Name.ToArray());
-        var policy = new PrefixPolicy(prefix, change.First ?? seconds, change.Second ?? bytes, change.Third ?? keys);
+        var policy = new PrefixPolicy(
+            prefix, change.KeepHistorySeconds ?? seconds, change.MaxBytes ?? bytes, change.MaxKeys ?? keys);
         return new PolicyTable(Store(Prefixes, at, policy, isEmpty: policy is (_, 0, 0, 0)), Users);
     }
 
@@ -133,7 +134,8 @@ internal sealed class PolicyTable : ReplicatedTable
         var user = Encoding.UTF8.GetString(change.Name.Span);
         var at = SearchUser(user);
         var (_, rate, watchers, leases) = at >= 0 ? Users[at] : new UserPolicy(user);
-        var policy = new UserPolicy(user, change.First ?? rate, change.Second ?? watchers, change.Third ?? leases);
+        var policy = new UserPolicy(
+            user, change.MaxRequestsPerSecond ?? rate, change.MaxWatchers ?? watchers, change.MaxLeases ?? leases);
         return new PolicyTable(Prefixes, Store(Users, at, policy, isEmpty: policy is (_, 0, 0, 0)));
     }
 

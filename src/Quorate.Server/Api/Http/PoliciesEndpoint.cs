@@ -33,7 +33,7 @@ internal sealed class PoliciesEndpoint(PolicyCalls policies, ClusterCalls cluste
         else
         {
             var values = Array.ConvertAll(change.IsForUser ? UserSettings : PrefixSettings, fields.Number);
-            change = change with { First = values[0], Second = values[1], Third = values[2] };
+            change = PolicyCommand.Of(change.IsForUser, change.Name, values);
         }
 
         SetAuditTarget(request.Http, change);

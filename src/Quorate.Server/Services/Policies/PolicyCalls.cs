@@ -25,7 +25,7 @@ internal sealed class PolicyCalls(KvCalls kv, UserLimits limits)
     {
         null => new(NoSubject),
         { Problem: { } problem } => new(Failure.Invalid(problem)),
-        { First: null, Second: null, Third: null } => new(NoSetting),
+        { Settings: [null, null, null] } => new(NoSetting),
         _ => kv.WriteAsync(change, options),
     };
 
@@ -33,7 +33,7 @@ internal sealed class PolicyCalls(KvCalls kv, UserLimits limits)
     /// Removes the policy of a prefix or a user. <see cref="ApplyResult.Deleted"/> is the number of policies removed.
     /// </summary>
     public ValueTask<Outcome<ApplyResult>> DeleteAsync(PolicyCommand? subject, CallOptions options) =>
-        SetAsync(subject is null ? null : subject with { First = 0, Second = 0, Third = 0 }, options);
+        SetAsync(subject is null ? null : PolicyCommand.Of(subject.IsForUser, subject.Name, [0, 0, 0]), options);
 
     public async ValueTask<Outcome<PolicyList>> ListAsync(CallOptions options)
     {

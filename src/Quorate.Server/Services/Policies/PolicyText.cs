@@ -42,8 +42,7 @@ internal static class PolicyText
         $"{(change.IsForUser ? "user" : "prefix")} "
             + $"\"{Escape(change.Name.Span[..Math.Min(change.Name.Length, PolicyTable.NameBytesMax)])}\"",
         .. (change.IsForUser ? UserSettings : PrefixSettings).Zip(
-            [change.First, change.Second, change.Third],
-            static (setting, value) => value is null ? null : $"{setting} {value}"),
+            change.Settings, static (setting, value) => value is null ? null : $"{setting} {value}"),
     ]);
 
     /// <summary>Bytes as printable text, with <c>\xNN</c> escapes. Different bytes give different text.</summary>
