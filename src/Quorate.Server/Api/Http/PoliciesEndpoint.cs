@@ -20,7 +20,7 @@ internal sealed class PoliciesEndpoint(PolicyCalls policies, ClusterCalls cluste
     private static readonly string[] UserSettings = ["maxRequestsPerSecond", "maxWatchers", "maxLeases"];
 
     public async Task ListAsync(ClusterRequest request) =>
-        await SendAsync(request.Http, await policies.ListAsync(request.Options), Write);
+        await SendAsync(request.Http, await policies.ListAsync(request.Options), BodyOf);
 
     public async Task SetAsync(ClusterRequest request)
     {
@@ -40,7 +40,7 @@ internal sealed class PoliciesEndpoint(PolicyCalls policies, ClusterCalls cluste
         await SendAsync(
             request.Http,
             fields.Fault is { } fault ? Failure.Invalid(fault) : await policies.SetAsync(change, request.Options),
-            static (json, result) => json.WriteNumber("revision"u8, result.Revision.Value));
+            static result => new(Revision: result.Revision.Value));
     }
 
     public async Task DeleteAsync(ClusterRequest request, Parameters query)
@@ -49,7 +49,7 @@ internal sealed class PoliciesEndpoint(PolicyCalls policies, ClusterCalls cluste
         await SendAsync(
             request.Http,
             subject is null ? Failure.Invalid(NoSubject) : await policies.DeleteAsync(subject, request.Options),
-            static (json, result) => json.WriteBoolean("existed"u8, result.Deleted > 0));
+            static result => new(Existed: result.Deleted > 0));
     }
 
     /// <inheritdoc cref="UrlTarget"/>
@@ -71,42 +71,15 @@ internal sealed class PoliciesEndpoint(PolicyCalls policies, ClusterCalls cluste
     private static void SetAuditTarget(HttpContext http, PolicyCommand? change) =>
         http.Features.Set(PolicyText.TargetOf(change) is { } target ? new AuditTarget(target) : null);
 
-    private static void Write(Utf8JsonWriter json, PolicyList list)
-    {
-        json.WriteStartArray("prefixes"u8);
-        foreach (var (policy, used) in list.Prefixes)
-        {
-            json.WriteStartObject();
-            json.WriteString(Prefix, Encoding.UTF8.GetString(policy.Prefix));
-            json.WriteBase64String(PrefixBase64, policy.Prefix);
-            Write(json, PrefixSettings, [policy.KeepHistorySeconds, policy.MaxBytes, policy.MaxKeys]);
-            Write(json, ["usedBytes", "usedKeys"], [used.Bytes, used.Keys]);
-            json.WriteEndObject();
-        }
+    private static PoliciesBody BodyOf(PolicyList list) => new(
+        list.Prefixes.Select(static row => new PrefixPolicyBody(
+            Encoding.UTF8.GetString(row.Policy.Prefix), row.Policy.Prefix, row.Policy.KeepHistorySeconds,
+            row.Policy.MaxBytes, row.Policy.MaxKeys, row.Used.Bytes, row.Used.Keys)),
+        list.Users.Select(static row => new UserPolicyBody(
+            row.Policy.User, row.Policy.MaxRequestsPerSecond, row.Policy.MaxWatchers, row.Policy.MaxLeases,
+            row.Used.Watchers, row.Used.Leases)));
 
-        json.WriteEndArray();
-        json.WriteStartArray("users"u8);
-        foreach (var (policy, used) in list.Users)
-        {
-            json.WriteStartObject();
-            json.WriteString(User, policy.User);
-            Write(json, UserSettings, [policy.MaxRequestsPerSecond, policy.MaxWatchers, policy.MaxLeases]);
-            Write(json, ["usedWatchers", "usedLeases"], [used.Watchers, used.Leases]);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-    }
-
-    private static void Write(Utf8JsonWriter json, ReadOnlySpan<string> names, ReadOnlySpan<long> values)
-    {
-        for (var at = 0; at < names.Length; at++)
-        {
-            json.WriteNumber(names[at], values[at]);
-        }
-    }
-
-    private Task SendAsync<T>(HttpContext http, Outcome<T> outcome, Action<Utf8JsonWriter, T> write)
+    private Task SendAsync<T>(HttpContext http, Outcome<T> outcome, Func<T, PoliciesBody> bodyOf)
     {
         if (!outcome.TryGet(out var value, out var failure))
         {
@@ -114,9 +87,7 @@ internal sealed class PoliciesEndpoint(PolicyCalls policies, ClusterCalls cluste
         }
 
         var buffer = responder.Rent();
-        buffer.Json.WriteStartObject();
-        write(buffer.Json, value);
-        buffer.Json.WriteEndObject();
+        JsonSerializer.Serialize(buffer.Json, bodyOf(value), UsageJson.Default.PoliciesBody);
         responder.StampMember(http.Response, cluster.Raft);
         return responder.SendAsync(http.Response, buffer);
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Quorate.Client.Admin;
 using Quorate.Raft;
 using Quorate.Server.Api.Dashboard;
 using Quorate.Server.Services;
@@ -14,9 +15,6 @@ internal sealed class TopEndpoint(
     private const int RowsMax = 100;
 
     private static readonly TimeSpan UsualTimeout = TimeSpan.FromSeconds(4);
-
-    private static readonly (LoadGroup Group, string Field)[] Groups =
-        [(LoadGroup.Users, "users"), (LoadGroup.Addresses, "addresses"), (LoadGroup.Prefixes, "prefixes")];
 
     public Task GetAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query)
     {
@@ -42,32 +40,20 @@ internal sealed class TopEndpoint(
 
         // Continue on the thread pool, because merging the members' reports takes too long for an I/O thread.
         await Task.Yield();
-        var buffer = responder.Rent();
-        var json = buffer.Json;
-        json.WriteStartObject();
-        json.WriteNumber("windowSeconds"u8, LoadTracker.WindowSeconds);
-        json.WriteStartArray("members"u8);
-        foreach (var (id, report) in ids.Zip(reports))
-        {
-            json.WriteStartObject();
-            json.WriteString("id"u8, $"{id.Value:x16}");
-            json.WriteString("name"u8, status.Find(id)?.Name ?? "");
-            if (report.Refused is { } error)
-            {
-                json.WriteString("error"u8, error.Message);
-            }
-
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
         var rows = reports.Where(static report => report.Refused is null).SelectMany(static report => report.Value);
-        foreach (var (group, field) in Groups)
+        var top = new TopReport
         {
-            WriteBusiest(json, field, rows.Where(row => row.Group == group), by, limit);
-        }
-
-        json.WriteEndObject();
+            WindowSeconds = LoadTracker.WindowSeconds,
+            Members = [.. ids.Zip(reports, (id, report) => new TopMember
+            {
+                Id = $"{id.Value:x16}", Name = status.Find(id)?.Name ?? "", Error = report.Refused?.Message,
+            })],
+            Users = FindBusiest(rows, LoadGroup.Users, by, limit),
+            Addresses = FindBusiest(rows, LoadGroup.Addresses, by, limit),
+            Prefixes = FindBusiest(rows, LoadGroup.Prefixes, by, limit),
+        };
+        var buffer = responder.Rent();
+        JsonSerializer.Serialize(buffer.Json, top, UsageJson.Default.TopReport);
         responder.StampMember(http.Response, status.Raft);
         await responder.SendAsync(http.Response, buffer);
 
@@ -76,30 +62,23 @@ internal sealed class TopEndpoint(
             : Parse(await others.GetAsync(id, caller, $"/top?scope=member&by={by}&limit={RowsMax}", timeout));
     }
 
-    private static void WriteBusiest(Utf8JsonWriter json, string field, IEnumerable<LoadRow> rows, string by, int limit)
-    {
-        var busiest = rows.AggregateBy(static row => row.Name, default(Cost), static (sum, row) => sum + row.Load)
+    private static TopRow[] FindBusiest(IEnumerable<LoadRow> rows, LoadGroup group, string by, int limit) =>
+    [
+        .. rows.Where(row => row.Group == group)
+            .AggregateBy(static row => row.Name, default(Cost), static (sum, row) => sum + row.Load)
             .OrderByDescending(row => by switch
             {
                 "bytes" => row.Value.Bytes,
                 "time" => row.Value.Time.Ticks,
                 _ => row.Value.Requests,
             })
-            .ThenBy(static row => row.Key, StringComparer.Ordinal);
-        json.WriteStartArray(field);
-        foreach (var (name, load) in busiest.Take(limit))
-        {
-            json.WriteStartObject();
-            json.WriteString("name"u8, name);
-            json.WriteNumber("requests"u8, load.Requests);
-            json.WriteNumber("bytes"u8, load.Bytes);
-            json.WriteNumber("seconds"u8, Math.Round(load.Time.TotalSeconds, 6));
-            json.WriteNumber("rejected"u8, load.Rejected);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-    }
+            .ThenBy(static row => row.Key, StringComparer.Ordinal).Take(limit)
+            .Select(static row => new TopRow
+            {
+                Name = row.Key, Requests = row.Value.Requests, Bytes = row.Value.Bytes,
+                Seconds = Math.Round(row.Value.Time.TotalSeconds, 6), Rejected = row.Value.Rejected,
+            }),
+    ];
 
     private static Outcome<List<LoadRow>> Parse(Outcome<(int Status, byte[] Body)> outcome)
     {
@@ -110,25 +89,24 @@ internal sealed class TopEndpoint(
 
         try
         {
-            using var document = JsonDocument.Parse(response.Body);
-            var root = document.RootElement;
+            var root = JsonElement.Parse(response.Body);
             return response.Status switch
             {
-                StatusCodes.Status200OK => Groups.SelectMany(
-                    of => root.GetProperty(of.Field).EnumerateArray().Select(row => ParseRow(of.Group, row))).ToList(),
+                StatusCodes.Status200OK when root.Deserialize(UsageJson.Default.TopReport) is { WindowSeconds: > 0 } top
+                    => RowsOf(LoadGroup.Users, top.Users).Concat(RowsOf(LoadGroup.Addresses, top.Addresses))
+                        .Concat(RowsOf(LoadGroup.Prefixes, top.Prefixes)).ToList(),
                 StatusCodes.Status404NotFound => Failure.Invalid("its release does not report load; upgrade it"),
                 _ => Failure.Invalid($"{root.GetProperty("message")}"),
             };
         }
         catch (Exception wrong) when (wrong is JsonException or KeyNotFoundException or InvalidOperationException
-            or FormatException or OverflowException)
+            or OverflowException)
         {
             return Failure.Invalid($"it returned an invalid response with HTTP status {response.Status}");
         }
     }
 
-    private static LoadRow ParseRow(LoadGroup group, JsonElement row) => new(
-        group, $"{row.GetProperty("name")}", new Cost(
-            row.GetProperty("requests").GetInt64(), row.GetProperty("bytes").GetInt64(),
-            TimeSpan.FromSeconds(row.GetProperty("seconds").GetDouble()), row.GetProperty("rejected").GetInt64()));
+    private static IEnumerable<LoadRow> RowsOf(LoadGroup group, IEnumerable<TopRow> rows) =>
+        rows.OfType<TopRow>().Select(row => new LoadRow(
+            group, row.Name, new Cost(row.Requests, row.Bytes, TimeSpan.FromSeconds(row.Seconds), row.Rejected)));
 }
