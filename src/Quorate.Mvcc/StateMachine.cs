@@ -318,7 +318,7 @@ public sealed class StateMachine : IDisposable
     {
         var (root, standIn) = (_board.Current, new StateMachine(Options) { IsUnloaded = true });
         standIn.BeginRestore();
-        standIn.Table.Usage.Track(root.Tables.Policies, root.Usage);
+        standIn.Table.Usage.Track(root.Tables.Policies, root.Usage.Zip(root.Space));
         standIn.EndRestore(MetaRow.Of(root), root.Tables);
         return standIn;
     }
@@ -350,7 +350,7 @@ public sealed class StateMachine : IDisposable
     {
         _table.EndRestore();
         _batch.Restore(meta, tables);
-        _table.Usage.Track(tables.Policies, _batch.Reader);
+        _table.Usage.Track(tables.Policies, _batch.Reader, _batch.Floors);
         _restoredCompactRevision = _batch.CompactRevision.Value;
         _marks = HashMarks.None.With(meta.Applied.Index, meta.Hash);
         if (tables.Leases.Leases.Count > 0)
@@ -393,6 +393,7 @@ public sealed class StateMachine : IDisposable
             Authors = _table.Authors,
             Tables = _batch.Tables,
             Usage = _table.Usage.Freeze(),
+            Space = _table.Usage.FreezeSpace(),
             Stats = _table.Stats,
             IsUnloaded = IsUnloaded,
         });

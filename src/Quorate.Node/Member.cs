@@ -73,6 +73,8 @@ public sealed partial class Member : IDisposable
         set => _group.HealthMonitor.RepairAllowed = value;
     }
 
+    internal SpaceMonitor Space => _group.HealthMonitor.Space;
+
     internal ClusterClock ClusterClock => _process.ClusterClock;
 
     /// <summary>The core, for the simulator's checkers.</summary>
@@ -285,7 +287,7 @@ public sealed partial class Member : IDisposable
             Watches.Count())
         {
             LeaseCounters = _group.Leases.Counters,
-            Prefixes = view.Root.Tables.Policies.Prefixes.Zip(view.Root.Usage),
+            Prefixes = Space.BudgetOf(view.Root).Prefixes,
             ScrubCompletedAt = _group.ScrubCompletedAt,
             LeaderPriorities = _group.HealthMonitor.Preference.Priorities,
             Upgrade = ComputeUpgradeStatus(view.Root.FeatureLevel),

@@ -101,8 +101,10 @@ internal sealed class RaftGroup : IDisposable
         var reconciler = new MemberReconciler(_context, view, queue, hub, process.Notes, standing, cameBack);
         var entries = new EntryRecords(_context, view);
         Membership = new Membership(_context, view, standing, Status, Bootstrap, link, queue, reconciler);
+        var spaceMonitor = new SpaceMonitor(options, process.QuotaBytes);
         var own = new InternalProposals(
-            _context, view, state, process.AllowedLevel, hub.AllowedLevelOf, Leases, time, process.ClusterClock);
+            _context, view, state, process.AllowedLevel, hub.AllowedLevelOf, Leases, time, process.ClusterClock,
+            spaceMonitor, new PinRevoker(process.Logger));
         own.TickClock();
         var requests = new RequestRouter(_context, view, waiters, Membership, state, Log, link);
         _ready = new ReadyExecutor(
@@ -112,6 +114,7 @@ internal sealed class RaftGroup : IDisposable
         {
             QuotaBytes = process.QuotaBytes,
             Disk = _space,
+            Space = spaceMonitor,
             Stalls = new DiskStallDetector(
                 _context, Status, () => (process.Log.Syncs, process.Log.WritingBytes, process.Log.NoSpace)),
             Preference = new LeaderPreference(_context, view, Status, link, process.Logger),

@@ -17,4 +17,7 @@ public sealed class TopReport
 
     /// <summary>The busiest prefixes. The totals of a prefix include those of the prefixes below it.</summary>
     public IReadOnlyList<TopRow> Prefixes { get => field ?? []; init; }
+
+    /// <summary>The largest of the prefixes that have a policy; null if the server is too old to report them.</summary>
+    public IReadOnlyList<TopSpace>? Space { get; init; }
 }

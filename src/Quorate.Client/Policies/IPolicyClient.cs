@@ -1,6 +1,6 @@
 namespace Quorate.Client;
 
-/// <summary>Manages history retention and limits. These calls are for administrators, and etcd lacks them.</summary>
+/// <summary>Manages history retention and limits. Only administrators can change them, and etcd lacks them.</summary>
 /// <remarks>
 /// A key is subject to every policy whose prefix it has. A write that exceeds a limit fails with
 /// <see cref="QuorateErrorReason.LimitExceeded"/>. Clearing the last setting of a policy deletes it.
@@ -41,7 +41,7 @@ public interface IPolicyClient
     /// <exception cref="QuorateException">The call failed.</exception>
     Task<DeletePolicyAnswer> DeleteUserAsync(string user, CancellationToken cancellationToken = default);
 
-    /// <summary>Lists all policies.</summary>
+    /// <summary>Lists policies. An ordinary user sees its own, and those of the prefixes that it may read.</summary>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <returns>The policies with their current usage.</returns>
     /// <exception cref="QuorateException">The call failed.</exception>

@@ -74,7 +74,11 @@ internal sealed class PolicyClient(Caller caller) : IPolicyClient
             MaxKeys = LimitOf(rule.MaxKeys),
         },
         rule.UsedBytes,
-        rule.UsedKeys);
+        rule.UsedKeys)
+    {
+        StoredBytes = rule.StoredBytes,
+        MaxStoredBytes = LimitOf(rule.MaxStoredBytes),
+    };
 
     private static UserPolicyInfo Of(UserRule rule) => new(
         rule.User,

@@ -40,7 +40,9 @@ internal sealed class CommandApplier(WriteBatch batch)
         return result with
         {
             Revision = result.IsReplayed ? result.Revision : batch.Revision,
-            Claims = result.Error is ApplyError.Reserved or ApplyError.Pinned ? batch.Tables.Claims : null,
+            Claims = result.Error is ApplyError.Reserved or ApplyError.Pinned or ApplyError.TooManyClaims
+                ? batch.Tables.Claims
+                : null,
         };
     }
 
@@ -309,7 +311,7 @@ internal sealed class CommandApplier(WriteBatch batch)
         {
             var command = UserIds.ScopeClaims(batch, principal, new CommandReader(bytes).ReadWhole(kind));
             CommitLabel = (command as CommitCommand)?.Label;
-            return TransactionApplier.Apply(batch, command, index);
+            return TransactionApplier.Apply(batch, command, index, principal);
         }
 
         if (batch.Tables[at] is PolicyTable)

@@ -97,7 +97,7 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
 
     private ApplyError Purge(KeySpan keys)
     {
-        var target = FloorAt(FindPurgeFloor(keys));
+        var target = FloorAt(FindPurgeFloor(keys, batch.Reader, batch.Floors, batch.Revision));
         var compact = new Revision(Math.Max(target.Floor, batch.CompactRevision.Value));
         if (IsPinned(compact))
         {
@@ -119,13 +119,15 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         return ApplyError.None;
     }
 
-    // Finds the lowest compact revision that discards every old version of these keys. The result cannot exceed the
-    // store's newest revision, so a tombstone written in that revision survives. That is harmless, because a tombstone
-    // holds no value.
-    private long FindPurgeFloor(KeySpan keys)
+    /// <summary>
+    /// Finds the lowest compact revision that discards every old version of these keys. The result cannot exceed the
+    /// store's newest revision, so a tombstone written in that revision survives. That is harmless, because a tombstone
+    /// holds no value.
+    /// </summary>
+    public static long FindPurgeFloor(KeySpan keys, KvReader reader, HistoryFloors floors, Revision newest)
     {
-        var history = new KeptKeys(batch.Reader, batch.Floors);
-        var floor = batch.Floors.FindHighest(keys.Key.Span, keys.RangeEnd.Span)?.Floor ?? batch.CompactRevision.Value;
+        var history = new KeptKeys(reader, floors);
+        var floor = floors.FindHighest(keys.Key.Span, keys.RangeEnd.Span)?.Floor ?? floors.Compact;
         foreach (var latest in history.In(keys))
         {
             var needed = latest.IsDelete ? latest.Revision + 1 : latest.Older switch
@@ -137,7 +139,7 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
             floor = Math.Max(floor, needed);
         }
 
-        return Math.Min(floor, batch.Revision.Value);
+        return Math.Min(floor, newest.Value);
     }
 
     private static FloorRange Raise(FloorRange range, FloorRange target) =>

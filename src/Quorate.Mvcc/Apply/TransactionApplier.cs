@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Quorate.Mvcc;
 
 /// <summary>
@@ -9,15 +11,17 @@ internal static class TransactionApplier
     /// <summary>
     /// Applies the command at log index <paramref name="index"/>. A malformed command is passed as null.
     /// </summary>
-    public static ApplyResult Apply(WriteBatch batch, Command? command, ulong index)
+    public static ApplyResult Apply(WriteBatch batch, Command? command, ulong index, ReadOnlySpan<byte> principal)
     {
         switch (command)
         {
             case CommitCommand commit:
                 return new CommitApplier(batch, commit).Apply();
             case ClaimCommand claim:
-                return new ApplyResult { Error = Grant(batch, claim, index) };
+                var isByAdmin = batch.Tables.Auth.PermissionsOf(Encoding.UTF8.GetString(principal)).IsRoot;
+                return new ApplyResult { Error = Grant(batch, claim, index, isByAdmin) };
             case ReleaseCommand release:
+                batch.Work.RevokedClaims += Encoding.UTF8.GetString(principal) == AuthTable.System ? 1 : 0;
                 batch.Replace(batch.Tables.Claims.Without(release));
                 return default;
             default:
@@ -25,7 +29,7 @@ internal static class TransactionApplier
         }
     }
 
-    private static ApplyError Grant(WriteBatch batch, ClaimCommand claim, ulong index)
+    private static ApplyError Grant(WriteBatch batch, ClaimCommand claim, ulong index, bool isByAdmin)
     {
         var error = new TxnJudge(batch.Reader, batch.Revision, batch.CompactRevision)
             .JudgeRevision(claim.Revision.Value);
@@ -40,7 +44,7 @@ internal static class TransactionApplier
             Revision = claim.Revision == Revision.None ? batch.Revision : claim.Revision,
             Spans = [.. claim.Spans.Select(static span => new KeySpan(span.Key.ToArray(), span.RangeEnd.ToArray()))],
         };
-        error = batch.Tables.Claims.Grant(new Claim(terms, index), out var table);
+        error = batch.Tables.Claims.Grant(new Claim(terms, index) { IsByAdmin = isByAdmin }, out var table);
         batch.Replace(table);
         return error;
     }

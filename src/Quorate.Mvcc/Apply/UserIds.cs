@@ -31,6 +31,14 @@ internal static class UserIds
             ?? view.Sessions.Find(id);
     }
 
+    /// <summary>Whether a user's request id has a stored result, so that no command with it writes again.</summary>
+    public static bool HasResult(ReadView view, string? user, in CommandHead head)
+    {
+        var id = new UInt128(head.Request, head.Session);
+        var isScoped = user is not null && view.Root.FeatureLevel >= Level && view.Auth.IsEnabled;
+        return view.Sessions.Find(isScoped ? Hash(Encoding.UTF8.GetBytes(user!), id) : id) is not null;
+    }
+
     /// <summary>
     /// Replaces the transaction id in an authorized command with a per-user id. Commands from the root role are not
     /// changed, so that root can release any listed compaction pin or key reservation by its stored id.

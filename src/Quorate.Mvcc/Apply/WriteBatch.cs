@@ -100,7 +100,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     public void Replace(PolicyTable policies)
     {
         Tables = Tables.With(policies);
-        Usage.Track(policies, Reader);
+        Usage.Track(policies, Reader, Floors);
     }
 
     /// <summary>The keys of a lease, in order.</summary>

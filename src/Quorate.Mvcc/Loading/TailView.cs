@@ -185,7 +185,7 @@ public sealed unsafe class TailView : IDisposable
         }
 
         // Take each prefix's quota usage from the full store, because the keys that were not copied count too.
-        _copy.Table.Usage.Track(_view.Root.Tables.Policies, _view.Root.Usage);
+        _copy.Table.Usage.Track(_view.Root.Tables.Policies, _view.Root.Usage.Zip(_view.Root.Space));
         _copy.EndRestore(MetaRow.Of(_view.Root), _view.Root.Tables);
         return true;
     }

@@ -14,4 +14,7 @@ public sealed class AppliedWork
 
     /// <summary>The etcd-style transactions that went through the log.</summary>
     public long Txns { get; internal set; }
+
+    /// <summary>The pins and reservations that members have released before their time limit.</summary>
+    internal long RevokedClaims { get; set; }
 }

@@ -75,7 +75,9 @@ internal sealed unsafe class DroppedBytes
     /// Measures how many bytes of history the compaction discards, by scanning the records in revision order. The scan
     /// counts a tombstone when it reaches it, and a put when it reaches the key's next version.
     /// </summary>
-    public long Scan(RecordSequence records)
+    /// <param name="records">The store's records.</param>
+    /// <param name="onDropped">Receives each key that loses history, with the number of bytes.</param>
+    public long Scan(RecordSequence records, Action<ReadOnlySpan<byte>, long>? onDropped = null)
     {
         var bytes = 0L;
         foreach (var (first, last) in _revisions)
@@ -85,8 +87,13 @@ internal sealed unsafe class DroppedBytes
             {
                 var (from, to) = (_from.Of(Record.Key(record)), _to.Of(Record.Key(record)));
                 var previous = _reader.Previous(record, from);
-                bytes += record->IsTombstone ? Measure(record, from, to) : 0;
-                bytes += previous is not null && !previous->IsTombstone ? Measure(previous, from, to) : 0;
+                var dropped = record->IsTombstone ? Measure(record, from, to) : 0L;
+                dropped += previous is not null && !previous->IsTombstone ? Measure(previous, from, to) : 0;
+                bytes += dropped;
+                if (dropped > 0)
+                {
+                    onDropped?.Invoke(Record.Key(record), dropped);
+                }
             }
         }
 

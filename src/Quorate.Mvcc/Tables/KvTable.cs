@@ -206,6 +206,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
             : _givenUpBytes + dropped.TryWalk(dropped.Revisions))
             ?? _givenUpBytes + dropped.Scan(Log.Sequence);
         CountRetained(to);
+        Usage.OnCompacted(dropped, reader, Log.Sequence, to);
         return dropped.Revisions > 0;
     }
 

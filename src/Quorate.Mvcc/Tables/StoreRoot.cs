@@ -81,6 +81,20 @@ internal sealed record StoreRoot
     /// <summary>The usage of each of the <see cref="PolicyTable.Prefixes"/>.</summary>
     public required ImmutableArray<PrefixUsage> Usage { get; init; }
 
+    /// <summary>The space that each of the <see cref="PolicyTable.Prefixes"/> holds.</summary>
+    public required ImmutableArray<PrefixSpace> Space { get; init; }
+
+    /// <summary>
+    /// The history that retention policies have protected from compaction. After a purge, which alone makes the two
+    /// compact revisions differ, the counter is too high until the next compaction, so this is 0.
+    /// </summary>
+    public long RetainedBytes => LastCompaction == CompactRevision ? Stats.RetainedBytes : 0;
+
+    /// <summary>An upper bound on what a compaction frees; 0 if an administrator's pin allows none.</summary>
+    public long CompactableBytes => LastCompaction.Value < Math.Min(Revision.Value, Tables.Claims.AdminPinRevision)
+        ? Stats.KeptBytes - Stats.LiveBytes - RetainedBytes
+        : 0;
+
     /// <summary>The replicated members.</summary>
     public MemberTable Members => Tables.Members;
 
@@ -99,6 +113,10 @@ internal sealed record StoreRoot
     /// time.
     /// </summary>
     public unsafe long TimeOf(Record* record) => Tables.Clock.Cap(record->ModRevision, record->Stamp.UnixMs);
+
+    /// <summary>The <see cref="Record.OutdatedBytes"/> at the start of a revision. The view must be open.</summary>
+    public unsafe long OutdatedBytesAt(long revision) =>
+        RecordScan.From(Records, revision).Next() is var record && record is not null ? record->OutdatedBytes : 0;
 
     /// <inheritdoc cref="RevisionBounds.Find"/>
     public RevisionBounds RevisionAt(long unixMs) => RevisionBounds.Find(this, unixMs);

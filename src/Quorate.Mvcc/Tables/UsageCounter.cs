@@ -11,30 +11,37 @@ internal sealed unsafe class UsageCounter
     private PolicyTable _policies = PolicyTable.Empty;
     private PrefixUsage[] _usage = [];
     private ImmutableArray<PrefixUsage> _frozen = [];
+    private PrefixSpace[] _space = [];
+    private ImmutableArray<PrefixSpace> _frozenSpace = [];
 
     /// <summary>Whether any prefix has a limit.</summary>
-    public bool HasLimits { get; private set; }
+    public bool HasLimits => _policies.HasLimits;
 
     /// <summary>
     /// Returns an immutable copy of each prefix's usage, in the order of <see cref="PolicyTable.Prefixes"/>.
     /// </summary>
     public ImmutableArray<PrefixUsage> Freeze() => _frozen.IsDefault ? _frozen = [.. _usage] : _frozen;
 
+    /// <summary>Like <see cref="Freeze"/>, for the space that each prefix holds.</summary>
+    public ImmutableArray<PrefixSpace> FreezeSpace() =>
+        _frozenSpace.IsDefault ? _frozenSpace = [.. _space] : _frozenSpace;
+
     /// <summary>
     /// Replaces the tracked policies. The usage of each new prefix is measured by scanning its keys, without reading
     /// values.
     /// </summary>
-    public void Track(PolicyTable policies, KvReader keys) => Track(
+    public void Track(PolicyTable policies, KvReader keys, HistoryFloors floors) => Track(
         policies,
-        policies.Prefixes.Select(policy =>
-            _policies.SearchPrefix(policy.Prefix) is >= 0 and var at ? _usage[at] : Measure(policy.Prefix, keys)));
+        policies.Prefixes.Select(policy => _policies.SearchPrefix(policy.Prefix) is >= 0 and var at
+            ? (_usage[at], _space[at])
+            : Measure(policy.Prefix, keys, floors)));
 
     /// <summary>Replaces the tracked policies, and takes their usage from the caller instead of measuring it.</summary>
-    public void Track(PolicyTable policies, IEnumerable<PrefixUsage> usage)
+    public void Track(PolicyTable policies, IEnumerable<(PrefixUsage Usage, PrefixSpace Space)> prefixes)
     {
-        _usage = [.. usage];
-        (_policies, _frozen) = (policies, default);
-        HasLimits = policies.Prefixes.Any(static policy => policy.MaxBytes > 0 || policy.MaxKeys > 0);
+        var rows = prefixes.ToList();
+        (_usage, _space) = ([.. rows.Select(static row => row.Usage)], [.. rows.Select(static row => row.Space)]);
+        (_policies, _frozen, _frozenSpace) = (policies, default, default);
     }
 
     /// <summary>
@@ -48,11 +55,37 @@ internal sealed unsafe class UsageCounter
         }
 
         var change = PrefixUsage.Of(record) - PrefixUsage.Of(before);
-        for (var at = _policies.Innermost(Record.Key(record)); at >= 0 && change != default; at = _policies.Parent(at))
+        var growth = PrefixSpace.Of(record)
+            + (before is null ? default : new PrefixSpace(History: before->Cost) - PrefixSpace.Of(before));
+        for (var at = _policies.Innermost(Record.Key(record)); at >= 0; at = _policies.Parent(at))
         {
             _usage[at] += change;
-            _frozen = default;
+            _space[at] += growth;
+            (_frozen, _frozenSpace) = (change == default ? _frozen : default, default);
         }
+    }
+
+    /// <summary>
+    /// Subtracts the history that a compaction or purge discards. It either measures the prefixes again or scans the
+    /// compacted revisions, whichever reads fewer versions.
+    /// </summary>
+    public void OnCompacted(DroppedBytes dropped, KvReader keys, RecordSequence records, HistoryFloors floors)
+    {
+        var affected = Enumerable.Range(0, _space.Length).Where(at => _space[at].History > 0).ToList();
+        _frozenSpace = default;
+        if (affected.Sum(at => _space[at].Stored) / Record.CostOf(0, 0) <= dropped.Revisions)
+        {
+            affected.ForEach(at => _space[at] = Measure(_policies.Prefixes[at].Prefix, keys, floors).Space);
+            return;
+        }
+
+        dropped.Scan(records, (key, bytes) =>
+        {
+            for (var at = _policies.Innermost(key); at >= 0; at = _policies.Parent(at))
+            {
+                _space[at] -= new PrefixSpace(History: bytes);
+            }
+        });
     }
 
     /// <summary>
@@ -62,15 +95,22 @@ internal sealed unsafe class UsageCounter
     public ExceededLimit? Check(int at, PrefixUsage change) =>
         ExceededLimit.Of(_policies.Prefixes[at], _usage[at], change);
 
-    private static PrefixUsage Measure(byte[] prefix, KvReader keys)
+    private static (PrefixUsage Usage, PrefixSpace Space) Measure(byte[] prefix, KvReader keys, HistoryFloors floors)
     {
-        PrefixUsage usage = default;
+        var (usage, space) = (default(PrefixUsage), default(PrefixSpace));
         var (cursor, end) = keys.Seek(prefix, KeyRange.PrefixEnd(prefix));
         for (; !cursor.IsAt(end); cursor.MoveNext())
         {
-            usage += PrefixUsage.Of(keys.VersionAt(cursor.Value, KvReader.Newest));
+            var record = keys.LatestAt(cursor.Value);
+            var floor = floors.Of(Record.Key(record));
+            usage += PrefixUsage.Of(record);
+            space += Record.IsKept(record, floor) ? PrefixSpace.Of(record) : default;
+            while ((record = keys.Previous(record, floor)) is not null)
+            {
+                space += new PrefixSpace(History: Record.IsKept(record, floor) ? record->Cost : 0);
+            }
         }
 
-        return usage;
+        return (usage, space);
     }
 }

@@ -13,6 +13,9 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
     // majority. The wait gives a restarting member time to return and break the tie.
     private const int DeadlockRoundsMax = 20;
     private (long KeptBytes, long LiveBytes) _size;
+
+    // The store's size without the history that an early compaction can free.
+    private long _neededBytes;
     private bool _hasGrownByPuts;
     private int _deadlockRounds;
     private int _underWay;
@@ -21,7 +24,7 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
     /// Records the inputs of the quota check: the store's size, and whether puts have increased it. Followers record
     /// them too, so that a new leader can check the quota immediately.
     /// </summary>
-    public void Note(ReadView view)
+    public void Note(ReadView view, bool compactsEarly)
     {
         var now = view.Stats;
         if (now.KeptBytes != _size.KeptBytes)
@@ -30,6 +33,7 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
         }
 
         _size = (now.KeptBytes, now.LiveBytes);
+        _neededBytes = now.KeptBytes - (compactsEarly ? view.Root.CompactableBytes : 0);
         _hasGrownByPuts &= !view.Alarms.StopsPuts;
     }
 
@@ -97,7 +101,7 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
     // received the puts. Deletes also grow the store until they are compacted, but they raise no alarm.
     private void WatchQuotas(ClusterVitals cluster, List<AlarmCommand> commands)
     {
-        if (_hasGrownByPuts && cluster.All.FirstOrDefault(vitals => _size.KeptBytes >= vitals.QuotaBytes) is { } full)
+        if (_hasGrownByPuts && cluster.All.FirstOrDefault(vitals => _neededBytes >= vitals.QuotaBytes) is { } full)
         {
             _hasGrownByPuts = false;
             commands.Add(new AlarmCommand(new Alarm(full.Member.Value, AlarmKind.NoSpace), IsRaised: true));

@@ -52,6 +52,9 @@ internal sealed class HealthMonitor(
     /// <summary>Tracks the store's memory.</summary>
     public required MemoryMonitor Memory { get; init; }
 
+    /// <summary>Tracks how much of the quota and the disk the history takes.</summary>
+    public required SpaceMonitor Space { get; init; }
+
     /// <summary>Detects that the disk hangs.</summary>
     public required DiskStallDetector Stalls { get; init; }
 
@@ -91,6 +94,7 @@ internal sealed class HealthMonitor(
     /// </summary>
     public void Tick(Queue<ProposalRequest> proposals)
     {
+        Space.Tick(state.Machine.Work, context.Clock.Now);
         Stalls.Tick(Stalls.IsBlocked ? _heard.Find(known => known.Vitals.Member == core.Leader).Vitals : null);
         Preference.Tick(
             isImpaired: Stalls.IsBlocked || _corruption is not null || repairer.MissingValues > 0
@@ -110,7 +114,8 @@ internal sealed class HealthMonitor(
     {
         var now = context.Clock.Now;
         var isExtra = now < _nextTick;
-        var hasNews = now >= _extraTick || (Disk.IsShort && !_wasShortOfRoom) || Memory.HasChanged(state.Root.Stats);
+        var hasNews = now >= _extraTick || (Disk.IsShort && !_wasShortOfRoom) || Memory.HasChanged(state.Root.Stats)
+            || Space.HasNews(state.Root, Disk.Usage);
         if ((isExtra && !hasNews && !Preference.HasNews) || state.FeatureLevel < AlarmTable.LevelOfAllKinds)
         {
             return;
@@ -122,13 +127,7 @@ internal sealed class HealthMonitor(
         _heard.RemoveAll(known =>
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
-
-        // retainedBytes is the size of the history that retention policies protect from compaction. A purge can make
-        // that figure too high until the next compaction, so use 0 in the meantime. The comparison detects a purge:
-        // nothing else makes LastCompaction differ from CompactRevision.
-        var compaction = view.Root.LastCompaction;
-        var retainedBytes = compaction == view.CompactRevision ? view.Stats.RetainedBytes : 0;
-        Memory.Measure(view.Stats, isCompacted: compaction == view.Revision, retainedBytes);
+        Memory.Measure(view.Stats, isCompacted: view.Root.LastCompaction == view.Revision, view.Root.RetainedBytes);
         state.IsMemoryLow = Memory.WantsCompaction;
         var own = ComputeVitals(view);
         var cluster = new ClusterVitals(config, [own, .. _heard.Select(static known => known.Vitals)]);
@@ -142,6 +141,7 @@ internal sealed class HealthMonitor(
         }
 
         Memory.Publish(cluster);
+        Space.Update(view.Root, state.Machine.Work, cluster.All);
         Send(own with { Candidacy = Preference.Report() }, cluster, view.Alarms);
         Tell(view.Alarms.Alarms);
         if (_corruption is null)
@@ -157,6 +157,8 @@ internal sealed class HealthMonitor(
 
     private Vitals ComputeVitals(ReadView view)
     {
+        var isWaiting = Space.TakeRequest(view.Root);
+        var fillsDisk = context.Options.HasDefaultHistory && SpaceMonitor.FillsDisk(view.Root, Disk.Usage);
         var vitals = new Vitals
         {
             Member = context.Self,
@@ -165,7 +167,10 @@ internal sealed class HealthMonitor(
             IsShortOfRoom = Disk.IsShort,
             IsShortOfMemory = Memory.IsShort,
             IsMissingValues = repairer.MissingValues > 0,
-            WantsCompaction = Memory.WantsCompaction && !state.Machine.IsReclaiming,
+            WantsCompaction = isWaiting || ((Memory.WantsCompaction || fillsDisk) && !state.Machine.IsReclaiming),
+            HasWaitingWrites = isWaiting,
+            HasSetRetention = !context.Options.HasDefaultHistory,
+            IsLowOnSpace = Memory.IsHigh || SpaceMonitor.IsDiskLow(view.Root, Disk.Usage),
             QuotaBytes = QuotaBytes ?? long.MaxValue,
         };
         var audit = scrubber.Audit;
@@ -202,7 +207,7 @@ internal sealed class HealthMonitor(
     private void KeepAlarms(
         Vitals own, ClusterVitals cluster, ReadView view, bool isExtra, Queue<ProposalRequest> proposals)
     {
-        _alarms.Note(view);
+        _alarms.Note(view, Space.CompactsEarly);
 
         // Until it has applied an entry of its own term, a leader's state may be stale.
         if (core.Leader != context.Self || own.Applied.Term != core.Term)
@@ -216,10 +221,7 @@ internal sealed class HealthMonitor(
             proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(command), deadline, _alarms));
         }
 
-        if (_compactor.Next(cluster, view) is { } compaction)
-        {
-            proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(compaction), deadline, _compactor));
-        }
+        _compactor.AddTo(proposals, cluster, Space, view);
 
         // The NOSPACE alarm is needed but not raised yet. The proposal to raise it can be rejected under heavy write
         // load, so schedule another check soon.

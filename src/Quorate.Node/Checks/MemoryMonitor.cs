@@ -38,7 +38,6 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
 
     private long _usedBytes;
     private long _recordBytes;
-    private bool _isHigh;
 
     // The temporarily raised alarm threshold (see ComputeExtendedBytes), or 0 if the usual threshold applies.
     private long _extendedBytes;
@@ -46,6 +45,9 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
 
     /// <summary>Whether the store uses so much memory that puts must stop.</summary>
     public bool IsShort { get; private set; }
+
+    /// <inheritdoc cref="StoreMemory.IsHigh"/>
+    public bool IsHigh { get; private set; }
 
     /// <inheritdoc cref="Vitals.WantsCompaction"/>
     public bool WantsCompaction { get; private set; }
@@ -68,10 +70,10 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
             return;
         }
 
-        var (usual, wasHigh, wasShort) = (ComputeUsualAlarmBytes(limit), _isHigh, IsShort);
+        var (usual, wasHigh, wasShort) = (ComputeUsualAlarmBytes(limit), IsHigh, IsShort);
         _usedBytes = store.NativeBytes + (options.InMemory ? store.SegmentBytes : -EstimateFlushableBytes(store));
         _extendedBytes = ComputeExtendedBytes(store, isCompacted && retainedBytes < usual - Relief(usual), usual);
-        _isHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
+        IsHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
         IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
         _extendedBytes = IsShort ? 0 : _extendedBytes;
         _recordBytes = store.RecordBytes;
@@ -84,11 +86,11 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         {
             logger.MemoryIsShort(_usedBytes >> 20, limit >> 20);
         }
-        else if (_isHigh && !wasHigh)
+        else if (IsHigh && !wasHigh)
         {
             logger.MemoryIsHigh(_usedBytes >> 20, alarm >> 20, limit >> 20);
         }
-        else if ((wasShort && !IsShort) || (wasHigh && !_isHigh))
+        else if ((wasShort && !IsShort) || (wasHigh && !IsHigh))
         {
             logger.MemoryIsLower(_usedBytes >> 20, alarm >> 20);
         }
@@ -100,7 +102,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         if (limitBytes is { } limit)
         {
             _status = new StoreMemory(
-                _usedBytes, Math.Max(ComputeUsualAlarmBytes(limit), _extendedBytes), limit, _isHigh,
+                _usedBytes, Math.Max(ComputeUsualAlarmBytes(limit), _extendedBytes), limit, IsHigh,
                 cluster.All.FirstOrDefault(static vitals => vitals.IsShortOfMemory)?.Member);
         }
     }

@@ -35,10 +35,19 @@ internal sealed record Vitals
     public bool IsMissingValues { get; init; }
 
     /// <summary>
-    /// Whether the sender requests an early compaction: it is low on memory, history takes much of that memory, and it
+    /// Whether the sender requests an early compaction: history takes memory, disk space or quota that it needs, and it
     /// uses the default retention.
     /// </summary>
     public bool WantsCompaction { get; init; }
+
+    /// <summary>Whether writes at the sender wait for that compaction.</summary>
+    public bool HasWaitingWrites { get; init; }
+
+    /// <summary>Whether the operator has set the sender's retention, which forbids early compaction.</summary>
+    public bool HasSetRetention { get; init; }
+
+    /// <summary>Whether the sender is close to being short of memory or disk space.</summary>
+    public bool IsLowOnSpace { get; init; }
 
     /// <summary>The state size at which the sender rejects puts.</summary>
     public long QuotaBytes { get; init; } = long.MaxValue;

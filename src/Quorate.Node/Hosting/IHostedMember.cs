@@ -66,6 +66,9 @@ public interface IHostedMember
     /// </summary>
     internal bool IsAboutToStamp => false;
 
+    /// <summary>The cluster's quota and its pressure on space; null for a member that does not track them.</summary>
+    internal SpaceMonitor? Space => null;
+
     /// <summary>The policies that this member has applied.</summary>
     /// <exception cref="MemberRestartingException">The member is being replaced.</exception>
     internal PolicyTable Policies

@@ -168,6 +168,9 @@ public sealed partial class NodeHost
     /// <inheritdoc/>
     PolicyTable IHostedMember.Policies => Tables.Policies;
 
+    /// <inheritdoc/>
+    SpaceMonitor IHostedMember.Space => _member.Space;
+
     private ReplicatedTables Tables
     {
         get

@@ -325,9 +325,23 @@ internal static partial class NodeLog
 
     [LoggerMessage(
         1143, LogLevel.Warning,
-        "Compacting history up to revision {Revision} early, because member {Member} is running low on memory. Raise "
-        + "its memory limit to keep more history, or set --auto-compaction-retention, which is never shortened.")]
+        "Compacting history up to revision {Revision} early, because member {Member} is running low on memory or "
+        + "disk space. Give it more to keep more history, or set --auto-compaction-retention, which is never "
+        + "shortened.")]
     public static partial void CompactingEarly(this ILogger logger, long revision, string member);
+
+    [LoggerMessage(
+        1145, LogLevel.Warning,
+        "Compacting history up to revision {Revision} early, because it fills the quota or a prefix's share of it. "
+        + "Raise --quota-backend-bytes to keep more history, or set --auto-compaction-retention, which is never "
+        + "shortened.")]
+    public static partial void CompactingForQuota(this ILogger logger, long revision);
+
+    [LoggerMessage(
+        1146, LogLevel.Warning,
+        "Revoking the pins below revision {Revision} ({Count} in all), because space is running out. Their "
+        + "transactions must start over.")]
+    public static partial void RevokingPins(this ILogger logger, long revision, int count);
 
     [LoggerMessage(
         1144, LogLevel.Warning,

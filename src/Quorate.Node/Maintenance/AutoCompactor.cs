@@ -15,6 +15,7 @@ internal sealed class AutoCompactor(HistoryKept history, Func<TimeSpan, int> tic
     private const int NotesPerPeriod = 10;
     private static readonly TimeSpan LongestPeriod = TimeSpan.FromHours(1);
     private static readonly TimeSpan CountingInterval = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly int _interval = history.Period is { } period
         ? Math.Max(1, ticksOf(period < LongestPeriod ? period : LongestPeriod) / NotesPerPeriod)
@@ -23,6 +24,8 @@ internal sealed class AutoCompactor(HistoryKept history, Func<TimeSpan, int> tic
     private readonly Queue<(long Tick, Revision Revision)> _notes = new();
     private bool _underWay;
     private long _nextTick;
+    private long _retryTick;
+    private Revision _expired;
 
     /// <summary>Returns the encoded compaction command to propose now, or null if none is due.</summary>
     /// <param name="current">The store's revision.</param>
@@ -41,6 +44,7 @@ internal sealed class AutoCompactor(HistoryKept history, Func<TimeSpan, int> tic
         var oldest = history.Period is { } period
             ? FindOldest(current, tick, ticksOf(period))
             : new Revision(current.Value - history.Revisions);
+        _expired = oldest > _expired ? oldest : _expired;
         oldest = claims?.OldestPin is { } pin && pin.Revision < oldest ? pin.Revision : oldest;
         if (!leads || oldest <= compact || oldest <= Revision.Empty || Volatile.Read(ref _underWay))
         {
@@ -49,6 +53,24 @@ internal sealed class AutoCompactor(HistoryKept history, Func<TimeSpan, int> tic
 
         Volatile.Write(ref _underWay, true);
         return CommandCodec.ToBytes(new CompactCommand(oldest.Value));
+    }
+
+    /// <summary>
+    /// Returns the revision up to which expired history is still stored, because pins have protected it; null if there
+    /// is none. The caller must revoke those pins and propose the compaction, with this object as its waiter.
+    /// </summary>
+    public long? NextOverdue(Revision compact, long tick, ClaimTable claims)
+    {
+        var revision = Math.Min(_expired.Value, claims.AdminPinRevision);
+        if (revision <= Math.Max(compact.Value, Revision.Empty.Value) || tick < _retryTick
+            || Volatile.Read(ref _underWay))
+        {
+            return null;
+        }
+
+        _retryTick = tick + ticksOf(RetryInterval);
+        Volatile.Write(ref _underWay, true);
+        return revision;
     }
 
     /// <inheritdoc/>

@@ -16,9 +16,11 @@ namespace Quorate.Node;
 /// <param name="leases">Proposes expiries and checkpoints.</param>
 /// <param name="time">The clock for claims and request ids.</param>
 /// <param name="clusterClock">The clock that supplies the timestamps of revisions.</param>
+/// <param name="space">Shows whether pins may keep history beyond the retention.</param>
+/// <param name="pins">Revokes them if not.</param>
 internal sealed class InternalProposals(
     GroupContext context, CoreView core, StateInUse store, uint levelKnown, Func<NodeId, uint> levelOf,
-    GroupLeases leases, MemberTime time, ClusterClock clusterClock)
+    GroupLeases leases, MemberTime time, ClusterClock clusterClock, SpaceMonitor space, PinRevoker pins)
 {
     private readonly AttributePublisher _publisher = new(
         new MemberAttributes(context.Self.Value, context.Identity.Name, context.Options.AdvertiseClientUrls),
@@ -68,6 +70,13 @@ internal sealed class InternalProposals(
         if (_compactor.Next(revision, compact, leads, now, store.Claims) is { } compaction)
         {
             proposals.Enqueue(new ProposalRequest(compaction, deadline, _compactor));
+        }
+        else if (leads && space.IsCrowded && !store.Root.Tables.Alarms.StopsWrites
+            && _compactor.NextOverdue(compact, now, store.Claims) is { } overdue)
+        {
+            pins.AddTo(proposals, store.Claims, overdue, deadline);
+            proposals.Enqueue(
+                new ProposalRequest(CommandCodec.ToBytes(new CompactCommand(overdue)), deadline, _compactor));
         }
 
         var isSoleVoter = core.Config.Config.Voters.Length == 1;

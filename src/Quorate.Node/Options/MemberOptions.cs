@@ -236,12 +236,12 @@ public sealed class MemberOptions
 
     /// <summary>
     /// How much history is kept before it is compacted automatically. Unless it is set, that is one hour, or less when
-    /// memory runs low.
+    /// memory, disk space or the quota runs low.
     /// </summary>
     public HistoryKept History { get; init => (field, _hasHistory) = (value, true); } = new(TimeSpan.FromHours(1));
 
     /// <summary>
-    /// Whether <see cref="History"/> was left unset. If so, history may be compacted early when memory runs low.
+    /// Whether <see cref="History"/> was left unset. If so, history may be compacted early when space runs low.
     /// </summary>
     internal bool HasDefaultHistory { get => field || !_hasHistory; init; }
 

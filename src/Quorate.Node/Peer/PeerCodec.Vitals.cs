@@ -17,6 +17,9 @@ public static partial class PeerCodec
     private const byte MissingValuesFlag = 2;
     private const byte WantsCompactionFlag = 8;
     private const byte CandidacyFlag = 16;
+    private const byte WaitingWritesFlag = 32;
+    private const byte SetRetentionFlag = 64;
+    private const byte LowOnSpaceFlag = 128;
 
     internal static bool TryWriteVitals(PeerBuffer target, NodeId to, Vitals vitals)
     {
@@ -31,7 +34,9 @@ public static partial class PeerCodec
         target.U64((ulong)vitals.CompactRevision.Value);
         WriteMarks(target, vitals.Records);
         var flags = (vitals.IsShortOfMemory ? ShortOfMemoryFlag : 0) | (vitals.IsMissingValues ? MissingValuesFlag : 0)
-            | (vitals.WantsCompaction ? WantsCompactionFlag : 0) | (vitals.Candidacy is null ? 0 : CandidacyFlag);
+            | (vitals.WantsCompaction ? WantsCompactionFlag : 0) | (vitals.Candidacy is null ? 0 : CandidacyFlag)
+            | (vitals.HasWaitingWrites ? WaitingWritesFlag : 0) | (vitals.HasSetRetention ? SetRetentionFlag : 0)
+            | (vitals.IsLowOnSpace ? LowOnSpaceFlag : 0);
         if (flags != 0)
         {
             target.U8((byte)flags);
@@ -67,6 +72,9 @@ public static partial class PeerCodec
             IsShortOfMemory = (flags & ShortOfMemoryFlag) != 0,
             IsMissingValues = (flags & MissingValuesFlag) != 0,
             WantsCompaction = (flags & WantsCompactionFlag) != 0,
+            HasWaitingWrites = (flags & WaitingWritesFlag) != 0,
+            HasSetRetention = (flags & SetRetentionFlag) != 0,
+            IsLowOnSpace = (flags & LowOnSpaceFlag) != 0,
             Candidacy = (flags & CandidacyFlag) != 0 ? ReadCandidacy(ref reader) : null,
         };
         return !reader.Failed;

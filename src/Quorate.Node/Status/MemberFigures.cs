@@ -18,7 +18,7 @@ public sealed record MemberFigures(
     internal LeaseCounters LeaseCounters { get; init; } = new();
 
     /// <summary>The policies of prefixes, with their usage.</summary>
-    internal IEnumerable<(PrefixPolicy Policy, PrefixUsage Used)> Prefixes { get; init; } = [];
+    internal IEnumerable<PrefixReport> Prefixes { get; init; } = [];
 
     /// <summary>When the scrubber last finished verifying all values, in Unix seconds; 0 if it never has.</summary>
     internal long ScrubCompletedAt { get; init; }

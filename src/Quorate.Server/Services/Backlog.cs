@@ -6,7 +6,8 @@ namespace Quorate.Server.Services;
 
 /// <summary>
 /// Backpressure for entries that are committed but not yet applied. As in etcd, writes are rejected immediately while
-/// this backlog is too long, before downstream queues fill up. Lease revocations free space, so their limit is doubled.
+/// this backlog is too long, before downstream queues fill up. The limit is doubled for lease revocations, and for the
+/// commands with which an administrator stops a flood or frees space.
 /// </summary>
 internal sealed class Backlog(IHostedMember member, int entriesMax)
 {
@@ -32,7 +33,8 @@ internal sealed class Backlog(IHostedMember member, int entriesMax)
             // Never reject a renewal: heavy writes must not make leases expire. In etcd they cannot, because its
             // renewals bypass the log.
             LeaseRenewCommand => false,
-            LeaseRevokeCommand => raft.Commit.Value > raft.Applied.Value + (2 * (ulong)entriesMax),
+            LeaseRevokeCommand or PolicyCommand or CompactCommand or PurgeCommand or AlarmCommand =>
+                raft.Commit.Value > raft.Applied.Value + (2 * (ulong)entriesMax),
             _ => true,
         };
     }

@@ -56,10 +56,12 @@ internal sealed class ServiceLayer : IDisposable
         var proposer = new Proposer(member, Authorizer, new Authors(guard), attempts, causes, backlog, Monitor);
         var values = new ValueReads(scheduler ?? new ThreadScheduler(), time, logger);
         var reads = new ReadPipeline(member, Authorizer, attempts, causes, Monitor, proposer.Freshness, values);
-        Limits = new UserLimits(new UserRules(member, time), Rejections, reads, Memory, time);
-        Kv = new KvCalls(member, Authorizer, attempts, bounds, proposer, reads);
+        var rules = new UserRules(member, time);
+        var tenants = new TenantSpace(rules, Rejections, Load, time);
+        Limits = new UserLimits(rules, Rejections, reads, Memory, time);
+        Kv = new KvCalls(member, Authorizer, attempts, bounds, proposer, reads, tenants);
         Alarms = new AlarmCalls(Kv);
-        Policies = new PolicyCalls(Kv, Limits);
+        Policies = new PolicyCalls(member, Kv, Limits);
         Users = new AuthCalls(member, Kv, passwords, jwt, time);
         Leases = new LeaseCalls(
             member, Kv, proposer, Limits, (long)Math.Ceiling(1.5 * settings.ElectionTimeout.TotalSeconds));

@@ -19,12 +19,13 @@ public sealed class PolicyCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.Equal((1, 1), (put.ExitCode, locked.ExitCode));
         Assert.Contains("\"limit_exceeded\"", put.Error);
         Assert.Contains("prefix \"/a/\" has max-keys 1", locked.Error);
-        Assert.Matches(@"/a/\s+30d\s+5B\s+10MiB\s+1\s+1\n", (await RunAsync("policy list")).Out);
+        Assert.Matches(@"/a/\s+30d\s+5B\s+10MiB\s+1\s+1\s+88B\s+\S+iB\n", (await RunAsync("policy list")).Out);
         Assert.Contains(
             """
             "prefix":"L2Ev","keep_history_seconds":2592000,"max_bytes":10485760,"max_keys":1,"used_bytes":5,
             """,
             (await RunAsync("policy get /a/ -w json")).Out);
+        Assert.Matches(@"space\s+/a/\s+88B\s+0B\n", (await RunAsync("top")).Out);
         Assert.Equal("Policy for prefix /a/ deleted\n", (await RunAsync("policy delete /a/")).Out);
         Assert.Equal(0, (await RunAsync("put /a/2 v")).ExitCode);
         Assert.Contains("no policy for prefix /a/", (await RunAsync("policy delete /a/")).Error);
@@ -46,6 +47,20 @@ public sealed class PolicyCommandTests(RealNode node) : IClassFixture<RealNode>
 
         Assert.Equal(isKept ? 1 : 0, run.ExitCode);
         Assert.Equal(isKept, (await RunAsync("policy get /h/")).Out.Contains("30d", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("app/* --max-keys 1", "the prefix app/ covers")]
+    [InlineData("10.0.0.0/8 --max-keys 1", "use --for-user")]
+    [InlineData("--for-user 10.0.0.0/8 --max-leases 1", "address ranges are not supported")]
+    [InlineData("--for-user app-* --max-leases 1", "wildcards")]
+    [InlineData("2024/1 --max-keys 1", "^$")]
+    public async Task Name_that_looks_like_a_pattern_causes_a_warning(string line, string warning)
+    {
+        var run = await RunAsync($"policy set {line}");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Matches(warning, run.Error);
     }
 
     [Fact]

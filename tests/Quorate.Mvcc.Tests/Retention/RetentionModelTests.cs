@@ -45,6 +45,8 @@ public sealed class RetentionModelTests : IDisposable
             var bytes = _model.Changes.Sum(static one => (long)Record.CostOf(one.Key.Length, one.Value.Length));
             Assert.Equal((bytes, bytes), (_lazy.State.Stats.KeptBytes, _eager.State.Stats.KeptBytes));
             Assert.Equal(bytes - _plain.State.Stats.KeptBytes, _eager.State.Stats.RetainedBytes);
+            CheckSpace(_lazy.State.Board.Current);
+            CheckSpace(_eager.State.Board.Current);
             StepViews(random);
             for (var steps = random.Next(12); steps > 0; steps--)
             {
@@ -112,6 +114,20 @@ public sealed class RetentionModelTests : IDisposable
         }
 
         return lines;
+    }
+
+    private void CheckSpace(StoreRoot root)
+    {
+        foreach (var (policy, space) in root.Tables.Policies.Prefixes.Zip(root.Space))
+        {
+            var all = _model.Changes.FindAll(one => one.Key.StartsWith(Text(policy.Prefix), StringComparison.Ordinal));
+            var live = all.GroupBy(static one => one.Key).Select(Enumerable.Last).Where(static one => !one.IsDelete);
+            Assert.Equal(
+                (all.Sum(CostOf), live.Sum(CostOf), live.Sum(static one => (long)Record.CostOf(one.Key.Length, 0))),
+                (space.Stored, space.Live, space.DeleteCost));
+        }
+
+        static long CostOf(Change one) => Record.CostOf(one.Key.Length, one.Value.Length);
     }
 
     private Command Choose(Random random, CommandMaker maker)

@@ -1,10 +1,11 @@
 using Quorate.Mvcc;
 using Quorate.Node.Tests.Members;
 using Quorate.Node.Tests.Store;
+using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Checks;
 
-/// <summary>Tests compaction when old versions of overwritten keys fill a member's memory.</summary>
+/// <summary>Tests compaction when old versions of overwritten keys fill a member's memory or disk.</summary>
 public sealed class EarlyCompactionTests
 {
     [Fact]
@@ -31,6 +32,35 @@ public sealed class EarlyCompactionTests
         StoreSteps.Run(cluster, StoreSteps.KeepAllHistory(seconds: 0));
         cluster.Tick(500);
         StoreSteps.Run(cluster, put);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Low_disk_space_compacts_early_unless_retention_is_set_explicitly(bool isSet)
+    {
+        using var cluster = new TestCluster();
+        StartMember[] list = [new("n1", [TestCluster.UrlOf(1)])];
+        var node = cluster.Add(1, list);
+        node.Room = new DiskRoom(400 << 20, 500 << 20);
+        node.Options = new()
+        {
+            Name = node.Name, DataDirectory = TestNode.Path, InitialCluster = list, SegmentBytes = 1 << 20,
+            History = new HistoryKept(TimeSpan.FromHours(1)), HasDefaultHistory = !isSet,
+        };
+        node.Start();
+        cluster.Tick(300);
+        for (var count = 0; count < 60; count++)
+        {
+            StoreSteps.Run(cluster, new PutCommand("k"u8.ToArray(), new byte[100_000]));
+        }
+
+        cluster.Tick(300);
+        Assert.Equal(Revision.NeverCompacted, node.Host.Status.CompactRevision);
+        node.Room = new DiskRoom(20 << 20, 500 << 20);
+        cluster.Tick(600);
+
+        Assert.InRange(node.Host.Status.StateBytes, isSet ? 6_000_000 : 2_000_000, isSet ? 7_000_000 : 4_000_000);
     }
 
     [Theory]

@@ -22,7 +22,7 @@ public sealed class KeptValueQuotaTests
     {
         using var directory = new TempDirectory();
         await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
-        node.QuotaBytes = Quota;
+        (node.QuotaBytes, node.History) = (Quota, Node.HistoryKept.All);
         await node.StartAsync();
         using var channel = GrpcChannel.ForAddress(node.ClientUrl);
         var kv = new KV.KVClient(channel);

@@ -32,6 +32,9 @@ internal sealed class RunningNode(
     /// <summary>The store's quota; null for none.</summary>
     public long? QuotaBytes { get; set; } = 2L << 30;
 
+    /// <summary>The retention; null for the default.</summary>
+    public HistoryKept? History { get; set; }
+
     public bool HasDefaultQuota { get; set; }
 
     /// <summary>Replaces the memory limit of the process.</summary>
@@ -147,6 +150,8 @@ internal sealed class RunningNode(
         AdvertisePeerUrls = cluster.Single(member => member.Name == name).PeerUrls,
         AdvertiseClientUrls = [clientUrl],
         QuotaBytes = QuotaBytes,
+        History = History ?? new HistoryKept(TimeSpan.FromHours(1)),
+        HasDefaultHistory = History is null,
         HasDefaultQuota = HasDefaultQuota,
         SnapshotCount = SnapshotCount,
         ScrubRest = ScrubRest,

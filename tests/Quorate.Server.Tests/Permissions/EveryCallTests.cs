@@ -27,7 +27,7 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
     private static readonly string[] UserRpcs =
     [
         "Lease/LeaseGrant", "Cluster/MemberList", "Maintenance/Status", "Transactions/Begin", "Transactions/Confirm",
-        "Transactions/Pin", "Transactions/Release", "Transactions/Describe",
+        "Transactions/Pin", "Transactions/Release", "Transactions/Describe", "Policies/List",
     ];
 
     private static readonly string[] OpenRoutes =
@@ -40,7 +40,7 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
     [
         "GET /status", "GET /alarms", "GET /members", "GET /members/", "GET /members/*", "GET /leader", "GET /info",
         "POST /info", "GET /ui/api/events", "GET /ui/api/keys", "GET /ui/api/keys/search", "GET /ui/api/leases",
-        "GET /ui/api/locks",
+        "GET /ui/api/locks", "GET /policies",
     ];
 
     private static readonly ByteString Key = Bytes("secret/key"), Name = Bytes("secret");

@@ -8,9 +8,12 @@ const click = (page, name) => page.getByRole('button', { name, exact: true }).cl
 
 test('top clients cover the whole cluster, and only administrators see them', async ({ page, cluster }) => {
   await cluster.enableAuth({ [markup]: { prefix: 'busy/' } });
+  await storeOf(cluster, 'root').setPolicy({ prefix: 'busy/', maxKeys: 5 });
+  await storeOf(cluster, 'root').setPolicy({ prefix: 'other/', maxKeys: 5 });
   await open(page, cluster.nodes[1], 'usage');
   await signIn(page, markup);
-  await expect(page.getByText('Only administrators can see usage')).toBeVisible();
+  await expect(page.getByText('Only administrators can see top clients')).toBeVisible();
+  await expect(rows(page, 'Prefix limits')).toHaveText([/^busy/]);
   await click(page, 'Sign out');
   await signIn(page, 'root');
 
@@ -48,8 +51,8 @@ test('usage is shown against the limits, and follows the store', async ({ page, 
   await storeOf(cluster, 'bob').grant();
 
   await expect(rows(page, 'Prefix limits').getByRole('cell')).toHaveText([
-    markup, '0 B (no limit)', '0 (no limit)', '30d',
-    'cache/', '40 B of 1 KiB', '4 of 5Near limit', 'until compaction']);
+    markup, '0 B (no limit)', '0 (no limit)', '0 B (no limit)', '30d',
+    'cache/', '40 B of 1 KiB', '4 of 5Near limit', /^384 B of /, 'until compaction']);
   await expect(rows(page, 'User limits').getByRole('cell')).toHaveText(['bob', '0 (no limit)', '1 of 2', '100']);
   await store.put('cache/5');
   await expect(rows(page, 'Prefix limits').last()).toContainText('5 of 5At limit');

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.Policies;
 using Quorate.Client;
 using Quorate.Client.Admin;
 
@@ -17,6 +18,12 @@ internal static class TopCommand
     [
         new("kind"), new("name") { MayBeCut = true }, new("requests/s") { IsNumber = true },
         new("KiB/s") { IsNumber = true }, new("ms/s") { IsNumber = true }, new("rejected/s") { IsNumber = true },
+    ];
+
+    private static readonly TableColumn[] SpaceColumns =
+    [
+        new("kind"), new("name") { MayBeCut = true }, new("stored") { IsNumber = true },
+        new("history") { IsNumber = true },
     ];
 
     public static Command Create(CliContext context)
@@ -56,8 +63,13 @@ internal static class TopCommand
         }
         else
         {
-            var rows = RowsOf(report, int.MaxValue, call.WantsTable ? TerminalText.Escape : TablePrinter.Word);
-            call.Print(Columns, [.. rows.Select(static cells => new TableRow(cells))]);
+            var tables = TablesOf(report, int.MaxValue, call.WantsTable ? TerminalText.Escape : TablePrinter.Word);
+            foreach (var (columns, rows) in tables)
+            {
+                call.Context.Out.Write(columns == Columns ? "" : call.Context.Out.NewLine);
+                call.Print(columns, [.. rows.Select(static cells => new TableRow(cells))]);
+            }
+
             WarningsOf(report).ForEach(call.Context.Error.WriteLine);
         }
 
@@ -100,17 +112,32 @@ internal static class TopCommand
             new($"Averages over {report.WindowSeconds} s on {responded} of "
                 + $"{Plural.Of(report.Members.Count, "member")}. Press Ctrl-C to exit."),
             .. warnings.Select(warning => new ScreenLine(TableText.Cut(warning, width), LineStyle.Bad)),
-            new(""),
         ];
-        var (space, each) = (height - lines.Count - 2, height);
-        while (each > 1 && RowsOf(report, each, static name => name).Count() > space)
+        var (space, each) = (height - lines.Count - 1, height);
+        while (each > 1 && TablesOf(report, each, static name => name).Sum(static one => one.Rows.Count + 2) > space)
         {
             each--;
         }
 
-        lines.AddRange(TableText.Lay(Columns, [.. RowsOf(report, each, TerminalText.Escape)], width)
-            .Select(static (text, at) => new ScreenLine(text, at == 0 ? LineStyle.Bold : LineStyle.Plain)));
+        lines.AddRange(TablesOf(report, each, TerminalText.Escape).SelectMany(table => TableText
+            .Lay(table.Columns, [.. table.Rows], width)
+            .Select(static (text, at) => new ScreenLine(text, at == 0 ? LineStyle.Bold : LineStyle.Plain))
+            .Prepend(new ScreenLine(""))));
         return [.. lines.Concat(Enumerable.Repeat(new ScreenLine(""), height)).Take(height)];
+    }
+
+    private static IEnumerable<(TableColumn[] Columns, List<string[]> Rows)> TablesOf(
+        TopReport report, int each, Func<string, string> escape)
+    {
+        yield return (Columns, [.. RowsOf(report, each, escape)]);
+        if (report.Space is { Count: > 0 })
+        {
+            yield return (SpaceColumns, [.. report.Space.Take(each).Select(row => new[]
+            {
+                "space", row.Name.Length == 0 ? "*" : escape(row.Name), PolicyPrinter.Size(row.StoredBytes),
+                PolicyPrinter.Size(row.HistoryBytes),
+            })]);
+        }
     }
 
     private static IEnumerable<string[]> RowsOf(TopReport report, int each, Func<string, string> escape)

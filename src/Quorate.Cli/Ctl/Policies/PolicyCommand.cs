@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
@@ -33,6 +34,10 @@ internal static class PolicyCommand
                     : client.Policies.SetPrefixAsync(subject.Prefix, settings.ForPrefix(parsed), cancellationToken),
                 cancellationToken);
             PolicyPrinter.PrintChange(call, answer, $"Policy for {subject} updated");
+            if (subject.Warning is { } warning)
+            {
+                call.Context.Error.WriteLine($"warning: {warning}");
+            }
         });
     }
 
@@ -146,9 +151,28 @@ internal static class PolicyCommand
 
     private sealed record Subject(Bytes Prefix, string? User)
     {
+        /// <summary>A warning if the name looks like a pattern, because policies have none.</summary>
+        public string? Warning => User switch
+        {
+            null when Prefix.Span.Contains((byte)'*') =>
+                $"{this} is taken literally, because * is not a wildcard; the prefix "
+                + $"{ByteNotation.Text.WordOf(Prefix.Span[..Prefix.Span.IndexOf((byte)'*')].ToArray())} covers all "
+                + "keys that start with it",
+            null when IsNetwork($"{Prefix}") =>
+                $"{this} is taken literally, as the start of keys; to limit a client, use --for-user with its address",
+            { } user when user.Contains('*') || IsNetwork(user) =>
+                $"{this} is taken literally, because wildcards and address ranges are not supported; set a policy for "
+                + "each user or address",
+            _ => null,
+        };
+
         public override string ToString() =>
             User is not null ? $"user {ByteNotation.Text.WordOf((Bytes)User)}"
             : Prefix.IsEmpty ? "all keys"
             : $"prefix {ByteNotation.Text.WordOf(Prefix)}";
+
+        private static bool IsNetwork(string name) => name.Split('/') is [var address, var bits]
+            && address.AsSpan().ContainsAny('.', ':') && IPAddress.TryParse(address, out _)
+            && byte.TryParse(bits, out _);
     }
 }

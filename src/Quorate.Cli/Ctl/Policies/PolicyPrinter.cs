@@ -11,7 +11,7 @@ internal static class PolicyPrinter
     private const string NotSet = "-";
 
     private static readonly TableColumn[] PrefixColumns =
-        [new("prefix"), .. Numbers("keep-history", "bytes", "max-bytes", "keys", "max-keys")];
+        [new("prefix"), .. Numbers("keep-history", "bytes", "max-bytes", "keys", "max-keys", "stored", "max-stored")];
 
     private static readonly TableColumn[] UserColumns =
         [new("user"), .. Numbers("max-requests/s", "watchers", "max-watchers", "leases", "max-leases")];
@@ -63,15 +63,16 @@ internal static class PolicyPrinter
     private static TableRow RowOf(PrefixPolicyInfo policy) => new(
         ByteNotation.Text.WordOf(policy.Prefix),
         policy.Settings.KeepHistory is { } time ? SpanText.Rounded(time) : NotSet,
-        Size(policy.UsedBytes), Size(policy.Settings.MaxBytes), Count(policy.UsedKeys), Count(policy.Settings.MaxKeys));
+        Size(policy.UsedBytes), Size(policy.Settings.MaxBytes), Count(policy.UsedKeys), Count(policy.Settings.MaxKeys),
+        Size(policy.StoredBytes), Size(policy.MaxStoredBytes));
 
     private static TableRow RowOf(UserPolicyInfo policy) => new(
         ByteNotation.Text.WordOf((Bytes)policy.User), Count(policy.Settings.MaxRequestsPerSecond),
         Count(policy.UsedWatchers), Count(policy.Settings.MaxWatchers),
         Count(policy.UsedLeases), Count(policy.Settings.MaxLeases));
 
-    // Formats a size without a space before the unit, so that scripts can split the columns.
-    private static string Size(long? bytes) => bytes is { } size ? SizeText.Of(size).Replace(" ", "") : NotSet;
+    /// <summary>Formats a size without a space before the unit, so that scripts can split the columns.</summary>
+    public static string Size(long? bytes) => bytes is { } size ? SizeText.Of(size).Replace(" ", "") : NotSet;
 
     private static string Count(long? count) => count is null ? NotSet : $"{count}";
 
@@ -93,8 +94,9 @@ internal static class PolicyPrinter
     private static void Write(Utf8JsonWriter json, PolicyListAnswer list)
     {
         json.WriteStartArray("prefixes");
-        foreach (var (prefix, settings, bytes, keys) in list.Prefixes)
+        foreach (var policy in list.Prefixes)
         {
+            var (prefix, settings, bytes, keys) = policy;
             json.WriteStartObject();
             json.WriteBase64String("prefix", prefix.Span);
             json.WriteNumber("keep_history_seconds", (long)(settings.KeepHistory?.TotalSeconds ?? 0));
@@ -102,6 +104,8 @@ internal static class PolicyPrinter
             json.WriteNumber("max_keys", settings.MaxKeys ?? 0);
             json.WriteNumber("used_bytes", bytes);
             json.WriteNumber("used_keys", keys);
+            json.WriteNumber("stored_bytes", policy.StoredBytes);
+            json.WriteNumber("max_stored_bytes", policy.MaxStoredBytes ?? 0);
             json.WriteEndObject();
         }
 

@@ -27,6 +27,10 @@ public sealed class ClaimTable : ReplicatedTable
     /// </summary>
     public ClaimCommand? OldestPin => _pins.MinBy(static pin => pin.Terms.Revision.Value)?.Terms;
 
+    /// <summary>The lowest revision that an administrator has pinned, or <c>long.MaxValue</c>.</summary>
+    internal long AdminPinRevision => _pins.Aggregate(
+        long.MaxValue, static (lowest, pin) => pin.IsByAdmin ? Math.Min(lowest, pin.Terms.Revision.Value) : lowest);
+
     /// <inheritdoc/>
     internal override string Name => "claims";
 
@@ -88,6 +92,9 @@ public sealed class ClaimTable : ReplicatedTable
     internal bool IsAnyReserved(IEnumerable<KeySpan> spans, ulong writer) => !_reservations.IsEmpty
         && _reservations.Where(claim => claim.Terms.TransactionId != writer)
             .SelectMany(static claim => claim.Terms.Spans).Any(new SpanSet(spans).Overlaps);
+
+    /// <summary>The pins that prevent a compaction to the given revision.</summary>
+    internal IEnumerable<Claim> PinsBelow(long revision) => _pins.Where(pin => pin.Terms.Revision.Value < revision);
 
     /// <summary>The spans that a transaction has reserved.</summary>
     internal IReadOnlyList<KeySpan> ReservedBy(ulong transactionId) =>

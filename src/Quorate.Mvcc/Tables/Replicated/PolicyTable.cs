@@ -4,7 +4,10 @@ using System.Text;
 namespace Quorate.Mvcc;
 
 /// <summary>The history retention and limits of the keys under a prefix. For each setting, 0 means unset.</summary>
-internal sealed record PrefixPolicy(byte[] Prefix, long KeepHistorySeconds = 0, long MaxBytes = 0, long MaxKeys = 0);
+internal sealed record PrefixPolicy(byte[] Prefix, long KeepHistorySeconds = 0, long MaxBytes = 0, long MaxKeys = 0)
+{
+    public bool HasLimit => MaxBytes > 0 || MaxKeys > 0;
+}
 
 /// <summary>The limits of a user, which each member enforces separately. For each limit, 0 means unset.</summary>
 internal sealed record UserPolicy(string User, long MaxRequestsPerSecond = 0, long MaxWatchers = 0, long MaxLeases = 0);
@@ -29,8 +32,12 @@ internal sealed class PolicyTable : ReplicatedTable
         for (var at = 0; at < prefixes.Length; at++)
         {
             _parents[at] = Ascend(at - 1, prefixes[at].Prefix);
+            HasLimits |= prefixes[at].HasLimit;
         }
     }
+
+    /// <summary>Whether any prefix has a limit.</summary>
+    public bool HasLimits { get; }
 
     /// <summary>The policies of prefixes, in key order.</summary>
     public ImmutableArray<PrefixPolicy> Prefixes { get; }

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Mvcc;
+using Quorate.Node;
 using Quorate.Protocol.V1;
 using Quorate.Server.Services;
 
@@ -51,19 +52,21 @@ internal sealed class PolicyService(PolicyCalls policies, GrpcCalls calls) : Pol
         return new ListPoliciesResponse
         {
             Header = calls.HeaderAt(list.Revision),
-            Prefixes = { list.Prefixes.Select(static prefix => RuleOf(prefix.Policy, prefix.Used)) },
+            Prefixes = { list.Prefixes.Select(RuleOf) },
             Users = { list.Users.Select(RuleOf) },
         };
     }
 
-    private static PrefixRule RuleOf(PrefixPolicy policy, PrefixUsage used) => new()
+    private static PrefixRule RuleOf(PrefixReport prefix) => new()
     {
-        Prefix = ByteString.CopyFrom(policy.Prefix),
-        KeepHistorySeconds = policy.KeepHistorySeconds,
-        MaxBytes = policy.MaxBytes,
-        MaxKeys = policy.MaxKeys,
-        UsedBytes = used.Bytes,
-        UsedKeys = used.Keys,
+        Prefix = ByteString.CopyFrom(prefix.Policy.Prefix),
+        KeepHistorySeconds = prefix.Policy.KeepHistorySeconds,
+        MaxBytes = prefix.Policy.MaxBytes,
+        MaxKeys = prefix.Policy.MaxKeys,
+        UsedBytes = prefix.Used.Bytes,
+        UsedKeys = prefix.Used.Keys,
+        StoredBytes = prefix.Space.Stored,
+        MaxStoredBytes = prefix.MaxStoredBytes,
     };
 
     private static UserRule RuleOf(UserPolicyUsage user) => new()

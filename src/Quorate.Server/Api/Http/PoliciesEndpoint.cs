@@ -74,7 +74,8 @@ internal sealed class PoliciesEndpoint(PolicyCalls policies, ClusterCalls cluste
     private static PoliciesBody BodyOf(PolicyList list) => new(
         list.Prefixes.Select(static row => new PrefixPolicyBody(
             Encoding.UTF8.GetString(row.Policy.Prefix), row.Policy.Prefix, row.Policy.KeepHistorySeconds,
-            row.Policy.MaxBytes, row.Policy.MaxKeys, row.Used.Bytes, row.Used.Keys)),
+            row.Policy.MaxBytes, row.Policy.MaxKeys, row.Used.Bytes, row.Used.Keys, row.Space.Stored,
+            row.MaxStoredBytes)),
         list.Users.Select(static row => new UserPolicyBody(
             row.Policy.User, row.Policy.MaxRequestsPerSecond, row.Policy.MaxWatchers, row.Policy.MaxLeases,
             row.Used.Watchers, row.Used.Leases)));

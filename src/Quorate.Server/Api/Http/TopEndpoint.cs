@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client.Admin;
@@ -51,6 +52,12 @@ internal sealed class TopEndpoint(
             Users = FindBusiest(rows, LoadGroup.Users, by, limit),
             Addresses = FindBusiest(rows, LoadGroup.Addresses, by, limit),
             Prefixes = FindBusiest(rows, LoadGroup.Prefixes, by, limit),
+            Space = [.. (services.Monitor.FindFigures()?.Prefixes ?? [])
+                .OrderByDescending(static row => row.Space.Stored).Take(limit).Select(static row => new TopSpace
+                {
+                    Name = Encoding.UTF8.GetString(row.Policy.Prefix), StoredBytes = row.Space.Stored,
+                    HistoryBytes = row.Space.History,
+                })],
         };
         var buffer = responder.Rent();
         JsonSerializer.Serialize(buffer.Json, top, UsageJson.Default.TopReport);

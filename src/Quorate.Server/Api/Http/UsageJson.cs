@@ -18,7 +18,7 @@ internal sealed record PoliciesBody(
 
 internal sealed record PrefixPolicyBody(
     string Prefix, byte[] PrefixBase64, long KeepHistorySeconds, long MaxBytes, long MaxKeys, long UsedBytes,
-    long UsedKeys);
+    long UsedKeys, long StoredBytes, long MaxStoredBytes);
 
 internal sealed record UserPolicyBody(
     string User, long MaxRequestsPerSecond, long MaxWatchers, long MaxLeases, long UsedWatchers, long UsedLeases);

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Quorate.Mvcc;
 using Quorate.Node;
+using Quorate.Raft;
 
 namespace Quorate.Server.Services;
 
@@ -11,15 +12,18 @@ namespace Quorate.Server.Services;
 /// <param name="bounds">The limits that writes are checked against.</param>
 /// <param name="proposer">Proposes writes.</param>
 /// <param name="reads">Runs reads.</param>
+/// <param name="tenants">Limits the space of prefixes and users.</param>
 internal sealed class KvCalls(
-    IHostedMember member, Authorizer auth, Attempts attempts, KvBounds bounds, Proposer proposer, ReadPipeline reads)
+    IHostedMember member, Authorizer auth, Attempts attempts, KvBounds bounds, Proposer proposer, ReadPipeline reads,
+    TenantSpace tenants)
 {
     private const int HashStepBytes = 4 << 20;
 
     // A timeout that is effectively infinite: no caller waits this long.
     private static readonly TimeSpan Unlimited = TimeSpan.FromDays(1);
 
-    private readonly StoreQuota _quota = new(member, auth, proposer, attempts, bounds.QuotaBytes);
+    private readonly StoreQuota _quota = new(member, auth, proposer, attempts, tenants, bounds.QuotaBytes);
+    private readonly ClaimConflicts _claims = new(member, auth, attempts, proposer, reads);
 
     /// <summary>Tracks how stale this member's state may be.</summary>
     public Freshness Freshness => proposer.Freshness;
@@ -70,6 +74,16 @@ internal sealed class KvCalls(
             return forbidden;
         }
 
+        if (await attempts.WaitUntilServingAsync(options) is { } unavailable)
+        {
+            return unavailable;
+        }
+
+        if (command is ClaimCommand && !await _claims.TryWaitToClaimAsync(options))
+        {
+            return Failures.Of(RefusalReason.Overloaded);
+        }
+
         if (!(await _quota.AdmitAsync(command, options)).TryGet(out var reserved, out var full))
         {
             return full;
@@ -78,15 +92,14 @@ internal sealed class KvCalls(
         Proposal? proposal = null;
         try
         {
-            var error = await attempts.WaitUntilServingAsync(options)
-                ?? await ApplyPrefetch.RunAsync(reads, command, options);
+            var error = await ApplyPrefetch.RunAsync(reads, command, options);
             return error is null && (await proposer.PrepareAsync(valid, options)).TryGet(out proposal, out error)
                 ? new AdmittedWrite(proposal, reserved)
                 : error;
         }
         finally
         {
-            _quota.Release(proposal is null ? reserved : 0);
+            _quota.Release(proposal is null ? reserved : default);
         }
     }
 
@@ -99,7 +112,7 @@ internal sealed class KvCalls(
         }
         catch
         {
-            _quota.Release(write.ReservedBytes);
+            _quota.Release(write.Reserved);
             throw;
         }
     }
@@ -110,19 +123,18 @@ internal sealed class KvCalls(
     public async ValueTask<Outcome<ApplyResult>> FinishAsync(AdmittedWrite write, ProposeOutcome first)
     {
         var options = write.Proposal.Options;
-        Outcome<ApplyResult> outcome;
+        Outcome<ApplyResult> outcome = default;
         try
         {
             outcome = await proposer.FinishAsync(write.Proposal, first);
-            while (outcome.Refused is { Code: FailureCode.Reserved, Result.Claims: { } claims }
-                && await ClaimsChangeAsync(claims, options))
+            if (outcome.Refused is { Result.Claims: not null })
             {
-                outcome = await proposer.ProposeAsync(write.Proposal.Valid, options);
+                outcome = await _claims.RetryAsync(write.Proposal, outcome);
             }
         }
         finally
         {
-            _quota.Release(write.ReservedBytes);
+            _quota.Release(write.Reserved, isInDoubt: outcome.Refused?.Effect == Effect.Unknown);
         }
 
         return outcome.TryGet(out var result, out _) && result.Pending is not null
@@ -214,30 +226,10 @@ internal sealed class KvCalls(
             return new KvHashFound(scan.Result, view.Revision);
         }
     }
-
-    // Waits until the claim table (key reservations and compaction pins) changes. A write to a key that a transaction
-    // has reserved waits here before it is proposed again, so that its caller sees a delay instead of an error.
-    private async ValueTask<bool> ClaimsChangeAsync(ClaimTable claims, CallOptions options)
-    {
-        var local = options with { Level = ReadLevel.Stale, Unsent = null };
-        while (await attempts.PauseAsync(options)
-            && (await ViewAsync(Privilege.AnyUser, local)).TryGet(out var view, out _))
-        {
-            using (view)
-            {
-                if (view.Claims != claims)
-                {
-                    return true;
-                }
-            }
-        }
-
-        return false;
-    }
 }
 
 /// <summary>A write that has passed all checks, and the storage quota reserved for it until it completes.</summary>
-internal readonly record struct AdmittedWrite(Proposal Proposal, long ReservedBytes);
+internal readonly record struct AdmittedWrite(Proposal Proposal, QuotaReservation Reserved);
 
 /// <summary>The hash of a store.</summary>
 /// <param name="Hash">The hash, and what it covers.</param>

@@ -4,23 +4,30 @@ using Quorate.Raft;
 
 namespace Quorate.Server.Services;
 
+/// <summary>What <see cref="StoreQuota"/> has reserved for a write until it completes.</summary>
+internal readonly record struct QuotaReservation(long CopiedBytes, TenantReservation Tenant);
+
 /// <summary>
-/// Rejects writes that would grow the store beyond <c>--quota-backend-bytes</c>. As in etcd, such a write raises the
-/// NOSPACE alarm, which stops puts at every member until an operator frees space and disarms it. This class also
-/// rejects puts while a member is short of space, and transactions that compare more stored data than
-/// <see cref="CompareCost"/> allows.
+/// Keeps the store within <c>--quota-backend-bytes</c>. A write that does not fit waits if an early compaction can free
+/// the space. Otherwise it raises the NOSPACE alarm as in etcd, which stops puts at every member until an operator
+/// frees space and disarms it. This class also rejects puts while a member is short of space, and transactions that
+/// compare more stored data than <see cref="CompareCost"/> allows.
 /// </summary>
 /// <param name="member">The local member.</param>
 /// <param name="auth">Keeps callers without permission from raising the alarm.</param>
 /// <param name="proposer">Proposes the alarm.</param>
 /// <param name="attempts">Pauses between checks of the quota.</param>
+/// <param name="tenants">Rejects the writes that are subject to a policy before they can raise the alarm.</param>
 /// <param name="quota">The quota in bytes; null for none.</param>
 internal sealed class StoreQuota(
-    IHostedMember member, Authorizer auth, Proposer proposer, Attempts attempts, long? quota)
+    IHostedMember member, Authorizer auth, Proposer proposer, Attempts attempts, TenantSpace tenants, long? quota)
 {
     private static readonly Failure ComparesTooMuch = Failure.Invalid(
         $"a transaction that writes may compare at most {CompareCost.ValuesMax} stored values in ranges, and "
         + $"{CompareCost.BytesMax >> 20} MiB in total; compare revisions instead, or use smaller ranges");
+
+    // Copies of one error, which are told apart by reference: the first raises the alarm, and the second is final.
+    private static readonly Failure OverQuota = Failures.OfSize with { }, Shortage = Failures.OfSize with { };
 
     private readonly Lock _gate = new();
 
@@ -29,12 +36,11 @@ internal sealed class StoreQuota(
     private long _reserved;
 
     /// <summary>
-    /// Checks a command against the quota, and returns the number of bytes reserved for it. Pass that number to
-    /// <see cref="Release"/> once the proposal has ended.
+    /// Checks a command against the quota. Pass the result to <see cref="Release"/> once the proposal has ended.
     /// </summary>
-    public async ValueTask<Outcome<long>> AdmitAsync(Command command, CallOptions options)
+    public async ValueTask<Outcome<QuotaReservation>> AdmitAsync(Command command, CallOptions options)
     {
-        var (max, requestCost) = (quota ?? long.MaxValue, StoreCost.Of(command));
+        var requestCost = StoreCost.Of(command);
         try
         {
             if (CompareCost.DependsOnStore(command)
@@ -44,52 +50,34 @@ internal sealed class StoreQuota(
                 return fault;
             }
 
-            while (requestCost > 0)
+            QuotaReservation reserved = default;
+            var isCurrent = false;
+            while (requestCost > 0 && !TryAdmit(command, requestCost, options, out reserved, out var error))
             {
-                var (size, cost, alarms) = Measure(command);
-
-                // The state machine would reject this write because of the NOSPACE alarm, so reject it before it takes
-                // WAL space. A write with a request id is exempt: it may be a retry, and must then get its original
-                // result from the state machine.
-                if (alarms.StopsPuts && options.RequestId.IsEmpty && IsShortage(alarms))
+                if (await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) is { } denial)
                 {
-                    return await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) ?? Failures.OfSize;
+                    return denial;
                 }
 
-                if (size + cost >= max)
+                // The space may just have been freed through another member, so catch up before rejecting a write.
+                if (error is not null && (isCurrent || ReferenceEquals(error, Shortage)))
                 {
-                    if (await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) is { } denial)
-                    {
-                        return denial;
-                    }
-
-                    // The write exceeds the store's quota, which normally raises a cluster-wide alarm. If it probably
-                    // also exceeds a key prefix's limit, let the state machine reject it for that instead, with no
-                    // alarm. Should the write succeed, the next put raises the alarm. That overshoot is acceptable,
-                    // because concurrent writes can cause it too.
-                    if (size < max && cost == requestCost && MayExceedPrefixLimit(command))
-                    {
-                        return 0;
-                    }
-
-                    await RaiseAlarmAsync(options);
-                    return Failures.OfSize;
+                    return await RejectAsync(command, options, error);
                 }
 
-                var kept = cost - requestCost;
-                if (kept == 0 || TryReserve(kept, max - requestCost))
+                isCurrent = error is not null;
+                if (isCurrent && await member.ReadIndexAsync(options.Deadline.Left) is { Confirmed: false } read)
                 {
-                    return kept;
+                    return member.CheckDisk() ?? Failures.Of(read.Refused ?? RefusalReason.NoLeader);
                 }
 
-                // Whether the write fits depends on the writes in flight, so wait and check again.
-                if (!await attempts.PauseAsync(options))
+                if (!isCurrent && !await attempts.PauseAsync(options))
                 {
                     return Failures.Of(RefusalReason.Overloaded);
                 }
             }
 
-            return 0;
+            return reserved;
         }
         catch (MemberRestartingException restarting)
         {
@@ -98,16 +86,24 @@ internal sealed class StoreQuota(
     }
 
     /// <summary>Releases what <see cref="AdmitAsync"/> has reserved.</summary>
-    public void Release(long reserved)
+    public void Release(QuotaReservation reserved, bool isInDoubt = false)
     {
-        if (reserved > 0)
+        tenants.Release(reserved.Tenant, isInDoubt);
+        if (reserved.CopiedBytes > 0)
         {
             lock (_gate)
             {
-                _reserved -= reserved;
+                _reserved -= reserved.CopiedBytes;
             }
         }
     }
+
+    // Whether the store has the result of an earlier attempt, so that apply returns it and writes nothing.
+    private static bool IsRepeated(CallOptions options, ReadView view) => options.WriteId is { } id
+        ? WriteIds.HeadOf(id) is { } head
+            && view.Root.Tables.WriteSlots.Find(new(head.Session, 0, 0, 0, default))?.Sequence >= head.Request
+        : !options.RequestId.IsEmpty
+            && UserIds.HasResult(view, options.Caller.User, RequestIds.HeadOf(options.RequestId.Span));
 
     // Whether a self-clearing NOSPACE alarm is active. Alarms that an operator must disarm are ignored here. A put sent
     // right after the disarm must succeed, even if this member has not applied the disarm yet.
@@ -120,16 +116,66 @@ internal sealed class StoreQuota(
         return CompareCost.IsTooHigh(command, view) ? ComparesTooMuch : null;
     }
 
-    private bool MayExceedPrefixLimit(Command command)
+    // If this returns false without an error, the write must wait for a compaction or for the writes in flight.
+    private bool TryAdmit(
+        Command command, long requestCost, CallOptions options, out QuotaReservation reserved, out Failure? error)
     {
         using var view = member.OpenView();
-        return LimitForecast.MayExceed(command, view);
+        var (space, cost) = (member.Space, StoreCost.Of(command, view));
+        (reserved, error) = (default, null);
+
+        // The state machine would reject this write because of the NOSPACE alarm, so reject it before it takes WAL
+        // space. A write with a request id is exempt: it may be a retry, and must then get its original result from the
+        // state machine.
+        if (view.Alarms.StopsPuts && options.RequestId.IsEmpty && IsShortage(view.Alarms))
+        {
+            error = Shortage;
+            return false;
+        }
+
+        TenantReservation tenant = default;
+        var copied = cost - requestCost;
+        if ((space is not null && !tenants.TryReserve(command, options, view, space, out tenant, out error))
+            || !Fits(cost, view.Root, space, out error)
+            || (copied > 0 && !TryReserve(copied, (quota ?? long.MaxValue) - requestCost)))
+        {
+            tenants.Release(tenant);
+            return IsRepeated(options, view);
+        }
+
+        // Only a revert, copy or move has its own bounds. All its values come from the store.
+        if ((options.Bounds is null ? copied : cost) is > 0 and var unsent)
+        {
+            tenants.OnCopied(command, options.Caller, unsent);
+        }
+
+        reserved = new QuotaReservation(copied, tenant);
+        return true;
     }
 
-    private (long Size, long Cost, AlarmTable Alarms) Measure(Command command)
+    private bool Fits(long cost, StoreRoot root, SpaceMonitor? space, out Failure? error)
     {
-        using var view = member.OpenView();
-        return (view.Stats.KeptBytes, StoreCost.Of(command, view), view.Alarms);
+        var size = root.Stats.KeptBytes + cost;
+        if (space is { CompactsEarly: true, QuotaBytes: var smallest } && size >= smallest
+            && size - root.CompactableBytes < smallest && !root.Tables.Alarms.StopsPuts)
+        {
+            space.RequestCompaction(root);
+            error = null;
+            return false;
+        }
+
+        error = size >= quota ? OverQuota : null;
+        return error is null;
+    }
+
+    private async Task<Failure> RejectAsync(Command command, CallOptions options, Failure error)
+    {
+        if (ReferenceEquals(error, OverQuota))
+        {
+            await RaiseAlarmAsync(options);
+        }
+
+        return tenants.OnRejected(command, options.Caller, error);
     }
 
     // Reserves quota for a write, if it fits. Earlier reservations always count toward the quota: in _reserved until

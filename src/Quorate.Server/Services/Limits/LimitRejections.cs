@@ -4,8 +4,9 @@ namespace Quorate.Server.Services;
 internal sealed class LimitRejections(LoadTracker load)
 {
     public const string Rate = "max_requests_per_second", Watchers = "max_watchers", Leases = "max_leases";
+    public const string Space = "max_stored_bytes";
 
-    private static readonly string[] Limits = [Rate, Watchers, Leases, "max_bytes", "max_keys"];
+    private static readonly string[] Limits = [Rate, Watchers, Leases, "max_bytes", "max_keys", Space];
 
     private readonly long[] _counts = new long[Limits.Length];
 

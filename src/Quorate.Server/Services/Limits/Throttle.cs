@@ -37,6 +37,15 @@ internal sealed class Throttle(TimeProvider time)
         }
     }
 
+    /// <summary>Counts the extra cost of a request that was already admitted. Later requests wait for it.</summary>
+    public void Charge(double requests)
+    {
+        lock (_gate)
+        {
+            _tokens -= requests;
+        }
+    }
+
     /// <summary>Delays a request, and returns the length of the delay.</summary>
     /// <param name="bytes">The size of the request.</param>
     /// <param name="timeLeft">The time until the client's deadline. The delay is at most half of it.</param>

@@ -51,7 +51,7 @@ internal static class OperationTable
         Revert = new(Scoped, Edit, Reject, Timed, AllCalls, AnyMember),
         Copy = new(Scoped, Edit, Reject, Timed, AllCalls, AnyMember),
         Purge = new(Admin, Write, Ignore, Timed, AllCalls, AnyMember),
-        PolicyList = new(Root, Read, Delay, Timed, Denials, AnyMember),
+        PolicyList = new(User, Read, Delay, Timed, Denials, AnyMember),
         PolicyChange = new(Admin, Write, Ignore, Timed, AllCalls, AnyMember),
 
         Authenticate = new(Anyone, Write, Ignore, Timed, FailedLogins, Voters),

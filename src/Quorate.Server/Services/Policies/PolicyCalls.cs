@@ -1,4 +1,5 @@
 using Quorate.Mvcc;
+using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
@@ -7,11 +8,10 @@ internal sealed record UserPolicyUsage(UserPolicy Policy, (long Watchers, long L
 
 /// <summary>All policies with their usage at one revision.</summary>
 internal sealed record PolicyList(
-    Revision Revision, IReadOnlyList<(PrefixPolicy Policy, PrefixUsage Used)> Prefixes,
-    IReadOnlyList<UserPolicyUsage> Users);
+    Revision Revision, IReadOnlyList<PrefixReport> Prefixes, IReadOnlyList<UserPolicyUsage> Users);
 
 /// <summary>Changes and lists the policies of prefixes and users.</summary>
-internal sealed class PolicyCalls(KvCalls kv, UserLimits limits)
+internal sealed class PolicyCalls(IHostedMember member, KvCalls kv, UserLimits limits)
 {
     private static readonly Failure NoSubject = Failure.Invalid("a policy needs either a prefix or a user");
 
@@ -35,20 +35,24 @@ internal sealed class PolicyCalls(KvCalls kv, UserLimits limits)
     public ValueTask<Outcome<ApplyResult>> DeleteAsync(PolicyCommand? subject, CallOptions options) =>
         SetAsync(subject is null ? null : PolicyCommand.Of(subject.IsForUser, subject.Name, [0, 0, 0]), options);
 
+    /// <summary>Lists policies. An ordinary user sees its own, and those of the prefixes that it may read.</summary>
     public async ValueTask<Outcome<PolicyList>> ListAsync(CallOptions options)
     {
-        if (!(await kv.ViewAsync(Privilege.Root, options)).TryGet(out var view, out var failure))
+        if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var failure))
         {
             return failure;
         }
 
         using (view)
         {
-            var policies = view.Root.Tables.Policies;
+            var user = Authorizer.PermissionsIn(view, options.Caller);
+            var budget = member.Space?.BudgetOf(view.Root) ?? new SpaceBudget(view.Root, long.MaxValue, isLow: false);
+            var users = budget.Policies.Users.Where(policy => user.IsRoot || policy.User == options.Caller.User);
             return new PolicyList(
                 view.Revision,
-                [.. policies.Prefixes.Zip(view.Root.Usage)],
-                [.. policies.Users.Select(policy => new UserPolicyUsage(policy, limits.UsageOf(policy.User)))]);
+                [.. budget.Prefixes.Where(row =>
+                    user.CanRead(row.Policy.Prefix, KeyRange.PrefixEnd(row.Policy.Prefix)))],
+                [.. users.Select(policy => new UserPolicyUsage(policy, limits.UsageOf(policy.User)))]);
         }
     }
 }

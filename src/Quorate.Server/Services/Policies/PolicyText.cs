@@ -21,9 +21,7 @@ internal static class PolicyText
     /// </summary>
     public static Failure FailureOf(ExceededLimit limit)
     {
-        var prefix = limit.Prefix.Length <= ShownBytesMax
-            ? Escape(limit.Prefix)
-            : $"{Escape(limit.Prefix.AsSpan(0, ShownBytesMax))}...";
+        var prefix = Shorten(limit.Prefix);
         var setting = limit.IsKeys ? $"max-keys {limit.Max}" : $"max-bytes {ByteSize.Format(limit.Max)}";
         return new Failure(
             FailureCode.LimitExceeded,
@@ -33,6 +31,21 @@ internal static class PolicyText
             Reason = limit.IsKeys ? "max_keys" : "max_bytes",
         };
     }
+
+    /// <summary>
+    /// The failure for a write beyond the space of its prefix or, if that is null, of its user. It does not come from
+    /// apply, so its text must not begin like that of <see cref="FailureOf"/>.
+    /// </summary>
+    public static Failure OutOfSpace(PrefixPolicy? prefix, UserPolicy? user) => new(
+        FailureCode.LimitExceeded,
+        ErrorTexts.LimitExceeded
+        + (prefix is null
+            ? $"the store is nearly full, and user \"{user!.User}\" has a policy"
+            : $"the keys and history of prefix \"{Shorten(prefix.Prefix)}\" would exceed its share of the store")
+        + "; deletes still work, and space returns when history is compacted; `quorate policy list` shows the usage")
+    {
+        Reason = LimitRejections.Space,
+    };
 
     /// <summary>
     /// Describes a policy change for the audit log: the user or prefix, and each setting that changes.
@@ -60,4 +73,7 @@ internal static class PolicyText
 
         return text.ToString();
     }
+
+    private static string Shorten(ReadOnlySpan<byte> prefix) =>
+        prefix.Length <= ShownBytesMax ? Escape(prefix) : $"{Escape(prefix[..ShownBytesMax])}...";
 }

@@ -11,9 +11,17 @@ internal static class PolicySeries
 {
     public static void Write(MetricsPage page, MemberFigures figures)
     {
-        foreach (var (policy, used) in figures.Prefixes)
+        foreach (var (policy, used, space, maxStored) in figures.Prefixes)
         {
             var prefix = ("prefix", PolicyText.Escape(policy.Prefix));
+            page.Gauge("quorate_prefix_stored_bytes", "Size of a prefix with its history.", space.Stored, prefix);
+            if (maxStored > 0)
+            {
+                page.Gauge(
+                    "quorate_prefix_max_stored_bytes", "Size that a prefix may reach with its history.", maxStored,
+                    prefix);
+            }
+
             if (policy.MaxBytes > 0)
             {
                 page.Gauge("quorate_prefix_max_bytes", "Limit on the size of a prefix.", policy.MaxBytes, prefix);

@@ -9,7 +9,7 @@ import { linkTo, meter, nameText } from '../keys/parts.js';
 /**
  * @typedef {object} Policies The response of `GET /policies`. A limit of 0 is not set.
  * @property {{prefixBase64: string, keepHistorySeconds: number, maxBytes: number, maxKeys: number,
- *   usedBytes: number, usedKeys: number}[]} prefixes
+ *   usedBytes: number, usedKeys: number, storedBytes: number, maxStoredBytes: number}[]} prefixes
  * @property {{user: string, maxRequestsPerSecond: number, maxWatchers: number, maxLeases: number,
  *   usedWatchers: number, usedLeases: number}[]} users
  */
@@ -29,6 +29,7 @@ export function limitCards({ prefixes, users }) {
       { title: 'Prefix', cell: (row) => prefixLink(atob(row.prefixBase64)) },
       { title: 'Size', cell: (row) => usage(row.usedBytes, row.maxBytes, formatBytes) },
       { title: 'Keys', cell: (row) => usage(row.usedKeys, row.maxKeys) },
+      { title: 'With history', cell: (row) => usage(row.storedBytes, row.maxStoredBytes, formatBytes) },
       { title: 'Keeps history', cell: (row) => setting(row.keepHistorySeconds, formatDuration, 'until compaction') },
     ], prefixes, (row) => row.prefixBase64)),
     users.length > 0 && card({ title: 'User limits', flush: true, class: 'usage' }, table('User limits', [

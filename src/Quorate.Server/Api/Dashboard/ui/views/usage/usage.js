@@ -1,4 +1,4 @@
-// The Usage view: the busiest clients, and usage against the limits of policies. It is for administrators.
+// The Usage view: the busiest clients, and usage against the limits of policies.
 import { api } from '../../lib/api.js';
 import { currentCluster, onCluster } from '../../lib/cluster.js';
 import { card, emptyState, pageHeader, sentence } from '../../lib/components.js';
@@ -20,14 +20,15 @@ export function mount({ root, signal }) {
   function render() {
     const denial = currentCluster()?.adminDenial;
     patch(root, pageHeader('Usage', 'The busiest clients, and how close prefixes and users are to their limits.'),
-      denial ? card({}, emptyState('lock', 'Only administrators can see usage', sentence(denial))) : [
-        top.card(),
-        policies.data ? limitCards(policies.data) : card({ title: 'Limits', flush: true }, placeholder(policies.error)),
-      ]);
+      denial ? card({}, emptyState('lock', 'Only administrators can see top clients', sentence(denial))) : top.card(),
+      policies.data ? limitCards(policies.data) : card({ title: 'Limits', flush: true }, placeholder(policies.error)));
   }
 
   // Policies need a quorum, and waiting for one must not delay the top clients.
-  const loads = [throttled(top.load, signal), throttled(() => policies.load(), signal)];
+  const [loadTop, loadPolicies] = [throttled(top.load, signal), throttled(() => policies.load(), signal)];
   render();
-  onCluster(({ adminDenial }) => (adminDenial ? render() : loads.forEach((load) => load())), signal);
+  onCluster(({ adminDenial }) => {
+    if (!adminDenial) loadTop();
+    loadPolicies();
+  }, signal);
 }

@@ -1,0 +1,121 @@
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Raft;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// Resolves the conflicts of commands with claims (compaction pins and key reservations). A write waits for a
+/// reservation to end. An administrator's command revokes the claims of other users that block it.
+/// </summary>
+internal sealed class ClaimConflicts(
+    IHostedMember member, Authorizer auth, Attempts attempts, Proposer proposer, ReadPipeline reads)
+{
+    /// <summary>Delays a user's new claim while a command may be revoking those that block it.</summary>
+    public async ValueTask<bool> TryWaitToClaimAsync(CallOptions options)
+    {
+        while (member.Space is { DelaysClaims: true } && !IsAdmin(options))
+        {
+            if (!await attempts.PauseAsync(options))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Proposes a command again for as long as it fails because of claims that end or are revoked.</summary>
+    public async Task<Outcome<ApplyResult>> RetryAsync(Proposal proposal, Outcome<ApplyResult> outcome)
+    {
+        var options = proposal.Options;
+        while (outcome.Refused?.Result is { Claims: { } claims } result)
+        {
+            var blocking = await FindRevocableAsync(proposal.Valid.Command, result.Error, claims, options);
+            if (blocking.Count > 0 && (!await RevokeAsync(blocking, options) || options.Deadline.IsOver))
+            {
+                return Failures.Of(RefusalReason.Overloaded);
+            }
+
+            if (blocking.Count == 0
+                && (result.Error != ApplyError.Reserved || !await WaitForChangeAsync(claims, options)))
+            {
+                break;
+            }
+
+            // Any other error is stored under the request id. Those commands are safe to repeat without one.
+            options = result.Error == ApplyError.Reserved ? options : options with { RequestId = default };
+            outcome = await proposer.ProposeAsync(proposal.Valid, options);
+        }
+
+        return outcome;
+    }
+
+    private bool IsAdmin(CallOptions options) =>
+        auth.Table.IsEnabled && auth.Check(options.Caller, Privilege.Root) is null;
+
+    private async ValueTask<List<Claim>> FindRevocableAsync(
+        Command command, ApplyError error, ClaimTable claims, CallOptions options)
+    {
+        var ofUsers = claims.Claims.Where(static claim => !claim.IsByAdmin);
+        return error switch
+        {
+            ApplyError.Pinned when await FindCompactionAsync(command, options) is { } revision
+                && revision <= claims.AdminPinRevision => [.. claims.PinsBelow(revision)],
+            ApplyError.TooManyClaims when IsAdmin(options) && command is ClaimCommand wanted =>
+                [.. ofUsers.Where(claim => claim.Terms.IsPin == wanted.IsPin).TakeLast(1)],
+
+            // An administrator waits for one reservation like any other writer, but not for a series of them.
+            ApplyError.Reserved when IsAdmin(options)
+                && options.Deadline.Elapsed.TotalMilliseconds >= TransactionLimits.ReservationMsMax =>
+                [.. ofUsers.Where(static claim => !claim.Terms.IsPin)],
+            _ => [],
+        };
+    }
+
+    // Returns the revision that a command compacts to, or null if it must respect pins. Without authentication, a pin
+    // may be the administrator's own, so a compaction overrides it only if the store is out of space.
+    private async ValueTask<long?> FindCompactionAsync(Command command, CallOptions options)
+    {
+        await reads.Values.Scheduler.SwitchToAsync(WorkKind.Read);
+        using var view = reads.Open(Privilege.Root, options.Caller).TryGet(out var opened, out _) ? opened : null;
+        return view is null ? null : command switch
+        {
+            PurgeCommand purge => FloorApplier.FindPurgeFloor(
+                new KeySpan(purge.Key, purge.RangeEnd), view.Reader, view.Root.Floors, view.Revision),
+            CompactCommand compact when view.Auth.IsEnabled || view.Alarms.StopsPuts =>
+                compact.Revision ?? view.Revision.Value,
+            _ => null,
+        };
+    }
+
+    private async Task<bool> RevokeAsync(List<Claim> claims, CallOptions options)
+    {
+        options = options with { RequestId = default, WriteId = null, Caller = Caller.Node, WaitsForRoom = true };
+        var outcomes = await Task.WhenAll(claims.Select(async claim =>
+        {
+            var release = new ReleaseCommand(claim.Terms.TransactionId, claim.GrantedAt);
+            return await proposer.ProposeAsync(ValidCommand.Create(release, CommandBounds.Usual).Value, options);
+        }));
+        return outcomes.Any(static outcome => outcome.Refused is null);
+    }
+
+    // A write to a reserved key waits here before it is proposed again, so that its caller sees a delay and no error.
+    private async ValueTask<bool> WaitForChangeAsync(ClaimTable claims, CallOptions options)
+    {
+        var local = options with { Level = ReadLevel.Stale, Unsent = null };
+        while (await attempts.PauseAsync(options)
+            && (await reads.OpenAsync(Privilege.AnyUser, local)).TryGet(out var view, out _))
+        {
+            using (view)
+            {
+                if (view.Claims != claims)
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,85 @@
+using Quorate.Mvcc;
+using Quorate.Node;
+
+namespace Quorate.Server.Services;
+
+/// <summary>
+/// What a command may add to each account of a <see cref="SpaceBudget"/>. All branches of a transaction count.
+/// </summary>
+/// <param name="budget">The accounts.</param>
+/// <param name="view">Supplies the values that puts with <c>ignore_value</c> copy.</param>
+/// <param name="isUserLimited">Whether the caller has a policy, so that keys without a limit count too.</param>
+/// <param name="bytes">Zeroed space for one number per account.</param>
+internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUserLimited, Span<long> bytes)
+{
+    private readonly Span<long> _bytes = bytes;
+
+    /// <summary>The account with the largest charge; null if the command is subject to no policy.</summary>
+    public int? Account { get; private set; }
+
+    /// <summary>The first account that has too little space, if any.</summary>
+    public int? Exceeded { get; private set; }
+
+    /// <summary>The sum of all charges.</summary>
+    public long Total { get; private set; }
+
+    /// <summary>Whether the command copies a stored value, which writes that are in flight may enlarge.</summary>
+    public bool CopiesValue { get; private set; }
+
+    public void Add(Command command)
+    {
+        switch (command)
+        {
+            case PutCommand put:
+                CopiesValue |= put.IgnoreValue;
+                Add(put.Key.Span, StoreCost.Of(put, view));
+                break;
+            case TxnCommand txn:
+                Add(txn.Success);
+                Add(txn.Failure);
+                break;
+            case CommitCommand commit:
+                foreach (var put in commit.Puts)
+                {
+                    Add(put);
+                }
+
+                foreach (var adjust in commit.Adjusts)
+                {
+                    Add(adjust.Key.Span, Record.CostOf(adjust.Key.Length, sizeof(long)));
+                }
+
+                break;
+        }
+    }
+
+    private void Add(IReadOnlyList<TxnOperation> operations)
+    {
+        foreach (var operation in operations.ToSpan())
+        {
+            if (operation is TxnOperation.Put put)
+            {
+                Add(put.Command);
+            }
+            else if (operation is TxnOperation.Txn nested)
+            {
+                Add(nested.Command);
+            }
+        }
+    }
+
+    private void Add(ReadOnlySpan<byte> key, long cost)
+    {
+        var account = budget.AccountOf(key);
+        if (account == SpaceBudget.Unlimited && !isUserLimited)
+        {
+            return;
+        }
+
+        cost += Record.CostOf(key.Length, valueLength: 0);
+        Total += cost;
+        var charged = _bytes[account + 1] += cost;
+        Account = Account is { } largest && _bytes[largest + 1] >= charged ? largest : account;
+        Exceeded ??= charged > budget.FreeBytesOf(account) ? account : null;
+    }
+}

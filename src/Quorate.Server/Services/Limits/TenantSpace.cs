@@ -1,0 +1,130 @@
+using Quorate.Mvcc;
+using Quorate.Node;
+
+namespace Quorate.Server.Services;
+
+/// <summary>The bytes of an admitted write that are not yet part of its account's size.</summary>
+internal readonly record struct TenantReservation(int Account, int Bytes);
+
+/// <summary>
+/// Keeps the writes of prefixes and users with a policy within their <see cref="SpaceBudget"/>. Members have different
+/// quotas, so this is checked before a write is proposed. The bytes in flight are limited, which bounds the overshoot.
+/// </summary>
+internal sealed class TenantSpace(UserRules users, LimitRejections rejections, LoadTracker load, TimeProvider time)
+{
+    // A member has about 1/128 of the quota in flight, and at least one write for each account.
+    private const int WindowShare = 128;
+
+    // The size that is assumed for a value that may still change before it is copied.
+    private const long CopiedValueBytes = 2 << 20;
+
+    // Each this many bytes that a request writes without sending them count as another request.
+    private const double BytesPerRequest = 256 << 10;
+
+    // For how long a write with an unknown outcome counts as in flight.
+    private static readonly TimeSpan Doubt = TimeSpan.FromSeconds(1);
+
+    private readonly long[] _inFlight = new long[PolicyTable.PrefixesMax + 1];
+    private long _allInFlight;
+
+    /// <summary>Checks a write. If it returns false without an error, the write must wait and try again.</summary>
+    public bool TryReserve(
+        Command command, CallOptions options, ReadView view, SpaceMonitor space, out TenantReservation reserved,
+        out Failure? error)
+    {
+        (reserved, error) = (default, null);
+        var (root, user) = (view.Root, users.Find(options.Caller));
+        if (user is null && !root.Tables.Policies.HasLimits)
+        {
+            return true;
+        }
+
+        var budget = space.BudgetOf(root);
+        Span<long> bytes = stackalloc long[budget.Policies.Prefixes.Length + 1];
+        var charges = Charge(command, budget, view, user, bytes);
+        if (charges.Exceeded is not { } exceeded)
+        {
+            var weight = int.CreateSaturating(charges.Total + (charges.CopiesValue ? CopiedValueBytes : 0));
+            return charges.Account is not { } account || TryEnter(new(account, weight), budget, out reserved);
+        }
+
+        if (view.Alarms.StopsPuts)
+        {
+            error = Failures.OfSize;
+        }
+        else if (options is { WriteId: null, RequestId.IsEmpty: true } && command is PutCommand put
+            && LimitForecast.Of(put, view) is { } limit)
+        {
+            // For a write with an id, clients take this error as proof that no attempt has succeeded.
+            error = PolicyText.FailureOf(limit);
+        }
+        else if (space.CompactsEarly && root.CompactableBytes > 0
+            && (Charge(command, budget.AfterCompaction, view, user, bytes).Exceeded is null
+                || root.CompactableBytes >= budget.QuotaBytes / 4))
+        {
+            // The second condition lets the history of a retention policy expire, which needs a compaction too.
+            space.RequestCompaction(root);
+        }
+        else
+        {
+            error = PolicyText.OutOfSpace(exceeded < 0 ? null : budget.Policies.Prefixes[exceeded], user?.Policy);
+        }
+
+        return false;
+    }
+
+    /// <summary>Ends a reservation. If its write may still be applied, it ends a little later.</summary>
+    public void Release(TenantReservation reserved, bool isInDoubt = false)
+    {
+        if (reserved.Bytes > 0 && isInDoubt)
+        {
+            _ = ReleaseLaterAsync(reserved);
+        }
+        else if (reserved.Bytes > 0)
+        {
+            Interlocked.Add(ref _inFlight[reserved.Account + 1], -reserved.Bytes);
+            Interlocked.Add(ref _allInFlight, -reserved.Bytes);
+        }
+    }
+
+    /// <summary>Counts a rejected write, and returns its error.</summary>
+    public Failure OnRejected(Command command, Caller caller, Failure error)
+    {
+        caller.Usage.OnKeys(Privilege.Run(command).FirstKeys);
+        return rejections.Count(caller, error);
+    }
+
+    /// <summary>Counts the stored bytes that a request copies toward its caller's rate and load.</summary>
+    public void OnCopied(Command command, Caller caller, long bytes)
+    {
+        users.Find(caller)?.Rejecting.Charge(bytes / BytesPerRequest);
+        caller.Usage.OnKeys(Privilege.Run(command).FirstKeys);
+        load.Record(caller, new Cost(Bytes: bytes));
+    }
+
+    private static TenantCharges Charge(
+        Command command, SpaceBudget budget, ReadView view, UserLimit? user, Span<long> bytes)
+    {
+        bytes.Clear();
+        var charges = new TenantCharges(budget, view, isUserLimited: user is not null, bytes);
+        charges.Add(command);
+        return charges;
+    }
+
+    private bool TryEnter(TenantReservation write, SpaceBudget budget, out TenantReservation reserved)
+    {
+        var own = Interlocked.Add(ref _inFlight[write.Account + 1], write.Bytes);
+        var all = Interlocked.Add(ref _allInFlight, write.Bytes);
+        var fits = own == write.Bytes
+            || (all <= budget.QuotaBytes / WindowShare && own <= budget.FreeBytesOf(write.Account));
+        reserved = fits ? write : default;
+        Release(fits ? default : write);
+        return fits;
+    }
+
+    private async Task ReleaseLaterAsync(TenantReservation reserved)
+    {
+        await Task.Delay(Doubt, time);
+        Release(reserved);
+    }
+}
