@@ -90,6 +90,9 @@ internal sealed class SimCluster : IDisposable
         HistoryClients = options.Workload.HistoryClients > 0
             ? new HistoryClients(this, options.Workload.HistoryClients, _random.Fork("history clients"))
             : null;
+        Tenants = options.Workload.GreedyTenants > 0
+            ? new TenantClients(this, options.Workload.GreedyTenants, _random.Fork("tenants"))
+            : null;
         Network.RefusesAtEmptyAddresses = Plan.Has(FaultKind.ClusterMoved);
         _faults = new FaultDriver(this, _random.Fork("faults"), options.Workload);
     }
@@ -135,6 +138,8 @@ internal sealed class SimCluster : IDisposable
     /// The clients that revert, copy, move and purge keys and set policies; null in workloads without them.
     /// </summary>
     public HistoryClients? HistoryClients { get; }
+
+    public TenantClients? Tenants { get; }
 
     public List<SimNode> Nodes { get; } = [];
 
@@ -190,6 +195,7 @@ internal sealed class SimCluster : IDisposable
             _auth.Begin();
             Services?.Begin();
             HistoryClients?.Begin();
+            Tenants?.Begin();
             IsFaulty = true;
             Traps.Begin();
             _faults.Begin();
@@ -220,6 +226,7 @@ internal sealed class SimCluster : IDisposable
             _regions.RequireProgress(MembersAmong(core));
             Services?.RequireService(MembersAmong(core));
             HistoryClients?.RequireRecovery(core);
+            Tenants?.RequireSpace(core);
             if (round == _options.Workload.Rounds - 1)
             {
                 _abandonedLeases.RequireEnd(core);
@@ -270,7 +277,8 @@ internal sealed class SimCluster : IDisposable
         EntryCacheBytes = Plan.EntryCacheBytes,
         CompactStepBytes = 4096,
         ScrubRest = TimeSpan.FromSeconds(Plan.ScrubSeconds),
-        QuotaBytes = null,
+        QuotaBytes = Tenants is null ? null : TenantClients.QuotaBytes,
+        HasDefaultHistory = Tenants is { HasDefaultHistory: true },
         RepairsMax = int.MaxValue,
         WatchStepBytes = Plan.WatchStepBytes,
         RequestsMax = Plan.Bounds.Requests,

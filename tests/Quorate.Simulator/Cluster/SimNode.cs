@@ -317,6 +317,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         _hasStarted |= !IsForeign;
         member.FactHappened = fact => FactHappened(member, fact);
         _cluster.Services?.OnStarted(this, _host!);
+        _cluster.Tenants?.OnStarted(this, _host!);
         _cluster.HistoryClients?.OnStarted(this, _host!);
     }
 

@@ -165,4 +165,5 @@ internal enum FaultKind
     KeptHistoryRead,
     HistoryPurged,
     StampsCorrected,
+    ShareExceeded,
 }

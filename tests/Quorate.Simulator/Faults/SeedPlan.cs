@@ -10,7 +10,7 @@ internal sealed class SeedPlan
     {
         Voters = workload.Voters ?? random.Pick([1, 3, 3, 3, 3, 5]);
         Clients = workload.TransactionClients + workload.LockClients + workload.AuthClients > 0
-            || workload.ServiceClients + workload.HistoryClients > 0
+            || workload.ServiceClients + workload.HistoryClients + workload.GreedyTenants > 0
             ? 0
             : random.Between(3, 20);
         ElectionTicks = random.Between(10, 50);

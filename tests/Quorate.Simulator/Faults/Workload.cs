@@ -44,6 +44,9 @@ internal sealed class Workload
     /// </summary>
     public int HistoryClients { get; init; }
 
+    /// <summary>How many tenants try to fill the quota. If there are any, no other clients run.</summary>
+    public int GreedyTenants { get; init; }
+
     /// <summary>
     /// The feature level that a simulated upgrade starts from. An upgrade from the latest real level goes to an extra
     /// level that exists only in tests.

@@ -25,6 +25,8 @@ internal sealed class PolledMember(IHostedMember host, TimeProvider time) : IHos
 
     public PolicyTable Policies => host.Policies;
 
+    public SpaceMonitor? Space => host.Space;
+
     public CatchUp CatchUp => host.CatchUp;
 
     public bool HasLeft => host.HasLeft;
