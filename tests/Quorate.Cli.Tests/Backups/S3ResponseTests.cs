@@ -132,6 +132,23 @@ public sealed class S3ResponseTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Truncated_object_is_deleted_if_the_listing_confirms_its_size()
+    {
+        _s3.Intercept = (http, serve) =>
+        {
+            if (StepOf(http) == "read")
+            {
+                _s3.Objects["p/new.db"] = Backup[..500];
+            }
+
+            return serve();
+        };
+
+        Assert.Throws<InvalidDataException>(() => Save(Backup));
+        Assert.Empty(_s3.Objects);
+    }
+
+    [Fact]
     public void Backup_survives_one_corrupt_download()
     {
         var reads = 0;

@@ -60,6 +60,28 @@ public sealed class SlowS3Tests
         Assert.Equal(7, (await listing.WaitAsync(TimeSpan.FromMinutes(1))).KeyCount);
     }
 
+    [Fact]
+    public async Task Response_that_trickles_for_ever_is_abandoned()
+    {
+        var attempts = 0;
+        await using var s3 = await FakeNode.StartAsync(async (_, response) =>
+        {
+            response.StatusCode = 503;
+            for (var isEndless = ++attempts == 1; isEndless;)
+            {
+                await response.WriteAsync(" ");
+                await Task.Delay(10, response.HttpContext.RequestAborted);
+            }
+        });
+        using var http = new AwsHttp("S3", new RetryClock(), usesProxy: false);
+
+        var call = Task.Run(() => http.Call(
+            "list", token => http.Client.GetStringAsync($"http://{s3.Endpoint}", token),
+            TimeSpan.FromMilliseconds(250), CancellationToken.None));
+
+        await Assert.ThrowsAsync<AwsException>(() => call.WaitAsync(TimeSpan.FromMinutes(1)));
+    }
+
     private static IEnumerable<(string, string)> VariablesFor(FakeNode s3) => S3Server
         .VariablesFor($"http://{s3.Endpoint}").Select(static pair => (pair.Split('=')[0], pair.Split('=')[1]));
 }

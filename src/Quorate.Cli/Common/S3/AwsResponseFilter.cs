@@ -39,7 +39,7 @@ internal sealed class AwsResponseFilter(HttpMessageHandler inner, Action<AwsExce
             var error = FindError(response, body, needsResult: isListing || request.Method == HttpMethod.Post);
             onResponse(error);
 
-            // The SDK still gets error statuses, from which it learns redirects, the region and the clock skew.
+            // The SDK still gets error statuses, because it handles Amazon's redirects and clock skew.
             return error is not null && response.IsSuccessStatusCode ? throw error : response;
         }
         catch

@@ -114,7 +114,7 @@ internal sealed class S3Destination(S3Url folder, S3Settings settings) : IBackup
     }
 
     // Verifies an object and returns its SHA-256. A bad response is not proof of a bad object, so it counts as damaged
-    // only if two downloads have the expected size and the same invalid content.
+    // only if two downloads have the same invalid content, and the size that was uploaded or is listed.
     private string ReadBack(string name, long bytes, CancellationToken cancellationToken)
     {
         for (string? earlier = null; ;)
@@ -129,7 +129,7 @@ internal sealed class S3Destination(S3Url folder, S3Settings settings) : IBackup
             catch (InvalidDataException)
             {
                 stored.CopyTo(Stream.Null);
-                if (stored.Digest == earlier && stored.ReceivedBytes == bytes)
+                if (stored.Digest == earlier && (stored.ReceivedBytes == bytes || IsListedWith(stored.ReceivedBytes)))
                 {
                     throw;
                 }
@@ -138,6 +138,9 @@ internal sealed class S3Destination(S3Url folder, S3Settings settings) : IBackup
                     $"two downloads of {PathOf(name)} were invalid ({stored.ReceivedBytes} of {bytes} bytes)");
             }
         }
+
+        bool IsListedWith(long size) =>
+            size > 0 && List(cancellationToken).Exists(file => file.Name == name && file.Bytes == size);
     }
 
     private void DeleteDamaged(string name, InvalidDataException damage, CancellationToken cancellationToken)
