@@ -25,9 +25,9 @@ internal sealed class BackupHistory(IEnumerable<SavedBackup> backups)
         .SkipLast(1);
 
     /// <summary>Returns the backups in <see cref="Superseded"/> that no retention rule keeps.</summary>
-    public IEnumerable<SavedBackup> Beyond(BackupOptions retention) => Superseded.SkipLast(retention.Keep - 1)
-        .Except(LastOfEachPeriod(days: 1).TakeLast(retention.KeepDaily))
-        .Except(LastOfEachPeriod(days: 7).TakeLast(retention.KeepWeekly));
+    public IEnumerable<SavedBackup> Beyond(int keep, int daily, int weekly) => Superseded.SkipLast(keep - 1)
+        .Except(LastOfEachPeriod(days: 1).TakeLast(daily))
+        .Except(LastOfEachPeriod(days: 7).TakeLast(weekly));
 
     public BackupHistory With(SavedBackup backup) => new([backup, .. _all]);
 

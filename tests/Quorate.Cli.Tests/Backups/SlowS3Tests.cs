@@ -63,21 +63,22 @@ public sealed class SlowS3Tests
     [Fact]
     public async Task Response_that_trickles_for_ever_is_abandoned()
     {
-        var attempts = 0;
+        var (clock, attempts) = (new RetryClock(), 0);
         await using var s3 = await FakeNode.StartAsync(async (_, response) =>
         {
             response.StatusCode = 503;
             for (var isEndless = ++attempts == 1; isEndless;)
             {
                 await response.WriteAsync(" ");
+                clock.Now = clock.Now.AddSeconds(2);
                 await Task.Delay(10, response.HttpContext.RequestAborted);
             }
         });
-        using var http = new AwsHttp("S3", new RetryClock(), usesProxy: false);
+        using var http = new AwsHttp("S3", clock, usesProxy: false);
 
         var call = Task.Run(() => http.Call(
             "list", token => http.Client.GetStringAsync($"http://{s3.Endpoint}", token),
-            TimeSpan.FromMilliseconds(250), CancellationToken.None));
+            TimeSpan.FromSeconds(3), CancellationToken.None));
 
         await Assert.ThrowsAsync<AwsException>(() => call.WaitAsync(TimeSpan.FromMinutes(1)));
     }

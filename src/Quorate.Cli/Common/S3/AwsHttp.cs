@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text.Json;
 using Amazon.Runtime;
@@ -24,7 +23,7 @@ internal sealed class AwsHttp : HttpClientFactory, IDisposable
     private volatile Attempt? _attempt;
 
     /// <param name="server">The server's name in errors.</param>
-    /// <param name="time">Times the pauses between attempts.</param>
+    /// <param name="time">Times the attempts and the pauses between them.</param>
     /// <param name="usesProxy">Whether the proxy variables apply.</param>
     public AwsHttp(string server, TimeProvider time, bool usesProxy = true)
     {
@@ -51,7 +50,7 @@ internal sealed class AwsHttp : HttpClientFactory, IDisposable
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(timeout);
-            var attempt = _attempt = new Attempt(limit, timeout);
+            var attempt = _attempt = new Attempt(limit, timeout, _time);
             try
             {
                 return send(limit.Token).GetAwaiter().GetResult();
@@ -97,12 +96,12 @@ internal sealed class AwsHttp : HttpClientFactory, IDisposable
         _ => new(fault.Message),
     };
 
-    private sealed class Attempt(CancellationTokenSource limit, TimeSpan timeout)
+    private sealed class Attempt(CancellationTokenSource limit, TimeSpan timeout, TimeProvider time)
     {
         // An endless trickle of data, or of redirects, is cut off after this many timeouts.
         private const int TimeoutsMax = 20;
 
-        private readonly long _started = Stopwatch.GetTimestamp();
+        private readonly long _started = time.GetTimestamp();
 
         /// <summary>The error in the last response.</summary>
         public AwsException? Error { get; set; }
@@ -111,7 +110,7 @@ internal sealed class AwsHttp : HttpClientFactory, IDisposable
         {
             try
             {
-                if (Stopwatch.GetElapsedTime(_started) < TimeoutsMax * timeout)
+                if (time.GetElapsedTime(_started) < TimeoutsMax * timeout)
                 {
                     limit.CancelAfter(timeout);
                 }

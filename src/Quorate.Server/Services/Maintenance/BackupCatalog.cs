@@ -91,7 +91,8 @@ internal sealed partial class BackupCatalog(
         VerifyFailedSaves(cancellationToken);
 
         // The new backup is not the latest if another member's clock is ahead, but only it is known to be readable.
-        CleanUp(() => Delete(_history.Beyond(options).Where(backup => backup != saved), cancellationToken));
+        var expired = _history.Beyond(options.Keep, options.KeepDaily, options.KeepWeekly);
+        CleanUp(() => Delete(expired.Where(backup => backup != saved), cancellationToken));
 
         bool IsAbandoned(string unfinished) => BackupName.Parse(unfinished) is { } other
             && (other.Member == status.Raft.Self || IsOwn(other, status) || now - other.TakenAt > AbandonedAfter);
