@@ -18,6 +18,7 @@ internal sealed class WatchClient(WatchStream stream) : IWatchClient
             {
                 while (watcher.Answers.TryRead(out var answer))
                 {
+                    watcher.OnRead(answer);
                     yield return answer;
                     cancellationToken.ThrowIfCancellationRequested();
                 }

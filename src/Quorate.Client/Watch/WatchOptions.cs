@@ -35,9 +35,15 @@ public sealed record WatchOptions
     public bool TellCreated { get; init; }
 
     /// <summary>
-    /// Whether a lost connection ends the watch with a compaction error instead of resuming it. The error makes the
-    /// consumer reload the keys. A resumed watch might not notice that the cluster was restored from a backup, because
-    /// the cluster ID and the revision do not always reveal a restore.
+    /// Gets the approximate memory that unread events may use before the watch pauses. If positive, it replaces
+    /// <see cref="QuorateClientOptions.MaxBufferedWatchResponses"/>. A revision is always buffered whole.
     /// </summary>
-    internal bool DetectsRollback { get; init; }
+    public long MaxBufferedBytes { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether a lost connection ends the watch with <see cref="QuorateErrorReason.Compacted"/>
+    /// instead of resuming it, so that the caller reads the keys again. A resumed watch might not notice that the
+    /// cluster was restored from a backup, because the cluster ID and the revision do not always reveal a restore.
+    /// </summary>
+    public bool DetectsRollback { get; init; }
 }

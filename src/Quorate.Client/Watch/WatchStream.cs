@@ -45,6 +45,9 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     private readonly Dictionary<long, Watcher> _standing = [];
     private readonly Queue<Watcher> _waiting = new();
 
+    // The paused watches that must fail if the stream breaks before they resume.
+    private readonly HashSet<Watcher> _parked = [];
+
     // The server responds to create requests in order. A rejection has no watch ID, so it is for the oldest of these.
     private readonly Queue<Watcher> _creating = new();
     private long _lastId;
@@ -73,6 +76,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         {
             if (watcher.State == WatcherState.Parked)
             {
+                watcher.Stream!._parked.Remove(watcher);
                 Enqueue(watcher);
             }
         }
@@ -294,6 +298,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     private void Leave(Watcher watcher, WatcherState state)
     {
         watcher.State = state;
+        _ = state == WatcherState.Parked && watcher.DetectsRollback ? _parked.Add(watcher) : _parked.Remove(watcher);
         if (_standing.Remove(watcher.Id))
         {
             Cancel(watcher.Id);
@@ -433,7 +438,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     {
         lock (_gate)
         {
-            foreach (var watcher in _standing.Values.Concat(_waiting).Concat(_creating))
+            foreach (var watcher in _standing.Values.Concat(_waiting).Concat(_creating).Concat(_parked))
             {
                 if (condition(watcher))
                 {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Quorate.Protocol;
 
@@ -10,12 +11,19 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMax)
 {
+    // The approximate size of the objects that make up a response, or a key-value pair.
+    private const int OverheadBytes = 200;
+
     private readonly long _addedAt = Stopwatch.GetTimestamp();
     private readonly List<Event> _pieces = [];
     private readonly Channel<WatchAnswer> _answers = Channel.CreateBounded<WatchAnswer>(
-        new BoundedChannelOptions(answersMax) { SingleReader = true, SingleWriter = true });
+        new BoundedChannelOptions(options.MaxBufferedBytes > 0 ? int.MaxValue : answersMax)
+        {
+            SingleReader = true, SingleWriter = true,
+        });
 
     private long _next = options.StartRevision;
+    private long _bufferedBytes;
     private ulong _clusterId;
 
     /// <summary>The buffered responses.</summary>
@@ -84,7 +92,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
         _next = _next == 0 ? header.Revision + 1 : _next;
         if (!WasCreated && options.TellCreated)
         {
-            _answers.Writer.TryWrite(new WatchAnswer(header, []));
+            TryBuffer(new WatchAnswer(header, []));
         }
 
         WasCreated = true;
@@ -98,7 +106,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
         if (options.TellProgress)
         {
             // If the buffer is full, drop this progress notification. The buffered responses already show progress.
-            _answers.Writer.TryWrite(new WatchAnswer(header, []));
+            TryBuffer(new WatchAnswer(header, []));
         }
     }
 
@@ -106,16 +114,28 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
     public bool TryTake(WatchResponse response, AnswerHeader header)
     {
         _pieces.AddRange(response.Events);
-        if (response.Fragment)
+
+        // etcd sends up to 1,000 revisions of any size as the fragments of one response. Under a limit in bytes, only
+        // the last revision, which may be incomplete, waits for the next fragment.
+        var count = !response.Fragment ? _pieces.Count
+            : options.MaxBufferedBytes > 0 ? _pieces.FindIndex(one => one.Kv.ModRevision == _pieces[^1].Kv.ModRevision)
+            : 0;
+        if (count == 0)
         {
             return true;
         }
 
-        var events = _pieces.ConvertAll(static change => new WatchEvent(
-            (WatchEventKind)change.Type, KvAnswers.Of(change.Kv), KvAnswers.OfPrevious(change.PrevKv)));
-        _pieces.Clear();
-        if (!_answers.Writer.TryWrite(new WatchAnswer(header, events)))
+        var events = new List<WatchEvent>(count);
+        foreach (var change in CollectionsMarshal.AsSpan(_pieces)[..count])
         {
+            events.Add(new((WatchEventKind)change.Type, KvAnswers.Of(change.Kv), KvAnswers.OfPrevious(change.PrevKv)));
+        }
+
+        _pieces.RemoveRange(0, count);
+        if (!TryBuffer(new WatchAnswer(header, events)))
+        {
+            // etcd 3.4.23 may have sent a progress notification ahead of these events.
+            _next = events[0].Revision;
             return false;
         }
 
@@ -123,9 +143,38 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
         return true;
     }
 
+    /// <summary>Frees the buffer space of a response that was read from <see cref="Answers"/>.</summary>
+    public void OnRead(WatchAnswer response)
+    {
+        if (options.MaxBufferedBytes > 0)
+        {
+            Interlocked.Add(ref _bufferedBytes, -SizeOf(response));
+        }
+    }
+
     /// <summary>Ends the watch with an error, after the buffered responses.</summary>
     public void Fail(Exception why) => _answers.Writer.TryComplete(
         why is QuorateException { Reason: QuorateErrorReason.PermissionDenied } denial ? NameKeys(denial) : why);
+
+    private static long SizeOf(WatchAnswer response) =>
+        OverheadBytes + response.Events.Sum(static change => SizeOf(change.KeyValue) + SizeOf(change.Previous));
+
+    private static long SizeOf(KeyValue? kv) => kv is null ? 0 : OverheadBytes + kv.Key.Length + kv.Value.Length;
+
+    private bool TryBuffer(WatchAnswer response)
+    {
+        if (options.MaxBufferedBytes > 0)
+        {
+            if (Volatile.Read(ref _bufferedBytes) >= options.MaxBufferedBytes)
+            {
+                return false;
+            }
+
+            Interlocked.Add(ref _bufferedBytes, SizeOf(response));
+        }
+
+        return _answers.Writer.TryWrite(response);
+    }
 
     // Adds the watched keys to a permission error, because the server's error string does not name them.
     private QuorateException NameKeys(QuorateException denial) => new(

@@ -1,0 +1,80 @@
+using Google.Protobuf;
+using Quorate.Client.Tests.Nodes;
+using Quorate.Client.Tests.Security;
+
+namespace Quorate.Client.Tests;
+
+/// <summary>A watch whose reader falls behind.</summary>
+[Collection("real nodes")]
+public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
+{
+    private readonly Watcher _watcher = new("key", new WatchOptions { MaxBufferedBytes = 25_000 }, answersMax: 1);
+
+    [Fact]
+    public void Limit_in_bytes_pauses_within_a_fragmented_response_but_not_within_a_revision()
+    {
+        Assert.Equal([true, true, false], new[] { TryTake(1, 2), TryTake(2, 3), TryTake(3, 4) });
+
+        Assert.Equal(3, _watcher.ToRequest().StartRevision);
+        Assert.Equal([1], Read());
+        Assert.Equal([2, 2], Read());
+        Assert.True(TryTake(3, 3, 4));
+    }
+
+    [Fact]
+    public void Premature_progress_notification_does_not_make_a_paused_watch_skip_events()
+    {
+        TryTake(1, 2, 3, 4);
+        _watcher.Reached(default(AnswerHeader) with { Revision = 100 });
+
+        Assert.False(TryTake(5));
+        Assert.Equal(4, _watcher.ToRequest().StartRevision);
+    }
+
+    [Fact]
+    public async Task Paused_watch_that_detects_rollbacks_fails_after_a_reconnect()
+    {
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        using var proxy = new FreezingProxy(node.OverSocket.Endpoints[0]);
+        await using var client = new QuorateClient(SecureNode.Patient(proxy.Endpoint));
+        var options = new WatchOptions { CreatedNotify = true };
+        await using var slow = client.Watch
+            .WatchAsync("key", options with { MaxBufferedBytes = 1, DetectsRollback = true }, limit.Token)
+            .GetAsyncEnumerator();
+        await using var fast = client.Watch.WatchAsync("key", options, limit.Token).GetAsyncEnumerator();
+        await slow.MoveNextAsync();
+        await fast.MoveNextAsync();
+        for (var i = 0; i < 3; i++)
+        {
+            await PutAsync();
+        }
+
+        proxy.Reconnect(node.OverSocket.Endpoints[0]);
+        await PutAsync();
+
+        await slow.MoveNextAsync();
+        var error = await Assert.ThrowsAsync<QuorateException>(async () => await slow.MoveNextAsync());
+        Assert.Equal(QuorateErrorReason.Compacted, error.Reason);
+
+        async Task PutAsync()
+        {
+            await node.InProcess.Kv.PutAsync("key", "1");
+            await fast.MoveNextAsync();
+        }
+    }
+
+    // Receives a fragment with an event of 10 kB for each revision.
+    private bool TryTake(params long[] revisions)
+    {
+        var value = ByteString.CopyFrom(new byte[10_000]);
+        var events = revisions.Select(at => new Protocol.Event { Kv = new() { ModRevision = at, Value = value } });
+        return _watcher.TryTake(new() { Fragment = true, Events = { events } }, header: default);
+    }
+
+    private IEnumerable<long> Read()
+    {
+        Assert.True(_watcher.Answers.TryRead(out var response));
+        _watcher.OnRead(response);
+        return response.Events.Select(static change => change.Revision);
+    }
+}
