@@ -154,6 +154,11 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
 
     internal ILogger Logger => _endpoints.Logger;
 
+    internal CancellationToken Closed => _endpoints.Closed;
+
+    /// <summary>Creates a separate watch stream. The caller must dispose it, also when the client closes.</summary>
+    internal WatchStream NewWatchStream() => _stream.NewChild();
+
     /// <inheritdoc/>
     public Task ConnectAsync(CancellationToken cancellationToken = default) =>
         Cluster.GetMembersAsync(isStaleAllowed: false, cancellationToken);

@@ -53,6 +53,19 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
     }
 
     [Fact]
+    public async Task Waiting_for_a_revision_completes_while_the_client_watches_a_future_revision()
+    {
+        await using var view = await node.OverSocket.OpenViewAsync("quiet/");
+        var revision = (await _kv.PutAsync("loud", "1")).Header.Revision;
+        var future = new WatchOptions { StartRevision = revision + 1, CreatedNotify = true };
+        await using var watch = node.OverSocket.Watch.WatchAsync("loud", future, _limit.Token).GetAsyncEnumerator();
+        await watch.MoveNextAsync();
+        await using var newerView = await node.OverSocket.OpenViewAsync("newer/");
+
+        Assert.Equal(revision, (await view.WaitForRevisionAsync(revision, _limit.Token)).Revision);
+    }
+
+    [Fact]
     public async Task View_catches_up_after_the_changes_that_it_missed_are_compacted()
     {
         await _kv.PutAsync("gap/deleted", "1");

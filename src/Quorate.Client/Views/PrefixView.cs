@@ -19,6 +19,8 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly IQuorateClient _client;
+    private readonly WatchStream? _stream;
+    private readonly IWatchClient _watch;
     private readonly KeyRange _keys;
     private readonly TimeSpan _resyncInterval;
     private readonly Action<QuorateException?> _onStatus;
@@ -32,6 +34,11 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         PrefixSnapshot first)
     {
         (_client, _keys, _resyncInterval, _onStatus) = (client, keys, resyncInterval, onStatus);
+
+        // The view needs its own stream: servers ignore a progress request while any watch of the stream starts at a
+        // future revision, as that of a newer view does.
+        _stream = (client as QuorateClient)?.NewWatchStream();
+        _watch = _stream is null ? client.Watch : new WatchClient(_stream);
         _latest = new Published(first);
         _following = FollowAsync();
     }
@@ -79,7 +86,7 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
             {
                 // Request a progress notification, because a revision that changed only keys outside the prefix
                 // produces no watch event.
-                await _client.Watch.RequestProgressAsync(cancellationToken).ConfigureAwait(false);
+                await _watch.RequestProgressAsync(cancellationToken).ConfigureAwait(false);
             }
         }
 
@@ -141,8 +148,14 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
     private async Task FollowAsync()
     {
         var rounds = 0;
+        using var closing = (_client as QuorateClient)?.Closed.Register(Dispose);
         await LeaseClient.SupervisorOf(_client.Lease).RunAsync("prefix view", UpdateAsync, _closed.Token)
             .ConfigureAwait(false);
+        if (_stream is not null)
+        {
+            await _stream.DisposeAsync().ConfigureAwait(false);
+        }
+
         _latest.IsReplaced.SetResult(false);
 
         async Task UpdateAsync()
@@ -184,7 +197,7 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         };
         try
         {
-            await foreach (var answer in _client.Watch.WatchAsync(_keys, options, resync.Token).ConfigureAwait(false))
+            await foreach (var answer in _watch.WatchAsync(_keys, options, resync.Token).ConfigureAwait(false))
             {
                 Publish(Current.Apply(answer));
                 _delay = RetryDelayMin;

@@ -37,6 +37,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     private Lock _gate = new();
     private int _depth;
     private WatchStream? _successor;
+    private WatchStream? _parent;
     private bool _isTokenRejected;
     private Login? _login;
     private int _refreshes;
@@ -55,7 +56,17 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     private Task _running = Task.CompletedTask;
     private bool _isRunning;
 
+    private event Action? ProgressRequested;
+
     private bool HasWatchesToKeep => _standing.Count > 0 && _depth < SuccessorsMax;
+
+    /// <summary>Creates a separate stream that also sends the progress requests of this one.</summary>
+    public WatchStream NewChild()
+    {
+        var child = new WatchStream(caller, options, headers) { _parent = this };
+        ProgressRequested += child.AskForProgress;
+        return child;
+    }
 
     /// <summary>Begins a watch.</summary>
     public Watcher Add(KeyRange keys, WatchOptions wanted)
@@ -99,11 +110,14 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             _requests?.TryWrite(new WatchRequest { ProgressRequest = new WatchProgressRequest() });
             _successor?.AskForProgress();
         }
+
+        ProgressRequested?.Invoke();
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        _parent?.ProgressRequested -= AskForProgress;
         await _ends.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
         FailAll(static _ => true, NewDisposed());

@@ -62,6 +62,9 @@ public sealed class BackgroundFailureTests(OneNode node) : IClassFixture<OneNode
         await using var held = await client.Lock.AcquireAsync("lock");
         await view.WaitForRevisionAsync((await client.Kv.PutAsync("view/k", "0")).Header.Revision, limit.Token);
 
+        // The view has its own stream. Wait until the shared one, which the lock uses, is open too.
+        await client.Watch.WatchAsync("k", new() { CreatedNotify = true }, limit.Token).FirstAsync();
+
         // A broken watch stream makes both read their keys again, which throws.
         isFailing = true;
         await client.Watch.RequestProgressAsync();
