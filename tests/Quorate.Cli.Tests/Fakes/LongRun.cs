@@ -34,6 +34,8 @@ internal sealed class LongRun : IDisposable
 
     public static LongRun Start(RealNode node, params string[] words) => StartWith(node, "", words);
 
+    public static LongRun StartAt(string endpoint, string[] words) => new(["--endpoints", endpoint, .. words], "");
+
     /// <summary>Starts a command with the given standard input.</summary>
     public static LongRun StartWith(RealNode node, string input, params string[] words) =>
         new(["--endpoints", node.Endpoint, .. words], input);

@@ -1,4 +1,5 @@
 using System.Text;
+using Quorate.Client;
 using Quorate.Testing;
 
 namespace Quorate.Cli.Tests.Fakes;
@@ -21,6 +22,8 @@ public class RealNode : IAsyncLifetime
     public string Name { get; init; } = "n1";
 
     public string Endpoint => _node.Endpoint;
+
+    public QuorateClient Client => field ??= _node.CreateClient();
 
     public string PeerEndpoint => new Uri(_node.PeerUrl).Authority;
 

@@ -26,9 +26,37 @@ public sealed class MirrorCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.Equal((0, 0), ((await second.StopAsync()).ExitCode, (await watch.StopAsync()).ExitCode));
     }
 
+    [Fact]
+    public async Task Waiting_revisions_share_a_transaction()
+    {
+        var own = new RealNode();
+        await own.InitializeAsync();
+        try
+        {
+            await Task.WhenAll(Enumerable.Range(0, 300).Select(i => own.Client.Kv.PutAsync($"a/{i}", "1")));
+            var last = await own.Client.Kv.PutAsync("a/last", "1");
+
+            using var mirror =
+                LongRun.Start(own, "make-mirror", own.Endpoint, "--prefix=a/", "--dest-prefix=b/", "--rev=2");
+            using var watch = LongRun.Start(own, "watch", "b/last", "--rev=1");
+            await watch.AwaitAsync("PUT");
+
+            var copies = await own.Client.Kv.GetAsync(Client.KeyRange.Prefix("b/"));
+            Assert.Equal((301, last.Header.Revision + 1), (copies.Count, copies.Header.Revision));
+        }
+        finally
+        {
+            await own.DisposeAsync();
+        }
+    }
+
     [Theory]
     [InlineData("its own writes", "--dest-prefix=copy/")]
     [InlineData("cannot be combined", "--dest-prefix=a", "--no-dest-prefix")]
+    [InlineData("cannot be combined", "--standby", "--rev=5")]
+    [InlineData("at least 2", "--standby", "--max-txn-ops=1")]
+    [InlineData("not an IP address and port", "--listen-metrics=9379")]
+    [InlineData("is not a standby", "--promote")]
     public async Task Make_mirror_rejects_invalid_arguments(string words, params string[] flags) =>
         Assert.Contains(words, (await node.RunAsync(["make-mirror", node.Endpoint, .. flags])).Error);
 

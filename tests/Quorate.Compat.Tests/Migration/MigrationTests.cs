@@ -50,17 +50,19 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
     [InlineData("etcdctl", false)]
     [InlineData("quorate", true)]
     [InlineData("quorate", false)]
-    public async Task Mirror_copies_keys_and_follows_changes(string tool, bool toEtcd)
+    [InlineData("quorate", true, "--standby")]
+    [InlineData("quorate", false, "--standby")]
+    public async Task Mirror_copies_keys_and_follows_changes(string tool, bool toEtcd, string mode = "")
     {
         var (from, to) = toEtcd ? (pair.QuorateUrls[0], pair.EtcdUrls[0]) : (pair.EtcdUrls[0], pair.QuorateUrls[0]);
         await using var source = Script.ClientOf(from);
         await using var destination = Script.ClientOf(to);
-        var prefix = $"{tool}-{toEtcd}/";
+        var prefix = $"{tool}-{toEtcd}{mode}/";
 
         // For Quorate's make-mirror, write enough keys to need several range requests and more than one transaction.
         // Write fewer for etcdctl 3.4, which fails if it exceeds the transaction limit.
         await FillAsync(source, prefix, hundreds: tool == "quorate" ? 6 : 1, valueBytesMax: 100);
-        await using var script = new Script($"{tool} make-mirror {to} --endpoints {from} --prefix {prefix} &");
+        await using var script = new Script($"{tool} make-mirror {to} --endpoints {from} --prefix {prefix} {mode} &");
         await script.AwaitAsync(IsMirroredAsync);
 
         await source.Kv.DeleteAsync(KeyRange.Between($"{prefix}0050", $"{prefix}0300"));
@@ -70,7 +72,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         async Task<bool> IsMirroredAsync() => (await ReadAsync(source)).SequenceEqual(await ReadAsync(destination));
 
         async Task<IEnumerable<(Bytes, Bytes)>> ReadAsync(QuorateClient client) =>
-            (await client.Kv.GetAsync(KeyRange.Prefix(prefix))).KeyValues.Select(static kv => (kv.Key, kv.Value));
+            (await client.Kv.GetAsync(KeyRange.Prefix($"{prefix}0"))).KeyValues.Select(kv => (kv.Key, kv.Value));
     }
 
     private static string ReadPage(int etcdPort, int freePorts)

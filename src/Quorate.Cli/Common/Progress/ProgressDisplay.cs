@@ -35,7 +35,8 @@ internal sealed class ProgressDisplay(CliContext context, string? unit = null) :
     /// <param name="title">What is being done, in a word or two.</param>
     /// <param name="done">How much is done.</param>
     /// <param name="total">How much there is in all; null when that is unknown.</param>
-    public void Report(string title, long done, long? total)
+    /// <param name="suffix">Text that follows the figures.</param>
+    public void Report(string title, long done, long? total, string suffix = "")
     {
         _rate.Observe(done, Now);
         if (!IsDue)
@@ -46,13 +47,13 @@ internal sealed class ProgressDisplay(CliContext context, string? unit = null) :
         var rate = _rate.PerSecond is { } perSecond ? $", {Amount((long)Math.Ceiling(perSecond))}/s" : "";
         if (total is not ({ } all and > 0))
         {
-            Show($"{title}: {Amount(done)}{rate}");
+            Show($"{title}: {Amount(done)}{rate}{suffix}");
             return;
         }
 
         var share = Math.Clamp((double)done / all, 0, 1);
         var left = done < all && _rate.TimeFor(all - done) is { } time ? $", {SpanText.Rounded(time)} left" : "";
-        var figures = $"{(int)(share * 100)} % of {Amount(all)}{rate}{left}";
+        var figures = $"{(int)(share * 100)} % of {Amount(all)}{rate}{left}{suffix}";
         Show($"{title}: {Bar(share, Room - $"{title}: [] {figures}".Length)}{figures}");
     }
 

@@ -3,77 +3,84 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Mirroring;
 
-/// <summary>Copies the keys at one revision, and then every later change in order.</summary>
-/// <param name="source">The source cluster.</param>
-/// <param name="prefix">The prefix of the keys to mirror.</param>
-/// <param name="writer">Writes to the destination.</param>
+/// <summary>
+/// The mirror without <c>--standby</c>: copies the keys at one revision, and then the later changes in order. A write
+/// whose outcome is unknown is not repeated: it could still arrive after later ones, and undo them.
+/// </summary>
+/// <param name="pair">The source and the destination.</param>
+/// <param name="status">Receives the progress.</param>
+/// <param name="operationsMax">The value of <c>--max-txn-ops</c>.</param>
 /// <param name="firstRevision">The revision to resume from. With 0 or 1, all keys are copied first.</param>
-internal sealed class Mirror(ClientCall source, Bytes prefix, MirrorWriter writer, long firstRevision)
+internal sealed class Mirror(MirrorPair pair, MirrorStatus status, long operationsMax, long firstRevision)
 {
-    private const int PageKeys = 500;
+    // Up to this lag, watchers of the destination see every version of a key.
+    private static readonly TimeSpan SkipVersionsAfter = TimeSpan.FromMilliseconds(250);
 
-    private readonly KeyRange _keys = KeyRange.Prefix(prefix);
-    private long _next = firstRevision;
+    private readonly MirrorWriter _writer = new(operationsMax, reserved: 0);
+    private long _revision = firstRevision - 1;
 
     /// <summary>A message that explains how to resume the mirror.</summary>
-    public string ResumeHint => HasCopied
-        ? $"Mirrored up to revision {_next - 1}; use --rev {_next} to resume"
+    public string ResumeHint => _revision > 0
+        ? $"Mirrored up to revision {_revision}; use --rev {_revision + 1} to resume"
         : "The initial copy is incomplete; run the command again";
 
-    private bool HasCopied => _next > 1;
-
     /// <summary>Runs until it is cancelled, or fails.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    public async Task RunAsync(CancellationToken stop)
     {
-        if (!HasCopied)
+        if (_revision <= 0)
         {
-            var (keys, revision) = await CopyAsync(cancellationToken);
-            _next = revision + 1;
-            source.Context.Out.WriteLine($"Copied {keys} keys as of revision {revision}; following changes");
+            (var keys, _revision) = await CopyAsync(stop);
+            status.Print($"Copied {keys} keys as of revision {_revision}; following changes");
         }
 
-        using var progress = new ProgressDisplay(source.Context, "changes");
-        var (from, changes) = (new WatchOptions { StartRevision = _next, TellProgress = true }, 0L);
-        await foreach (var answer in source.StreamAsync(
-            client => client.Watch.WatchAsync(_keys, from, cancellationToken), cancellationToken))
+        await using var feed = new ChangeFeed(pair, _writer, _revision, detectsRollback: false, stop);
+        await feed.OpenAsync();
+        while (true)
         {
-            // A progress notification has no events, but still advances the resume revision. Otherwise, on an idle
-            // prefix, that revision would fall behind the source's compaction and the mirror could not resume.
-            if (answer.Events.Count == 0)
-            {
-                _next = Math.Max(_next, answer.Header.Revision + 1);
-            }
+            var sourceRevision = status.Lag.Read().SourceRevision;
+            await feed.WaitAsync();
+            var (changes, events) = await feed.ReadAsync(skipsVersions: status.Lag.Read().Time > SkipVersionsAfter);
+            await WriteAsync(changes, stop);
+            _revision = feed.Revision;
+            status.OnProgress(_revision, events, isConsistent: true);
 
-            foreach (var revision in answer.Events.GroupBy(static change => change.Revision))
-            {
-                await writer.WriteAsync(revision, cancellationToken);
-                (_next, changes) = (revision.Key + 1, changes + revision.Count());
-                progress.Report($"at revision {revision.Key}", changes, total: null);
-            }
+            // A quiet watch counts as caught up. A progress request would be exact, but a premature response from
+            // etcd would make the watch skip changes when it reconnects.
+            status.Lag.OnMirrored(events == 0 && feed.IsQuiet ? Math.Max(_revision, sourceRevision) : _revision);
         }
     }
 
-    // Copies the keys with paginated Range calls, because etcd supports RangeStream only since 3.7.
-    private async Task<(long Keys, long Revision)> CopyAsync(CancellationToken cancellationToken)
+    private Task WriteAsync(List<MirrorChange> changes, CancellationToken stop) => _writer.WriteAsync(
+        changes,
+        (part, _) =>
+        {
+            var txn = new Txn { Then = _writer.Nest(part.ConvertAll(static change => change.ToOp(LeaseId.None))) };
+            return pair.Destination.AskAsync(client => client.Kv.TxnAsync(txn, stop), stop);
+        });
+
+    private async Task<(long Keys, long Revision)> CopyAsync(CancellationToken stop)
     {
-        using var progress = new ProgressDisplay(source.Context, "keys");
-        var (rest, options, copied) = (_keys, new GetOptions { Limit = PageKeys }, 0L);
+        using var progress = new ProgressDisplay(pair.Source.Call.Context, "keys");
+        var (after, revision, copied) = (default(Bytes?), 0L, 0L);
         while (true)
         {
-            var page = await source.AskAsync(
-                client => client.Kv.GetAsync(rest, options, cancellationToken), cancellationToken);
-            options = options.Revision == 0 ? options with { Revision = page.Header.Revision } : options;
+            var page = await pair.Source.ReadPageAsync(after, revision, stop);
+            revision = revision == 0 ? page.Header.Revision : revision;
             progress.Report("copying", copied, copied + page.Count);
-            await writer.WriteAsync(
-                page.KeyValues.Select(static kv => new WatchEvent(WatchEventKind.Put, kv, Previous: null)),
-                cancellationToken);
+            var changes = new List<MirrorChange>();
+            foreach (var kv in page.KeyValues)
+            {
+                pair.AddChange(changes, kv);
+            }
+
+            await WriteAsync(changes, stop);
             copied += page.KeyValues.Count;
             if (!page.More)
             {
-                return (copied, options.Revision);
+                return (copied, revision);
             }
 
-            rest = rest with { Key = (byte[])[.. page.KeyValues[^1].Key.Span, 0] };
+            after = pair.Source.NameOf(page.KeyValues[^1].Key);
         }
     }
 }

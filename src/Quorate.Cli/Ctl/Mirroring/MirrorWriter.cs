@@ -4,55 +4,70 @@ using Quorate.Client;
 namespace Quorate.Cli.Ctl.Mirroring;
 
 /// <summary>
-/// Writes changes to the destination of a mirror, in one transaction where they fit into one. A write whose outcome is
-/// unknown is not repeated: it could still arrive after later ones, and undo them.
+/// Packs changes into as few transactions as the destination accepts, and lowers its limits if one is too large.
 /// </summary>
-/// <param name="destination">The destination cluster.</param>
-/// <param name="prefixBytes">The length of the prefix to remove from each key.</param>
-/// <param name="newPrefix">The prefix that replaces it.</param>
-/// <param name="operationsMax">The most operations in a transaction.</param>
-internal sealed class MirrorWriter(ClientCall destination, int prefixBytes, byte[] newPrefix, long operationsMax)
+/// <remarks>
+/// Servers do not order concurrent requests, so only one transaction is in flight, and its size decides the throughput.
+/// A nested transaction may have as many operations as its parent leaves unused, so a limit of 128 allows about 4,000.
+/// </remarks>
+/// <param name="operationsMax">The most operations in a transaction; 0 for as many as nesting allows.</param>
+/// <param name="reserved">How many operations the sender adds to each transaction.</param>
+internal sealed class MirrorWriter(long operationsMax, int reserved)
 {
-    // Keeps each transaction below the server's default request size limit of 1.5 MiB.
-    private const int TxnBytesMax = 1 << 20;
+    private const int DefaultServerLimit = 128;
 
-    public async Task WriteAsync(IEnumerable<WatchEvent> changes, CancellationToken cancellationToken)
-    {
-        foreach (var txn in Pack(changes))
-        {
-            await destination.AskAsync(client => client.Kv.TxnAsync(txn, cancellationToken), cancellationToken);
-        }
-    }
+    private int _branchMax = operationsMax == 0 ? DefaultServerLimit : (int)Math.Min(operationsMax, int.MaxValue);
 
-    // Keeps only the last change of each key: a revision can change a key twice, but a transaction cannot write it
-    // twice.
-    private IEnumerable<Txn> Pack(IEnumerable<WatchEvent> changes)
+    // Below the server's default request size limit of 1.5 MiB.
+    private long _bytesMax = 1 << 20;
+
+    /// <summary>Sends one transaction, and is informed whether it completes the changes.</summary>
+    public delegate Task Sender(List<MirrorChange> changes, bool isLast);
+
+    private int GroupSize => _branchMax / 2;
+
+    /// <summary>Whether so many changes fit into one transaction.</summary>
+    public bool Fits(int changes, long bytes) => bytes <= _bytesMax
+        && changes + reserved <= Math.Max(_branchMax, operationsMax == 0 ? GroupSize * (GroupSize - 1) : 0);
+
+    /// <summary>
+    /// Nests operations if one branch cannot hold them. The last stays at the top, where etcd checks its space quota.
+    /// </summary>
+    public IReadOnlyList<Op> Nest(IReadOnlyList<Op> operations) => operations.Count <= _branchMax
+        ? operations
+        :
+        [
+            .. operations.SkipLast(1).Chunk(GroupSize).Select(static group => new Op.Nested(new Txn { Then = group })),
+            operations[^1],
+        ];
+
+    /// <summary>Writes changes to distinct keys, in order.</summary>
+    public async Task WriteAsync(List<MirrorChange> changes, Sender send)
     {
-        var (operations, bytes) = (new List<Op>(), 0);
-        foreach (var change in changes.Reverse().DistinctBy(static change => change.Key).Reverse())
+        for (var start = 0; start < changes.Count;)
         {
-            byte[] key = [.. newPrefix, .. change.Key.Span[prefixBytes..]];
-            if (key.Length == 0)
+            var (count, bytes) = (1, (long)changes[start].Size);
+            while (start + count < changes.Count && Fits(count + 1, bytes + changes[start + count].Size))
             {
-                destination.Context.Error.WriteLine(
-                    $"warning: skipping '{TerminalText.Escape($"{change.Key}")}': the key is empty without its prefix");
-                continue;
+                bytes += changes[start + count++].Size;
             }
 
-            var size = key.Length + change.Value.Length;
-            if (operations.Count > 0 && (operations.Count == operationsMax || bytes + size > TxnBytesMax))
+            try
             {
-                yield return new Txn { Then = operations };
-                (operations, bytes) = ([], 0);
+                await send(changes.GetRange(start, count), isLast: start + count == changes.Count);
+                start += count;
             }
-
-            operations.Add(change.Kind == WatchEventKind.Put ? new Op.Put(key, change.Value) : new Op.Delete(key));
-            bytes += size;
-        }
-
-        if (operations.Count > 0)
-        {
-            yield return new Txn { Then = operations };
+            catch (QuorateException e) when (e.Reason == QuorateErrorReason.TooLarge)
+            {
+                _bytesMax = count > 1 ? bytes / 2 : throw e.WithMessage(
+                    $"cannot write {MirrorPair.Quote(changes[start].Key)}: {e.Message}; "
+                    + "raise --max-request-bytes at the destination");
+            }
+            catch (QuorateException e)
+                when (count > 1 && e.ServerMessage == "etcdserver: too many operations in txn request")
+            {
+                _branchMax = Math.Max(1 + reserved, _branchMax / 2);
+            }
         }
     }
 }

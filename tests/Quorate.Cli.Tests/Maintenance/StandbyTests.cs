@@ -1,0 +1,316 @@
+using Quorate.Cli.Ctl.Mirroring;
+using Quorate.Cli.Tests.Fakes;
+using Quorate.Client;
+
+namespace Quorate.Cli.Tests.Maintenance;
+
+/// <summary><c>make-mirror --standby</c> between separate clusters, which mirror the prefix <c>p/</c>.</summary>
+public sealed class StandbyTests : IAsyncLifetime
+{
+    private const string PositionKey = "p/__quorate_mirror__", Following = "following changes";
+
+    private readonly RealNode _source = new(), _destination = new(), _third = new();
+
+    private IKvClient From => _source.Client.Kv;
+
+    private IKvClient To => _destination.Client.Kv;
+
+    public Task InitializeAsync() => Task.WhenAll(_source.InitializeAsync(), _destination.InitializeAsync());
+
+    public Task DisposeAsync() =>
+        Task.WhenAll(_source.DisposeAsync(), _destination.DisposeAsync(), _third.DisposeAsync());
+
+    [Fact]
+    public async Task Backlog_is_written_in_one_transaction_with_the_position()
+    {
+        await FillAsync(From, "p/old", 100);
+        await SyncAsync();
+        await FillAsync(From, "p/new", 500);
+        await From.PutAsync("p/new0001", "twice");
+        await From.DeleteAsync("p/new0002");
+
+        Assert.Contains("updated 0", await SyncAsync());
+
+        var written = (await To.GetAsync(KeyRange.Prefix("p/new"))).KeyValues.DistinctBy(static kv => kv.ModRevision);
+        var position = await To.GetAsync(PositionKey, new() { Revision = Assert.Single(written).ModRevision });
+        Assert.Equal((await From.GetAsync("p/")).Header.Revision, StandbyPosition.Parse(position.First)!.Revision);
+    }
+
+    [Fact]
+    public async Task Gap_after_a_compaction_is_repaired_only_within_the_prefix()
+    {
+        await Task.WhenAll(To.PutAsync("p", "kept"), To.PutAsync("p0", "kept"), FillAsync(From, "p/b", 200));
+        await SyncAsync();
+        await From.DeleteAsync(KeyRange.Between("p/b0010", "p/b0150"));
+        await FillAsync(From, "p/a", 100);
+        await From.CompactAsync((await From.PutAsync("p/b0199", "changed")).Header.Revision);
+
+        Assert.Contains("Compared 160 keys and updated 241", await SyncAsync());
+
+        Assert.Equal(163, (await To.GetAsync(KeyRange.All)).Count);
+    }
+
+    [Fact]
+    public async Task Restore_is_repaired_although_cluster_id_revision_and_last_change_are_the_same()
+    {
+        await _third.InitializeAsync();
+        await Task.WhenAll(From.PutAsync("p/lost", "1"), _third.Client.Kv.PutAsync("p/restored", "1"));
+        var last = await Task.WhenAll(From.PutAsync("p/last", "1"), _third.Client.Kv.PutAsync("p/last", "1"));
+        await SyncAsync();
+        var position = await ReadPositionAsync() with { SourceCluster = last[1].Header.ClusterId };
+        await To.PutAsync(PositionKey, position.ToBytes());
+
+        using var mirror = StartBetween(_third.Endpoint, _destination.Endpoint);
+
+        await mirror.AwaitAsync("Resuming after revision 3");
+        await AwaitEqualAsync(_third, _destination);
+    }
+
+    [Fact]
+    public async Task Source_that_lost_its_data_is_followed_only_once_it_is_restored()
+    {
+        await Task.WhenAll(_third.InitializeAsync(), From.PutAsync("p/a", "1"));
+        using var link = new FreezingProxy(_source.Endpoint);
+        using var mirror = StartBetween(link.Endpoint, _destination.Endpoint);
+        await mirror.AwaitAsync(Following);
+
+        link.Reconnect(_third.Endpoint);
+        await mirror.AwaitErrorAsync("replaced by an empty cluster");
+        await AwaitEqualAsync();
+
+        await _third.Client.Kv.PutAsync("p/restored", "1");
+        await AwaitEqualAsync(_third, _destination);
+    }
+
+    [Fact]
+    public async Task Idle_mirror_repairs_a_destination_that_was_restored()
+    {
+        await From.PutAsync("p/a", "old");
+        await SyncAsync();
+        var backup = (await To.GetAsync(KeyRange.All)).KeyValues;
+        using var mirror = Start();
+        await mirror.AwaitAsync(Following);
+        await From.PutAsync("p/a", "new");
+        await AwaitEqualAsync();
+
+        await To.TxnAsync(new Txn { Then = [.. backup.Select(static kv => new Op.Put(kv.Key, kv.Value))] });
+
+        await AwaitEqualAsync();
+    }
+
+    [Fact]
+    public async Task Late_write_of_a_replaced_mirror_has_no_effect()
+    {
+        using var link = new FreezingProxy(_destination.Endpoint);
+        using var first = StartBetween(_source.Endpoint, link.Endpoint);
+        await first.AwaitAsync(Following);
+        link.Freeze();
+        await From.PutAsync("p/a", "old");
+        await AwaitAsync(() => Task.FromResult(link.Held > 0));
+        await From.PutAsync("p/a", "new");
+        await From.PutAsync("p/b", "new");
+        await SyncAsync();
+        var before = (await To.GetAsync("p/a")).First;
+
+        link.Thaw();
+
+        Assert.Contains("another make-mirror has taken over", (await first.EndAsync()).Error);
+        Assert.Equal(before, (await To.GetAsync("p/a")).First);
+    }
+
+    [Fact]
+    public async Task Position_is_inconsistent_while_a_large_revision_is_partly_written()
+    {
+        await FillAsync(From, "p/", 10);
+        using var mirror = Start("--max-txn-ops=5");
+        await mirror.AwaitAsync(Following);
+        var before = (await To.GetAsync(PositionKey)).Header.Revision;
+
+        await From.DeleteAsync(KeyRange.Prefix("p/"));
+        await AwaitEqualAsync();
+
+        var positions = await Task.WhenAll(Enumerable.Range(1, 3).Select(step => ReadPositionAsync(before + step)));
+        Assert.Equal([(2, false), (2, false), (3L, true)], positions.Select(static p => (p.Revision, p.Consistent)));
+    }
+
+    [Fact]
+    public async Task Lag_grows_while_a_policy_blocks_the_mirror_and_an_incomplete_standby_is_not_promoted()
+    {
+        await FillAsync(From, "p/", 100);
+        await _destination.RunAsync("policy", "set", "p/", "--max-keys=50");
+        var address = FreePorts.TakeAddress();
+        using var mirror = Start($"--listen-metrics={address}");
+        await mirror.AwaitErrorAsync("max-keys");
+        await mirror.AwaitErrorAsync(", lag ");
+        await AwaitAsync(async () => !await IsCaughtUpAsync(address));
+        Assert.Contains("incomplete", (await RunAsync("--promote")).Error);
+
+        await _destination.RunAsync("policy", "set", "p/", "--max-keys=101");
+
+        await AwaitAsync(() => IsCaughtUpAsync(address));
+        await AwaitEqualAsync();
+    }
+
+    [Fact]
+    public async Task Position_of_an_idle_prefix_follows_the_source()
+    {
+        using var mirror = Start();
+        await mirror.AwaitAsync(Following);
+
+        var revision = (await From.PutAsync("other", "1")).Header.Revision;
+
+        await AwaitAsync(async () => (await ReadPositionAsync()).Revision == revision);
+    }
+
+    [Fact]
+    public async Task Promotion_deletes_the_leased_keys_and_keeps_every_mirror_out()
+    {
+        var leased = new PutOptions { TimeToLive = TimeSpan.FromHours(1) };
+        await Task.WhenAll(From.PutAsync("p/lock", "1", leased), From.PutAsync("p/detached", "1", leased));
+        using var mirror = Start();
+        await mirror.AwaitAsync(Following);
+        await From.PutAsync("p/detached", "1");
+        await From.PutAsync("p/session", "1", leased);
+        await AwaitEqualAsync();
+
+        Assert.Equal(0, (await RunAsync("--promote")).ExitCode);
+
+        Assert.Contains("was promoted", (await mirror.EndAsync()).Error);
+        Assert.Contains("was promoted", (await RunAsync("--force")).Error);
+        Assert.Equal(["p/detached=1"], await ReadAsync(_destination));
+    }
+
+    [Fact]
+    public async Task Chain_of_standbys_without_a_prefix_does_not_copy_positions()
+    {
+        await Task.WhenAll(_third.InitializeAsync(), From.PutAsync("p/a", "1"));
+        using var first = LongRun.Start(_source, "make-mirror", _destination.Endpoint, "--standby");
+        await first.AwaitAsync(Following);
+        using var second = LongRun.Start(_destination, "make-mirror", _third.Endpoint, "--standby");
+        await second.AwaitAsync("Compared 1 key ");
+
+        await From.PutAsync("p/b", "2");
+
+        await AwaitEqualAsync(_source, _third);
+        Assert.Contains("2 keys", (await _destination.RunAsync("make-mirror", _third.Endpoint, "--verify")).Out);
+    }
+
+    [Fact]
+    public async Task Users_need_no_permission_outside_the_prefix()
+    {
+        await From.PutAsync("p/a", "1", new() { TimeToLive = TimeSpan.FromHours(1) });
+        foreach (var (node, access) in new[] { (_source, "read"), (_destination, "readwrite") })
+        {
+            string[] lines =
+            [
+                "user add root:secret", "user grant-role root root", "user add app:secret", "role add app",
+                $"role grant-permission app {access} p/ --prefix", "user grant-role app app", "auth enable",
+            ];
+            await Assert.AllAsync(lines, async line => Assert.Equal(0, (await node.RunAsync(line.Split())).ExitCode));
+        }
+
+        string[] users = ["--user=app:secret", "--dest-user=app:secret"];
+        using var mirror = Start(users);
+
+        await mirror.AwaitAsync("Compared 1 key and updated 1");
+        Assert.Contains("--dest-user", (await RunAsync(users[0])).Error);
+        Assert.Equal(0, (await RunAsync([.. users, "--verify"])).ExitCode);
+        Assert.Equal(0, (await RunAsync([.. users, "--promote"])).ExitCode);
+    }
+
+    [Fact]
+    public async Task Swapped_sides_and_overlapping_prefixes_are_rejected_without_a_write()
+    {
+        await From.PutAsync("p/a", "1");
+        await AssertRejectedAsync("the source has 0", _destination, _source, "--prefix=p/");
+        await SyncAsync();
+
+        await AssertRejectedAsync("the source is a standby", _destination, _source, "--prefix=p/");
+        await AssertRejectedAsync("overlaps", _source, _destination, "--prefix=p/a", "--force");
+        await AssertRejectedAsync("overlaps", _source, _destination, "--force");
+        await AssertRejectedAsync("of the prefix 'p/'", _source, _destination, "--prefix=q/", "--dest-prefix=p/");
+        await AssertRejectedAsync("its own source", _source, _source, "--prefix=p/", "--no-dest-prefix", "--force");
+
+        static async Task AssertRejectedAsync(string reason, RealNode from, RealNode to, params string[] flags)
+        {
+            var before = (await to.Client.Kv.GetAsync("p/")).Header.Revision;
+            using var mirror = LongRun.Start(from, ["make-mirror", to.Endpoint, "--standby", .. flags]);
+            Assert.Contains(reason, (await mirror.EndAsync()).Error);
+            Assert.Equal(before, (await to.Client.Kv.GetAsync("p/")).Header.Revision);
+        }
+    }
+
+    [Fact]
+    public async Task Verify_lists_the_differences_and_a_forced_standby_removes_them()
+    {
+        await Task.WhenAll(FillAsync(From, "p/", 100), FillAsync(To, "p/", 102));
+        await Task.WhenAll(To.DeleteAsync("p/0001"), To.PutAsync("p/0002", "other"));
+
+        var run = await RunAsync("--verify");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Equal(
+            "missing or different: 'p/0001'\nmissing or different: 'p/0002'\n"
+            + "only in the destination: 'p/0100'\nonly in the destination: 'p/0101'\n",
+            run.Out);
+        using var mirror = Start("--force");
+        await mirror.AwaitAsync("updated 4");
+        Assert.Equal(0, (await RunAsync("--verify")).ExitCode);
+    }
+
+    [Fact]
+    public async Task Verify_fails_for_a_standby_that_is_consistent_but_outdated()
+    {
+        await SyncAsync();
+        await From.PutAsync("p/a", "1");
+
+        Assert.Contains("in 1 key", (await RunAsync("--verify")).Error);
+    }
+
+    private static Task FillAsync(IKvClient kv, string prefix, int count) => Task.WhenAll(
+        Enumerable.Range(0, count).Select(i => new Op.Put($"{prefix}{i:D4}", "1")).Chunk(100)
+            .Select(puts => kv.TxnAsync(new Txn { Then = puts })));
+
+    private static async Task<IEnumerable<string>> ReadAsync(RealNode node) =>
+        from kv in (await node.Client.Kv.GetAsync(KeyRange.Prefix("p/"))).KeyValues
+        where kv.Key != PositionKey
+        select $"{kv.Key}={kv.Value}";
+
+    private static async Task<bool> IsCaughtUpAsync(string address)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        var lines = (await http.GetStringAsync(new Uri($"http://{address}/metrics"))).Split('\n');
+        return lines.Contains("quorate_mirror_lag_seconds 0");
+    }
+
+    private static Task AwaitAsync(Func<Task<bool>> holds) =>
+        Eng.Cluster.WaitAsync("expected state", TimeSpan.FromMinutes(1), holds);
+
+    private static Task AwaitEqualAsync(RealNode from, RealNode to) =>
+        AwaitAsync(async () => (await ReadAsync(from)).SequenceEqual(await ReadAsync(to)));
+
+    private static LongRun StartBetween(string from, string to, params string[] flags) =>
+        LongRun.StartAt(from, ["make-mirror", to, "--standby", "--prefix=p/", .. flags]);
+
+    private LongRun Start(params string[] flags) => StartBetween(_source.Endpoint, _destination.Endpoint, flags);
+
+    private Task AwaitEqualAsync() => AwaitEqualAsync(_source, _destination);
+
+    private async Task<StandbyPosition> ReadPositionAsync(long revision = 0) =>
+        StandbyPosition.Parse((await To.GetAsync(PositionKey, new() { Revision = revision })).First)!;
+
+    private async Task<TestRun> RunAsync(params string[] flags)
+    {
+        using var run = Start(flags);
+        return await run.EndAsync();
+    }
+
+    // Runs the mirror until the sides are equal, and returns its output.
+    private async Task<string> SyncAsync()
+    {
+        using var mirror = Start();
+        await mirror.AwaitAsync(Following);
+        await AwaitEqualAsync();
+        return (await mirror.StopAsync()).Out;
+    }
+}
