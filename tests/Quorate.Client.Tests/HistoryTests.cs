@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Quorate.Client.Tests.Nodes;
@@ -121,6 +122,44 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
         Assert.Contains("it runs etcd, or a version of Quorate", error.Message);
     }
 
+    [Fact]
+    public async Task Revert_neither_takes_a_held_lock_nor_revives_a_released_one()
+    {
+        var locks = node.OverSocket.Lock;
+        await using var lease = await node.OverSocket.Lease.KeepNewAsync(TimeSpan.FromHours(1));
+        var released = await locks.AcquireAsync($"{_key}/report", new() { Lease = lease });
+        var good = HistoryPoint.AtRevision((await Kv.PutAsync($"{_key}/color", "good")).Header.Revision);
+        await released.DisposeAsync();
+        await Kv.PutAsync($"{_key}/color", "bad");
+        await using var held = await locks.AcquireAsync($"{_key}/billing", new() { Lease = lease });
+
+        var done = await History.RevertAsync(KeyRange.Prefix(_key), good);
+
+        Assert.Equal("good", $"{Assert.Single(done.Differences).After!.Value}");
+        Assert.Equal([held.Key, released.Key], done.SkippedKeys.Select(static skip => skip.Key));
+    }
+
+    [Fact]
+    public async Task Edit_fails_if_an_older_server_would_ignore_its_rules()
+    {
+        await using var client = new QuorateClient(
+            node.Server.CallInvoker.Intercept(new OlderServer()), SecureNode.Patient("unused"));
+        await Kv.PutAsync($"{_key}/a", "v");
+        var keys = KeyRange.Prefix(_key);
+        var plan = await client.History.RevertAsync(keys, _start, new() { DryRun = true });
+        var options = new EditOptions { Exclude = [$"{_key}/a"] };
+
+        QuorateErrorReason[] reasons =
+        [
+            await FailureOfAsync(client.History.RevertAsync(keys, _start, options)),
+            await FailureOfAsync(client.History.RevertAsync(keys, _start, options with { Preview = plan.Preview })),
+            await FailureOfAsync(client.History.MoveAsync(_key, "to", new() { IsPrefix = true })),
+        ];
+
+        Assert.All(reasons, static reason => Assert.Equal(QuorateErrorReason.Unsupported, reason));
+        Assert.Equal("v", await ValueOfAsync($"{_key}/a"));
+    }
+
     private static RpcException Reset() => new(new Status(StatusCode.Unavailable, "", new IOException("reset")));
 
     private static async Task<QuorateErrorReason> FailureOfAsync(Task call) =>
@@ -130,6 +169,31 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
 
     private QuorateClient Intercepted(Func<int, Task> afterCall) =>
         new(node.Server.CallInvoker.Intercept(new AfterEachCall(afterCall)), SecureNode.Patient("unused"));
+
+    // Ignores exclusions, edits keys with a lease, and returns no summary.
+    private sealed class OlderServer : Interceptor
+    {
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+        {
+            var options = (IMessage)Field(request, "options").GetValue((IMessage)request);
+            Field(options, "exclude").Clear(options);
+            Field(options, "include_leased").SetValue(options, true);
+            var call = continuation(request, context);
+            return new(RespondAsync(), call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+
+            async Task<TResponse> RespondAsync()
+            {
+                var response = await call;
+                Field(response, "summary").Clear((IMessage)response);
+                return response;
+            }
+        }
+
+        private static Google.Protobuf.Reflection.IFieldAccessor Field(object message, string name) =>
+            ((IMessage)message).Descriptor.Fields[name].Accessor;
+    }
 
     private sealed class AfterEachCall(Func<int, Task> action) : Interceptor
     {

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Globalization;
 using Quorate.Client;
+using Quorate.Server.Api.Http;
 
 namespace Quorate.Cli.Common;
 
@@ -16,7 +18,7 @@ internal static class PointOption
         {
             try
             {
-                return HistoryPoint.Parse(result.Tokens.Count > 0 ? result.Tokens[^1].Value : "");
+                return Parse(result.Tokens.Count > 0 ? result.Tokens[^1].Value : "", TimeZoneInfo.Local);
             }
             catch (FormatException e)
             {
@@ -25,6 +27,23 @@ internal static class PointOption
             }
         },
     };
+
+    /// <summary>Parses a point. A time needs an offset, unless it means the same in UTC and in the zone.</summary>
+    /// <exception cref="FormatException">The text is invalid or ambiguous.</exception>
+    public static HistoryPoint Parse(string text, TimeZoneInfo zone)
+    {
+        var point = HistoryPoint.Parse(text);
+        if (point.Time is not { DateTime: var typed } || !PointText.LacksOffset(text))
+        {
+            return point;
+        }
+
+        var offsets = zone.IsAmbiguousTime(typed) ? zone.GetAmbiguousTimeOffsets(typed) : [zone.GetUtcOffset(typed)];
+        var time = typed.ToString("yyyy-MM-dd'T'HH:mm:ss.FFF", CultureInfo.InvariantCulture);
+        var local = offsets.Select(offset => $@"{time}{(offset < TimeSpan.Zero ? '-' : '+')}{offset:hh\:mm}");
+        return offsets is [{ Ticks: 0 }] ? point : throw new FormatException(
+            $"'{text}' has no time zone; write {string.Join(" or ", local)} for local time, or {time}Z for UTC");
+    }
 
     /// <summary>
     /// Returns an error for each option value that is an unquoted two-word time, such as a date and a time of day. The

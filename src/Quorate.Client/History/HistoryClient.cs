@@ -14,6 +14,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
 {
     private const int RequestIdBytes = 16;
     private const int PreviewsMax = 5;
+    private const int ClockToleranceMs = 5000;
 
     private delegate AsyncUnaryCall<T> Call<TPart, T>(Service service, TPart part, CallOptions call);
 
@@ -114,7 +115,9 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
 
     private Task<EditAnswer> RevertAsync(
         RevertRequest request, EditOptions? options, CancellationToken cancellationToken) => EditAsync(
-        (at, edit, call) => at.RevertAsync(new(request) { Options = edit }, call), options ?? new(), cancellationToken);
+        new((at, edit, call) => at.RevertAsync(new(request) { Options = edit }, call),
+            IsOneKey: !request.Key.IsEmpty && request.RangeEnd.IsEmpty, HasTime: request.To?.UnixMs > 0),
+        options ?? new(), cancellationToken);
 
     private Task<EditAnswer> CopyAsync(
         Bytes source, Bytes destination, bool isMove, CopyOptions options, CancellationToken cancellationToken)
@@ -125,14 +128,22 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             Overwrite = options.Overwrite,
         };
         return EditAsync(
-            (at, edit, call) => at.CopyAsync(new(request) { Options = edit }, call), options, cancellationToken);
+            new((at, edit, call) => at.CopyAsync(new(request) { Options = edit }, call), IsOneKey: !options.IsPrefix),
+            options, cancellationToken);
     }
 
     // Runs a revert, copy or move. The request always carries a token obtained from a dry run. Applying the edit
     // invalidates that token, so a retry cannot apply it twice, even if the cluster has forgotten the request id.
-    private async Task<EditAnswer> EditAsync(
-        Call<WireOptions, EditResponse> edit, EditOptions options, CancellationToken cancellationToken)
+    private async Task<EditAnswer> EditAsync(Edit edit, EditOptions options, CancellationToken cancellationToken)
     {
+        // An older server ignores the rules. A dry run proves that the token is bound to them, and so that such a
+        // server would reject it.
+        var dryRun = options with { DryRun = true };
+        if (HasRules(options) && options is { DryRun: false, Preview.IsEmpty: false })
+        {
+            await SendAsync(edit, dryRun, cancellationToken).ConfigureAwait(false);
+        }
+
         if (options.DryRun || !options.Preview.IsEmpty)
         {
             return await SendAsync(edit, options, cancellationToken).ConfigureAwait(false);
@@ -140,12 +151,13 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
 
         for (var previews = 1; ; previews++)
         {
-            var plan = await SendAsync(edit, new() { DryRun = true }, cancellationToken).ConfigureAwait(false);
+            var plan = await SendAsync(edit, dryRun, cancellationToken).ConfigureAwait(false);
+            var previewed = options with { Preview = plan.Preview };
             try
             {
                 return plan.Differences.Count == 0
                     ? plan
-                    : await SendAsync(edit, new() { Preview = plan.Preview }, cancellationToken).ConfigureAwait(false);
+                    : await SendAsync(edit, previewed, cancellationToken).ConfigureAwait(false);
             }
             catch (QuorateException e) when (e.Reason == QuorateErrorReason.Conflict && previews < PreviewsMax)
             {
@@ -155,20 +167,69 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
         }
     }
 
-    private async Task<EditAnswer> SendAsync(
-        Call<WireOptions, EditResponse> edit, EditOptions options, CancellationToken cancellationToken)
+    private async Task<EditAnswer> SendAsync(Edit edit, EditOptions options, CancellationToken cancellationToken)
     {
         var wire = new WireOptions
         {
             DryRun = options.DryRun,
             Preview = options.Preview.Wire,
             RequestId = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(options.DryRun ? 0 : RequestIdBytes)),
+            IncludeLeased = options.IncludeLeased,
         };
-        var (response, from) = await AskAsync(edit, wire, options.DryRun, cancellationToken).ConfigureAwait(false);
+        wire.Exclude.Add(options.Exclude.Select(
+            static keys => new Protocol.V1.KeySpan { Key = keys.Key.Wire, RangeEnd = keys.End.Wire }));
+        var sentMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var (response, from) = await AskAsync(edit.Send, wire, options.DryRun, cancellationToken).ConfigureAwait(false);
+        if (options.DryRun && response.Summary is null
+            && (HasRules(options) || (!edit.IsOneKey && response.Diffs.Any(HasLease))))
+        {
+            throw new QuorateException(
+                QuorateErrorReason.Unsupported,
+                $"{from.Name} runs an older version of Quorate, which cannot exclude keys or protect keys with a "
+                + "lease; nothing was written; upgrade it, or edit narrower prefixes or single keys")
+            {
+                Endpoint = from.Name,
+            };
+        }
+
+        var answer = AnswerOf(caller.HeaderOf(from, response.Header), response);
+        return edit.HasTime && response.Summary is { } summary && CompareClocks(summary.NowUnixMs, sentMs) is { } skew
+            ? answer with { Warnings = [.. answer.Warnings, skew] }
+            : answer;
+    }
+
+    private static bool HasRules(EditOptions options) => options.IncludeLeased || options.Exclude.Count > 0;
+
+    private static bool HasLease(KeyDiff diff) => diff is { Before.Lease: not 0 } or { After.Lease: not 0 };
+
+    // Returns a warning if a time that was read from the local clock means something else to the cluster.
+    private static string? CompareClocks(long clusterMs, long sentMs)
+    {
+        var receivedMs = Math.Max(sentMs, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var aheadMs = clusterMs - Math.Clamp(clusterMs, sentMs, receivedMs);
+        return Math.Abs(aheadMs) <= ClockToleranceMs ? null
+            : $"times refer to the cluster's clock, which is {Math.Abs(aheadMs) / 1000} s "
+                + $"{(aheadMs > 0 ? "ahead of" : "behind")} this machine's";
+    }
+
+    private static EditAnswer AnswerOf(AnswerHeader header, EditResponse response)
+    {
+        // A server that sends no summary has only one reason to skip a key.
+        var ended = new EditNote { Code = "lease_ended", Message = "its lease has ended" };
+        KeyValue[] skipped = [.. response.Skipped.Select(KvAnswers.Of)];
+        var summary = response.Summary
+            ?? new() { SkipReasons = { skipped.Select(_ => ended) }, SkippedCount = skipped.Length };
         return new(
-            caller.HeaderOf(from, response.Header), response.Revision,
-            [.. response.Diffs.Select(static diff => DifferenceOf(diff, keysOnly: false))],
-            [.. response.Skipped.Select(KvAnswers.Of)], new Bytes(response.Preview));
+            header, response.Revision, [.. response.Diffs.Select(static diff => DifferenceOf(diff, keysOnly: false))],
+            skipped, new Bytes(response.Preview))
+        {
+            SkippedKeys = [.. skipped.Zip(
+                summary.SkipReasons, (kv, why) => new SkippedKey(kv.Key, why.Code, why.Message) { Lease = kv.Lease })],
+            SkippedCount = summary.SkippedCount,
+            Warnings = [.. summary.Warnings.Select(static warning => warning.Message)],
+            ResolvedRevision = summary.ResolvedRevision,
+            ResolvedTime = TimeOf(summary.ResolvedUnixMs),
+        };
     }
 
     // Reads the first page now, and the others on demand.
@@ -233,7 +294,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
         var isPut = change.Event.Type == Protocol.Event.Types.EventType.Put;
         return new(kv.ModRevision, kv.Key, KvAnswers.OfPrevious(change.Event.PrevKv), isPut ? kv : null)
         {
-            Time = stamp.UnixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(stamp.UnixMs) : null,
+            Time = TimeOf(stamp.UnixMs),
             AuthorKind = (ChangeAuthorKind)stamp.Kind,
             Author = stamp.Author.Length > 0 ? stamp.Author : null,
             Omitted = change.Omitted,
@@ -245,4 +306,8 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
     {
         ValuesOmitted = keysOnly || diff.ValuesOmitted,
     };
+
+    private static DateTimeOffset? TimeOf(long ms) => ms > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
+
+    private sealed record Edit(Call<WireOptions, EditResponse> Send, bool IsOneKey, bool HasTime = false);
 }

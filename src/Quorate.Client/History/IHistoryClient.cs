@@ -48,7 +48,7 @@ public interface IHistoryClient
     /// <param name="point">The point to return to.</param>
     /// <param name="options">Requests a dry run, or applies the changes that an earlier dry run showed.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
-    /// <returns>The changes, and the keys that were skipped because their lease has ended.</returns>
+    /// <returns>The changes, and the keys that were skipped.</returns>
     Task<EditAnswer> RevertAsync(
         KeyRange keys, HistoryPoint point, EditOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -60,7 +60,7 @@ public interface IHistoryClient
     /// <param name="keys">Limits the call to these keys. The default is all keys of the revision.</param>
     /// <param name="options">Requests a dry run, or applies the changes that an earlier dry run showed.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
-    /// <returns>The changes, and the keys that were skipped because their lease has ended.</returns>
+    /// <returns>The changes, and the keys that were skipped.</returns>
     Task<EditAnswer> RevertRevisionAsync(
         long revision, KeyRange? keys = null, EditOptions? options = null,
         CancellationToken cancellationToken = default);

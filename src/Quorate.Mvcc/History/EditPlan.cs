@@ -1,15 +1,13 @@
 namespace Quorate.Mvcc;
 
 /// <summary>
-/// The writes that perform a <see cref="KeyEdit"/> (a revert, undo, copy or move). They are planned on a read view,
-/// which must stay open. The commit's read set holds every key that the plan depends on, so the commit is rejected if
-/// any of them has changed.
+/// The writes that perform a <see cref="KeyEdit"/> under its <see cref="EditRules"/>. They are planned on a read view,
+/// which must stay open. The commit reads the keys that the plan depends on (see <see cref="EditAttempts"/>), so it is
+/// rejected if any of them has changed.
 /// </summary>
 /// <remarks>
-/// An edit may carry a token from an earlier dry run, and must then fail if the keys have changed since. This class
-/// checks that itself, because the commit's conflict check would always fail once the dry run's revision is compacted.
-/// Two kinds of change leave no newer key version to find: a delete that was compacted, and the end of a lease. A
-/// digest in the token detects those.
+/// An edit may carry a token from an earlier dry run, and must then fail unless it plans the same writes. The token has
+/// a digest of them. The commit's conflict check cannot do this, because the dry run's revision may be compacted.
 /// </remarks>
 internal sealed class EditPlan
 {
@@ -19,62 +17,69 @@ internal sealed class EditPlan
     /// <summary>The maximum size of one revert, undo, copy or move, as measured by <see cref="Bytes"/>.</summary>
     public const int BytesMax = 32 << 20;
 
+    private const int SkippedBytesMax = 1 << 20, SkipOverheadBytes = 128;
+
     private readonly ReadView _view;
     private readonly HistoryReader _history;
-    private readonly string _label;
+    private readonly KeyEdit _edit;
+    private readonly bool _isOneKey;
     private readonly HistoryToken? _preview;
     private readonly List<KeySpan> _reads = [];
     private readonly List<VersionPair> _writes = [];
     private StateHash _digest;
-    private long _target;
-    private int _keys;
+    private HistoryFault? _changed;
 
-    private EditPlan(ReadView view, string label, HistoryToken? preview) =>
-        (_view, _history, _label, _preview) = (view, view.History, label, preview);
+    private EditPlan(ReadView view, KeyEdit edit, HistoryToken? preview)
+    {
+        (_view, _history, _edit, _preview) = (view, view.History, edit, preview);
+        (_isOneKey, Resolved) = (edit.Reads is [{ RangeEnd.IsEmpty: true }, ..], view.Revision.Value);
+    }
 
     /// <summary>Why the edit is not possible. If it is set, there are no changes.</summary>
     public HistoryFault? Fault { get; private set; }
 
     public VersionSelection Changes { get; private set; } = new();
 
-    /// <summary>The versions that are not restored because their lease has ended, without values.</summary>
-    public List<KeyValue> Skipped { get; } = [];
+    /// <summary>The skipped keys in key order, up to a size limit.</summary>
+    public List<EditSkip> Skipped { get; } = [];
+
+    public long SkippedCount { get; private set; }
+
+    /// <summary>The approximate size of <see cref="Skipped"/>.</summary>
+    public long SkippedBytes { get; private set; }
+
+    public List<EditWarning> Warnings { get; } = [];
+
+    /// <summary>The revision that a revert returns to, that an undo undoes, or that another edit reads.</summary>
+    public long Resolved { get; private set; }
+
+    /// <summary>The time of that revision; 0 if it is unknown.</summary>
+    public unsafe long ResolvedMs => RecordScan.From(_view.Root.Records, Resolved).Next() is var record
+        && record is not null && record->ModRevision == Resolved ? _view.Root.TimeOf(record) : 0;
 
     /// <summary>
     /// A token that identifies this plan. A later edit that passes it either makes the same changes or fails.
     /// </summary>
     public byte[] Preview { get; private set; } = [];
 
-    /// <summary>
-    /// The size of the commit (see <see cref="TransactionLimits.SizeOf"/>), plus that of the keys in <c>Skipped</c>.
-    /// </summary>
+    /// <summary>The size of the commit; see <see cref="TransactionLimits.SizeOf"/>.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Plans an edit that has already been validated. Comparing values may block on the disk.</summary>
-    public static EditPlan Create(ReadView view, KeyEdit edit, long nowMs, ReadOnlyMemory<byte> preview = default)
+    public static EditPlan Create(
+        ReadView view, KeyEdit edit, long nowMs, ReadOnlyMemory<byte> preview = default, EditAttempts? attempts = null)
     {
         var request = edit.Identify();
-        var plan = new EditPlan(view, edit.Label, HistoryToken.Read(preview, request));
-        plan.Fault = edit switch
+        var plan = new EditPlan(view, edit, HistoryToken.Read(preview, request));
+        var fault = edit switch
         {
             _ when !preview.IsEmpty && plan._preview is null => new(HistoryError.InvalidPreview),
-            KeyEdit.Revert revert => plan.Revert(revert, nowMs),
-            KeyEdit.Undo undo => UndoCheck.Run(view, undo) ?? plan.Undo(undo),
+            KeyEdit.Revert revert => plan.Revert(revert, plan._preview?.From ?? attempts?.Target, nowMs),
+            KeyEdit.Undo undo => plan.Undo(undo),
+            KeyEdit.Delete delete => plan.Delete(delete),
             _ => plan.Copy((KeyEdit.Copy)edit),
         };
-        var digest = (long)plan._digest.Value;
-        if (plan.Fault is null or { Error: HistoryError.NoSource } && plan._preview is { } seen && seen.State != digest)
-        {
-            plan.Fault = new(HistoryError.ChangedSincePreview);
-        }
-
-        if (plan.Fault is null)
-        {
-            plan.Changes = VersionSelection.OfEdit(plan._writes);
-            plan.Skipped.Sort(static (one, other) => KeyRange.Order.Compare(one.Key, other.Key));
-            plan.Preview = new HistoryToken(plan._target, view.Revision.Value, digest).ToBytes(request);
-        }
-
+        plan.Fault = plan.CheckPreview(fault) ?? plan.Finish(request, attempts ?? new());
         return plan;
     }
 
@@ -83,7 +88,7 @@ internal sealed class EditPlan
     public CommitCommand? ToCommit(bool withValues = true) => Changes.Pairs.Count == 0 ? null : new()
     {
         Base = _view.Revision,
-        Label = _label,
+        Label = _edit.Label,
         Reads = _reads,
         Removes = [.. from pair in Changes.Pairs where pair.After is null select new KeySpan(pair.Key.ToArray())],
         Puts =
@@ -97,82 +102,232 @@ internal sealed class EditPlan
 
     private static KeptVersion? Live(KeptVersion? latest) => latest is { IsDelete: false } ? latest : null;
 
-    private HistoryFault? Revert(KeyEdit.Revert revert, long nowMs)
-    {
-        var point = _preview is { } seen ? StorePoint.AtRevision(seen.From) : revert.To;
-        AddRead(revert.Keys);
-        return point.Resolve(_view, revert.Keys, nowMs, out _target) ?? ForEach(
-            _history.Keys(revert.Keys),
-            latest => CheckPreview(latest)
-                ?? (new VersionPair(Live(latest), latest.At(_target)) is var pair && pair.IsUnchanged(out _)
-                    ? null
-                    : Add(pair)));
-    }
+    private static HistoryFault? ForEach(IEnumerable<KeptVersion> versions, Func<KeptVersion, HistoryFault?> plan) =>
+        versions.Select(plan).FirstOrDefault(static fault => fault is not null);
 
-    private HistoryFault? Undo(KeyEdit.Undo undo) => ForEach(
-        ChangeSource.Of(_view, undo.Revision).Where(change => undo.Keys?.Contains(change.Key) != false), change =>
+    private HistoryFault? Revert(KeyEdit.Revert revert, long? resolved, long nowMs)
+    {
+        var scope = new EditScope(_view, revert.Keys, revert.Rules);
+        var point = resolved is { } revision ? StorePoint.AtRevision(revision) : revert.To;
+        if (point.Resolve(_view, revert.Keys, nowMs, out var target) is not null
+            && point.Resolve(_view, scope.Limiting, nowMs, out target) is { } unresolved)
         {
-            var key = change.Key.ToArray();
-            var latest = _history.Latest(key)!.Value;
-            AddRead(new KeySpan(key));
-            return CheckPreview(latest) ?? (new VersionPair(Live(change), Live(latest)).IsUnchanged(out _)
-                ? Add(new VersionPair(Live(latest), change.Before))
-                : new(HistoryError.Overwritten, latest.Revision, key));
-        });
+            return unresolved;
+        }
 
-    private HistoryFault? Copy(KeyEdit.Copy copy)
-    {
-        AddRead(copy.SourceKeys);
+        Resolved = target;
+        if (revert.To.TimeAt(nowMs) is { } time && EditWarning.OfTime(_view.Root, time, target, nowMs) is { } warning)
+        {
+            Warnings.Add(warning);
+        }
+
+        SkipPurged(scope, target);
         var fault = ForEach(
-            _history.Keys(copy.SourceKeys),
-            source => CheckPreview(source) ?? (source.IsDelete ? null : CopyKey(copy, source)));
-        return fault ?? (_keys == 0 ? new(HistoryError.NoSource, Key: copy.Source.ToArray()) : null);
+            scope.Keys.Ranges.SelectMany(_history.Keys).Where(latest => _history.FloorOf(latest.Key, []) <= target),
+            latest => Change(new VersionPair(Live(latest), latest.At(target))));
+        Warnings.AddRange(EditWarning.OfPartialRevisions(_view, _writes.SelectMany(UndoneRevisions), scope.Keys));
+        return fault;
     }
+
+    private IEnumerable<long> UndoneRevisions(VersionPair write)
+    {
+        for (var change = _history.Latest(write.Key); change?.Revision > Resolved; change = change.Value.Older)
+        {
+            yield return change.Value.Revision;
+        }
+    }
+
+    private HistoryFault? Undo(KeyEdit.Undo undo)
+    {
+        var scope = new EditScope(_view, undo.Keys ?? KeyEdit.AllKeys, undo.Rules);
+        if (UndoCheck.Run(_view, undo, scope) is { } fault)
+        {
+            return fault;
+        }
+
+        Resolved = undo.Revision;
+        if (scope.PurgedAt(Resolved - 1).Any() && !UndoCheck.IsAllKept(_view, Resolved))
+        {
+            SkipPurged(scope, Resolved - 1);
+        }
+
+        Warnings.AddRange(EditWarning.OfPartialRevisions(_view, [Resolved], scope.Keys));
+        return ForEach(
+            ChangeSource.Of(_view, Resolved)
+                .Where(change => scope.Keys.Contains(change.Key) && _history.FloorOf(change.Key, []) < Resolved),
+            UndoChange);
+    }
+
+    private HistoryFault? UndoChange(KeptVersion change)
+    {
+        var (key, latest) = (change.Key.ToArray(), _history.Latest(change.Key)!.Value);
+        if (new VersionPair(Live(change), Live(latest)).IsUnchanged(out _))
+        {
+            return Change(new VersionPair(Live(latest), change.Before));
+        }
+
+        return SkipIfOwned(Live(latest)) || SkipIfOwned(Live(change)) || SkipIfOwned(change.Before)
+            ? null
+            : new(HistoryError.Overwritten, latest.Revision, key);
+    }
+
+    private HistoryFault? Delete(KeyEdit.Delete delete) => ForEach(
+        delete.Rules.Select(delete.Keys).SelectMany(LiveKeys), latest => Change(new VersionPair(latest, After: null)));
+
+    private HistoryFault? Copy(KeyEdit.Copy copy) => !LiveKeys(copy.SourceKeys).Any()
+        ? new(HistoryError.NoSource, Key: copy.Source.ToArray())
+        : ForEach(LiveKeys(copy.SourceKeys), source => CopyKey(copy, source))
+            ?? ForEach(copy.Prunes ? LiveKeys(copy.DestinationKeys) : [], existing => PruneKey(copy, existing));
 
     private HistoryFault? CopyKey(KeyEdit.Copy copy, KeptVersion source)
     {
         byte[] key = [.. copy.Destination.Span, .. source.Key[copy.Source.Length..]];
-        var latest = _history.Latest(key);
-        AddRead(new KeySpan(key));
-        return CheckPreview(latest)
-            ?? (Live(latest) is null || copy.Overwrites
-                ? Add(new VersionPair(Live(latest), source) { NewKey = key })
-                : new HistoryFault(HistoryError.DestinationExists, Key: key))
-            ?? (copy.IsMove ? Add(new VersionPair(source, After: null)) : null);
-    }
-
-    private static HistoryFault? ForEach(IEnumerable<KeptVersion> versions, Func<KeptVersion, HistoryFault?> plan) =>
-        versions.Select(plan).FirstOrDefault(static fault => fault is not null);
-
-    private HistoryFault? CheckPreview(KeptVersion? latest) => latest is { } change && change.Revision > _preview?.To
-        ? new(HistoryError.ChangedSincePreview, change.Revision, change.Key.ToArray())
-        : null;
-
-    private void AddRead(KeySpan keys)
-    {
-        _reads.Add(keys);
-        Bytes += TransactionLimits.ItemBytes + keys.Key.Length + keys.RangeEnd.Length;
-    }
-
-    private HistoryFault? Add(VersionPair pair)
-    {
-        // Do not restore a version whose lease has ended. A copy or move needs no such check, because it reads current
-        // versions, whose leases still exist.
-        if (pair is { NewKey: null, After: { Lease: not 0 } old }
-            && !(_view.Leases.TryGet(old.Lease, out var lease) && lease.GrantRevision < old.Revision))
+        var pair = new VersionPair(Live(_history.Latest(key)), source) { NewKey = key };
+        if (!copy.Rules.Selects(source.Key, key) || SkipIfOwned(source))
         {
-            Skipped.Add(old.Copy(withValue: false));
-            Bytes += old.Key.Length;
-        }
-        else if (!pair.IsUnchanged(out _))
-        {
-            _writes.Add(pair);
-            _digest.Add(pair.Key);
-            Bytes += TransactionLimits.ItemBytes + pair.Key.Length + (pair.After?.ValueLength ?? 0);
+            return null;
         }
 
-        _digest.Add(pair.Before?.Revision ?? 0);
-        _digest.Add(pair.After?.Revision ?? 0);
-        return ++_keys > KeysMax || Bytes > BytesMax ? new(HistoryError.TooLarge) : null;
+        if (pair.Before is not null && !copy.Overwrites)
+        {
+            return new(HistoryError.DestinationExists, Key: key);
+        }
+
+        var isUnchanged = pair.IsUnchanged(out _);
+        if ((isUnchanged && !copy.IsMove) || SkipIfOwned(pair.Before))
+        {
+            return null;
+        }
+
+        if (source.Lease != 0 && Warnings.Count == 0)
+        {
+            Warnings.Add(new(EditWarningKind.SharedLease, Key: key));
+        }
+
+        _reads.AddRange(new KeySpan(key), new KeySpan(source.Key.ToArray()));
+        return (isUnchanged ? null : Write(pair)) ?? (copy.IsMove ? Write(new VersionPair(source, After: null)) : null);
+    }
+
+    private HistoryFault? PruneKey(KeyEdit.Copy copy, KeptVersion existing)
+    {
+        byte[] source = [.. copy.Source.Span, .. existing.Key[copy.Destination.Length..]];
+        if (!copy.Rules.Selects(source, existing.Key) || Live(_history.Latest(source)) is not null
+            || SkipIfOwned(existing))
+        {
+            return null;
+        }
+
+        _reads.AddRange(new KeySpan(source), new KeySpan(existing.Key.ToArray()));
+        return Write(new VersionPair(existing, After: null));
+    }
+
+    private IEnumerable<KeptVersion> LiveKeys(KeySpan keys) => _history.Keys(keys).Where(static one => !one.IsDelete);
+
+    // Replaces a key's current version with an earlier one, or deletes it, if the rules allow that.
+    private HistoryFault? Change(VersionPair pair)
+    {
+        if (pair.IsUnchanged(out _) || SkipIfOwned(pair.Before) || SkipIfEnded(pair.After) || SkipIfOwned(pair.After))
+        {
+            return null;
+        }
+
+        _reads.Add(new KeySpan(pair.Key.ToArray()));
+        return Write(pair);
+    }
+
+    private bool SkipIfOwned(KeptVersion? version) => !_isOneKey && version is { } some
+        && _edit.Rules.Check(some.Key, some.Lease, _view) is { } reason && Skip(some, reason);
+
+    private bool SkipIfEnded(KeptVersion? version) => version is { Lease: not 0 } old
+        && !(_view.Leases.TryGet(old.Lease, out var lease) && lease.GrantRevision < old.Revision)
+        && Skip(old, SkipReason.LeaseEnded);
+
+    // A purge leaves no trace of a deleted key, so a purged range without a changed key is listed by its start.
+    private void SkipPurged(EditScope scope, long revision)
+    {
+        foreach (var range in scope.PurgedAt(revision))
+        {
+            var keys = _history.Keys(range).Where(latest => latest.Revision > revision)
+                .Select(static latest => latest.Key.ToArray()).DefaultIfEmpty(range.Key.ToArray());
+            foreach (var key in keys.Where(key => _view.Shows(key)))
+            {
+                Skip(new EditSkip(key, SkipReason.Purged));
+            }
+        }
+    }
+
+    private bool Skip(KeptVersion version, SkipReason reason)
+    {
+        var copy = version.Copy(withValue: false);
+        Skip(new EditSkip(copy.Key, reason, copy.Lease) { Version = copy });
+        return true;
+    }
+
+    private void Skip(EditSkip skip)
+    {
+        SkippedCount++;
+        if (SkippedBytes < SkippedBytesMax)
+        {
+            Skipped.Add(skip);
+            SkippedBytes += SkipOverheadBytes + skip.Key.Length;
+        }
+    }
+
+    private HistoryFault? Write(VersionPair pair)
+    {
+        _writes.Add(pair);
+        _digest.Add(pair.Key);
+        AddToDigest(pair.Before);
+        AddToDigest(pair.After);
+        Bytes += TransactionLimits.ItemBytes + pair.Key.Length + (pair.After?.ValueLength ?? 0);
+        return _writes.Count > KeysMax || Bytes > BytesMax ? new(HistoryError.TooLarge) : null;
+    }
+
+    private void AddToDigest(KeptVersion? version)
+    {
+        // A put of the same value after the preview does not alter the plan.
+        while (version is { } newer && newer.Revision > _preview?.To)
+        {
+            if (!new VersionPair(newer.Before, newer).IsUnchanged(out _))
+            {
+                _changed ??= new(HistoryError.ChangedSincePreview, newer.Revision, newer.Key.ToArray());
+                break;
+            }
+
+            version = newer.Before;
+        }
+
+        _digest.Add(version?.Revision ?? 0);
+    }
+
+    private HistoryFault? CheckPreview(HistoryFault? fault) => (_preview, fault?.Error) switch
+    {
+        (not null, HistoryError.NoSource) => new(HistoryError.ChangedSincePreview),
+        (not null, HistoryError.DestinationExists) =>
+            new(HistoryError.ChangedSincePreview, _history.Latest(fault!.Key)!.Value.Revision, fault.Key),
+        ({ } seen, null) when seen.State != (long)_digest.Value => _changed ?? new(HistoryError.ChangedSincePreview),
+        _ => fault,
+    };
+
+    private HistoryFault? Finish(byte[] request, EditAttempts attempts)
+    {
+        var digest = (long)_digest.Value;
+        var unread = attempts.OnPlanned(Resolved, digest);
+        KeySpan[] ranges = _edit is KeyEdit.Undo
+            ? []
+            : [.. _edit.Reads.SelectMany(_edit.Rules.Select).SelectMany(unread.SubtractFrom)];
+        var covered = new SpanSet(ranges);
+        _reads.RemoveAll(read => covered.Contains(read.Key.Span));
+        _reads.AddRange(ranges);
+        Bytes += _reads.Sum(static read => (long)TransactionLimits.ItemBytes + read.Key.Length + read.RangeEnd.Length);
+        if (Bytes > BytesMax)
+        {
+            return new(HistoryError.TooLarge);
+        }
+
+        Changes = VersionSelection.OfEdit(_writes);
+        Skipped.Sort(static (one, other) => KeyRange.Order.Compare(one.Key, other.Key));
+        Preview = (_preview ?? new HistoryToken(Resolved, _view.Revision.Value, digest)).ToBytes(request);
+        return null;
     }
 }

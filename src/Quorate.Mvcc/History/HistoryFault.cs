@@ -4,6 +4,10 @@ namespace Quorate.Mvcc;
 internal enum HistoryError
 {
     Future,
+    FutureTime,
+
+    /// <summary>An age cannot be resolved, because the clock is behind the newest revision's timestamp.</summary>
+    ClockBehind,
     NotKept,
 
     /// <summary>
@@ -35,4 +39,7 @@ internal sealed record HistoryFault(HistoryError Error, long Revision = 0, byte[
 {
     /// <summary>The oldest revision at which the requested keys can be read.</summary>
     public long Oldest { get; init; }
+
+    /// <summary>The cluster's time, if the error is about it.</summary>
+    public long NowMs { get; init; }
 }

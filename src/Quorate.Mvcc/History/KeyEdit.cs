@@ -10,6 +10,10 @@ internal abstract record KeyEdit
     {
     }
 
+    public static KeySpan AllKeys => new(KeyRange.FromKey, KeyRange.FromKey);
+
+    public EditRules Rules { get; init; } = EditRules.Default;
+
     /// <summary>The label that identifies this edit's transaction in conflict reports.</summary>
     public virtual string Label => "revert";
 
@@ -22,14 +26,16 @@ internal abstract record KeyEdit
     /// <summary>
     /// Encodes the edit as bytes that identify it uniquely. Request ids depend on this encoding, so it must not change.
     /// </summary>
-    public abstract byte[] Identify();
+    public byte[] Identify() => [.. Rules.Identify(), .. IdentifyArguments()];
+
+    protected abstract byte[] IdentifyArguments();
 
     /// <summary>Restores keys to their state at a point in history.</summary>
     public sealed record Revert(KeySpan Keys, StorePoint To) : KeyEdit
     {
         public override KeySpan[] Reads => [Keys];
 
-        public override byte[] Identify() =>
+        protected override byte[] IdentifyArguments() =>
             HistoryToken.Identify($"revert {To.Revision} {To.UnixMs} {To.AgoMs}", Keys.Key, Keys.RangeEnd);
     }
 
@@ -38,29 +44,42 @@ internal abstract record KeyEdit
     {
         public override KeySpan[] Reads => Keys is { } keys ? [keys] : [];
 
-        public override byte[] Identify() =>
+        protected override byte[] IdentifyArguments() =>
             HistoryToken.Identify($"undo {Revision}", Keys?.Key ?? default, Keys?.RangeEnd ?? default);
     }
 
-    /// <summary>
-    /// Copies or moves a key or a prefix, with its leases. The source and the target must not overlap.
-    /// </summary>
+    /// <summary>Deletes keys.</summary>
+    public sealed record Delete(KeySpan Keys) : KeyEdit
+    {
+        public override string Label => "delete";
+
+        public override KeySpan[] Reads => [Keys];
+
+        protected override byte[] IdentifyArguments() => HistoryToken.Identify($"delete", Keys.Key, Keys.RangeEnd);
+    }
+
+    /// <summary>Copies or moves a key or a prefix. The source and the destination must not overlap.</summary>
     public sealed record Copy(
         ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte> Destination, bool IsPrefix, bool IsMove, bool Overwrites)
         : KeyEdit
     {
         public override string Label => IsMove ? "move" : "copy";
 
+        /// <summary>Whether to delete the destination's keys that the source lacks.</summary>
+        public bool Prunes { get; init; }
+
         public KeySpan SourceKeys => SpanOf(Source);
 
-        public override KeySpan[] Reads => [SourceKeys, SpanOf(Destination)];
+        public KeySpan DestinationKeys => SpanOf(Destination);
 
-        public override KeySpan[] Writes => IsMove ? Reads : [SpanOf(Destination)];
+        public override KeySpan[] Reads => [SourceKeys, DestinationKeys];
 
-        public bool Overlaps => SourceKeys.Overlaps(Destination.Span, SpanOf(Destination).RangeEnd.Span);
+        public override KeySpan[] Writes => IsMove ? Reads : [DestinationKeys];
 
-        public override byte[] Identify() =>
-            HistoryToken.Identify($"{Label} {IsPrefix} {Overwrites}", Source, Destination);
+        public bool Overlaps => SourceKeys.Overlaps(Destination.Span, DestinationKeys.RangeEnd.Span);
+
+        protected override byte[] IdentifyArguments() =>
+            HistoryToken.Identify($"{Label} {IsPrefix} {Overwrites}{(Prunes ? " prune" : "")}", Source, Destination);
 
         private KeySpan SpanOf(ReadOnlyMemory<byte> key) =>
             IsPrefix ? new(key, KeyRange.PrefixEnd(key.Span)) : new(key);

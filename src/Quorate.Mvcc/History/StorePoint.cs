@@ -3,6 +3,9 @@ namespace Quorate.Mvcc;
 /// <summary>A point in history, with at most one field set. The default value is the current revision.</summary>
 internal readonly record struct StorePoint(long? Revision, long? UnixMs, long? AgoMs)
 {
+    // Clocks that differ by no more than this count as equal.
+    private const long ToleranceMs = 1000;
+
     public bool IsValid => !(Revision <= 0 || UnixMs < 0 || AgoMs < 0);
 
     public static StorePoint AtRevision(long revision) => new(revision, null, null);
@@ -10,6 +13,9 @@ internal readonly record struct StorePoint(long? Revision, long? UnixMs, long? A
     public static StorePoint AtTime(long unixMs) => new(null, unixMs, null);
 
     public static StorePoint Ago(long ms) => new(null, null, ms);
+
+    /// <summary>Whether the clock was set back. Until it catches up, new revisions repeat the last timestamp.</summary>
+    public static bool IsClockBehind(StoreRoot root, long nowMs) => root.LastStampMs > nowMs + ToleranceMs;
 
     /// <summary>The absolute time of this point, if it is given as a time or an age.</summary>
     public long? TimeAt(long nowMs) => AgoMs > 0 ? Math.Max(0, nowMs - AgoMs.Value) : UnixMs;
@@ -25,6 +31,9 @@ internal readonly record struct StorePoint(long? Revision, long? UnixMs, long? A
             ? Revision ?? view.Revision.Value
             : view.History.RevisionAt(time.Value, keys.Key.Span, keys.RangeEnd.Span) ?? 0;
         return revision > view.Revision.Value ? new(HistoryError.Future, revision)
+            : time > Math.Max(nowMs, view.Root.LastStampMs) + ToleranceMs
+                ? new(HistoryError.FutureTime) { NowMs = nowMs }
+            : AgoMs > 0 && IsClockBehind(view.Root, nowMs) ? new(HistoryError.ClockBehind) { NowMs = nowMs }
             : revision >= oldest ? null
             : new(time is null ? HistoryError.NotKept : HistoryError.TimeNotKept, revision) { Oldest = oldest };
     }

@@ -2,20 +2,19 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// Checks that a revision can be undone completely: each change to undo, and the previous version of its key, must
-/// still be readable.
+/// still be readable, unless the key was purged.
 /// </summary>
 internal static class UndoCheck
 {
     /// <summary>Returns null if the undo can be done completely, and otherwise the reason to reject it.</summary>
-    public static HistoryFault? Run(ReadView view, KeyEdit.Undo undo)
+    public static HistoryFault? Run(ReadView view, KeyEdit.Undo undo, EditScope scope)
     {
-        var (revision, keys) = (undo.Revision, undo.Keys ?? new KeySpan(default, KeyRange.FromKey));
+        var (revision, floor) = (undo.Revision, scope.Floor);
         if (revision > view.Revision.Value)
         {
             return new(HistoryError.Future, revision);
         }
 
-        var floor = view.History.FloorOf(keys.Key.Span, keys.RangeEnd.Span);
         if (revision > floor)
         {
             return undo.Keys is null && HasHiddenKeys(view, revision) ? new(HistoryError.HiddenKeys, revision) : null;
@@ -23,16 +22,26 @@ internal static class UndoCheck
 
         // The revision is compacted, but it can still be undone if a history policy has kept all its changes and the
         // caller may read all the changed keys.
-        var history = view.History;
-        var kept = history.Changes(revision, revision + 1).Where(one => history.FloorOf(one.Key, []) < revision);
-        if (kept.Select(CountIfLast).FirstOrDefault() is > 0 and var count && count == kept.LongCount())
+        if (IsAllKept(view, revision))
         {
             return null;
         }
 
-        var prefix = FindCommonPrefix(kept.Where(change => keys.Contains(change.Key)));
-        var isUsable = prefix.Length > 0 && history.FloorOf(prefix, KeyRange.PrefixEnd(prefix)) < revision;
+        var prefix = FindCommonPrefix(KeptChanges(view, revision).Where(change => scope.Keys.Contains(change.Key)));
+        var isUsable = prefix.Length > 0
+            && new EditScope(view, new(prefix, KeyRange.PrefixEnd(prefix)), EditRules.Default).Floor < revision;
         return new(HistoryError.NotAllKept, revision, isUsable ? prefix : null) { Oldest = floor };
+    }
+
+    /// <summary>Whether every change of a revision, and the version before it, is known to be readable.</summary>
+    public static bool IsAllKept(ReadView view, long revision) =>
+        KeptChanges(view, revision).Select(CountIfLast).FirstOrDefault() is > 0 and var count
+        && count == KeptChanges(view, revision).LongCount();
+
+    private static IEnumerable<KeptVersion> KeptChanges(ReadView view, long revision)
+    {
+        var history = view.History;
+        return history.Changes(revision, revision + 1).Where(one => history.FloorOf(one.Key, []) < revision);
     }
 
     private static unsafe long CountIfLast(KeptVersion change) =>

@@ -58,6 +58,28 @@ internal sealed class SpanSet
         }
     }
 
+    /// <summary>The parts of a span that lie outside the set, in key order.</summary>
+    public IEnumerable<KeySpan> SubtractFrom(KeySpan span)
+    {
+        var start = span.Key;
+        foreach (var part in Intersect(span))
+        {
+            if (KeyRange.Order.Compare(start, part.Key) < 0)
+            {
+                yield return new KeySpan(start, part.Key);
+            }
+
+            if (part.RangeEnd.Span.SequenceEqual(span.RangeEnd.Span))
+            {
+                yield break;
+            }
+
+            start = part.RangeEnd;
+        }
+
+        yield return span with { Key = start };
+    }
+
     // How many ranges begin at a key or before it.
     private int CountUpTo(ReadOnlySpan<byte> key)
     {

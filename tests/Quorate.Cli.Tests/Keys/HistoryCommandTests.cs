@@ -53,9 +53,11 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
 
         Assert.Equal((12, 121), (history.Out.Count('\n'), wide.Out.Count('\n')));
         Assert.Contains($"--until {deleted - 1} ", history.Error);
+        Assert.Matches(
+            $"^Plan: 1 to delete, 0 to change, 120 to add .back to revision {deleted - 1} of .*Z.\n- \"many/new\"",
+            revert.Out);
         Assert.EndsWith(
-            "... and 110 more; -o wide lists all 120 keys\n- \"many/new\" = \"1\"\n"
-            + "120 to add, 0 to change, 1 to delete. Revert? [y/N] ",
+            "... and 110 more; -o wide lists all 120 keys\n1 to delete, 0 to change, 120 to add. Revert? [y/N] ",
             revert.Out);
     }
 
@@ -86,7 +88,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
 
         var run = await AtTerminalAsync($"revert --revision {revision}", answer, interactive);
 
-        Assert.StartsWith("~ \"k\" = \"new\" -> \"old\"\n", run.Out);
+        Assert.Contains("Z)\n~ \"k\" = \"new\" -> \"old\"\n", run.Out);
         Assert.Equal((expected == "old" ? 0 : 1, expected), (run.ExitCode, await OutputAsync("get k --raw")));
     }
 
@@ -115,7 +117,7 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
         await OutputAsync($"lease revoke {lease}");
         await WriteAsync("put k2 1");
 
-        Assert.Equal(
+        Assert.EndsWith(
             $"! \"k\" is skipped: its lease {lease} has ended\nNothing to change, 1 skipped\n",
             await OutputAsync($"revert k --exact --to {before} --yes"));
         Assert.EndsWith("1 to delete, 1 skipped\n", await OutputAsync($"revert k --to {before} --yes --dry-run"));
@@ -182,6 +184,42 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.Equal((1, "conflict"), (rejected.ExitCode, $"{JsonNode.Parse(rejected.Error)!["error"]!["code"]}"));
         Assert.Equal($"Wrote revision {last + 1}: 0 added, 1 changed, 1 deleted\n", moved);
         Assert.Equal("b/k\n2\n", await OutputAsync("get a c"));
+    }
+
+    [Fact]
+    public async Task Move_leaves_excluded_keys_and_needs_a_flag_for_leased_ones()
+    {
+        await WriteAsync("put a/held 1 --ttl 1h");
+        await node.RunScriptAsync("put a/1 v; put a/10 v; put a/x/1 v; put a/y/1 v");
+        const string Move = "mv a/ b/ --exclude-key a/1 --exclude a/x/ --exclude b/y/ --prefix";
+
+        Assert.StartsWith("! \"a/held\" is skipped: it belongs to lease", await OutputAsync(Move));
+        Assert.StartsWith("Warning: \"b/held\" gets the lease", await OutputAsync($"{Move} --include-leased"));
+        Assert.Equal("a/1\na/x/1\na/y/1\nb/10\nb/held\n", await OutputAsync("get a c --keys-only"));
+    }
+
+    [Fact]
+    public async Task Shell_reads_exclusions_in_its_key_notation()
+    {
+        var run = await node.RunScriptAsync(
+            """put 61ff 01; put 6162 01; put 6163 01; mv 61 62 --prefix --exclude "a\xff" --exclude-key=6162;""",
+            "--kv-mode");
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        Assert.Equal("bc\n", await OutputAsync("get b --prefix --keys-only"));
+    }
+
+    [Theory]
+    [InlineData("2026-03-01 14:30", 9, "2026-03-01T14:30:00+09:00")]
+    [InlineData("2026-03-01", -3.5, "2026-03-01T00:00:00-03:30")]
+    public void Time_needs_an_offset_unless_the_local_zone_is_UTC(string text, double hours, string suggested)
+    {
+        var zone = TimeZoneInfo.CreateCustomTimeZone("test", TimeSpan.FromHours(hours), null, null);
+
+        Assert.Contains(suggested, Assert.Throws<FormatException>(() => PointOption.Parse(text, zone)).Message);
+        Assert.Equal(
+            PointOption.Parse(text, TimeZoneInfo.Utc).Time - zone.BaseUtcOffset,
+            PointOption.Parse(suggested, zone).Time);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Text;
 using static Quorate.Mvcc.Tests.StoreDriver;
 using static Quorate.Mvcc.Tests.TransactionStore;
 
@@ -46,7 +47,10 @@ public sealed class HistoryTests : IDisposable
     {
         _store.Apply(new LeaseGrantCommand(7, 60));
         _store.Apply(Put("a/1") with { Lease = 7 });
-        var undo = new KeyEdit.Undo(_store.Delete("a/", "a0").Revision.Value);
+        var undo = new KeyEdit.Undo(_store.Delete("a/", "a0").Revision.Value)
+        {
+            Rules = new([], includesLeased: true),
+        };
         var preview = Plan(undo).Preview;
         _store.Apply(isRevoked ? new LeaseRevokeCommand(7) : new LeaseRenewCommand(7));
         _store.Apply(new LeaseGrantCommand(isGrantedAgain ? 7 : 8, 60));
@@ -105,6 +109,101 @@ public sealed class HistoryTests : IDisposable
         Assert.Equal(2, ChangeSource.Visit(view, new([Span("a/", "a0")]), view.Revision.Value, 100).Count());
         Assert.Empty(large.Pairs);
         Assert.NotEmpty(large.Cursor);
+    }
+
+    [Fact]
+    public void Preview_survives_changes_that_do_not_alter_the_plan_but_not_other_rules()
+    {
+        var move = Move with { Rules = new([new(Bytes("a/2"))]) };
+        var preview = Plan(move).Preview;
+
+        _store.Apply(Put("a/1"));
+        _store.Put("a/2", "excluded");
+        _store.Put("a/brief", "v");
+        _store.Delete("a/brief");
+
+        Assert.Null(Plan(move, preview).Error);
+        Assert.Equal(HistoryError.InvalidPreview, Plan(Move, preview).Error);
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Purged_key_is_named_and_the_rest_of_its_prefix_is_undone(bool isDeleted, bool isCompacted)
+    {
+        _store.Apply(PolicyCommand.ForPrefix(Bytes("a/"), keepHistorySeconds: 86_400));
+        _store.Apply(new CommitCommand { Puts = [Put("a/1", "bad"), Put("a/2", "leaked")] });
+        _ = isDeleted ? _store.Delete("a/2") : _store.Put("a/2", "rotated");
+        _store.Put("z", "v");
+        _store.Apply(new PurgeCommand(Bytes("a/2"), default));
+        _store.Apply(isCompacted ? new CompactCommand() : Put("z"));
+        _store.CompactFully();
+        var point = StorePoint.AtRevision(2);
+
+        Assert.Equal("a/1, a/2 Purged", Describe(new KeyEdit.Revert(Span("a/", "a0"), point)));
+        Assert.Equal("a/1, a/2 Purged", Describe(new KeyEdit.Undo(3, isCompacted ? Span("a/", "a0") : null)));
+        Assert.Equal("NotKept", Describe(new KeyEdit.Revert(new(Bytes("a/2")), point)));
+        Assert.Equal(isCompacted, Describe(new KeyEdit.Revert(KeyEdit.AllKeys, point)) == "NotKept");
+    }
+
+    [Fact]
+    public void Undoing_half_of_a_move_warns_until_the_other_half_is_undone()
+    {
+        _store.Apply(new CommitCommand { Puts = [Put("b/1")], Removes = [new(Bytes("a/1"))] });
+        var revert = new KeyEdit.Revert(Span("b/", "b0"), StorePoint.AtRevision(2));
+
+        Assert.Equal("b/1, PartialRevision", Describe(revert));
+        Assert.Equal("a/1, PartialRevision", Describe(new KeyEdit.Undo(3) { Rules = new([Span("b/", "b0")]) }));
+        Assert.Equal("a/1, b/1", Describe(new KeyEdit.Undo(3)));
+        _store.Apply(Put("a/1"));
+        Assert.Equal("b/1", Describe(revert));
+    }
+
+    [Theory]
+    [InlineData("orleans/s/clusters/c/version", true)]
+    [InlineData("own/s/clusters/c/version", true)]
+    [InlineData("own/s/clusters/c/heartbeats/10.0.0.1:11111@7", true)]
+    [InlineData("own/s/clusters/kafka/version", false)]
+    [InlineData("orleans/s/state/default/cart/1/version", false)]
+    public void Orleans_membership_is_edited_only_by_naming_a_key(string key, bool isSkipped)
+    {
+        _store.Put("own/s/clusters/c/silos/10.0.0.1:11111@7", "{}");
+        var revision = _store.Put(key, "1").Revision.Value;
+
+        Assert.Equal(isSkipped ? $"{key} Membership" : key, Describe(new KeyEdit.Undo(revision)));
+        Assert.Equal(key, Describe(new KeyEdit.Undo(revision, new(Bytes(key)))));
+    }
+
+    [Fact]
+    public void Time_that_may_select_the_wrong_state_causes_an_error_or_a_warning()
+    {
+        const long StartMs = 1L << 41, NowMs = StartMs + 9000;
+        foreach (var (at, ms) in new[] { StartMs, StartMs, NowMs }.Index())
+        {
+            var stamp = new Stamp(ms, AuthorKind.User, "bob"u8);
+            _store.Gather(CommittedKind.Command, CommandCodec.ToBytes(Put("a/1", $"{at}"), default, stamp));
+            _store.Flush();
+        }
+
+        Assert.Equal("a/1", Revert(StorePoint.Ago(10), NowMs));
+        Assert.Equal("a/1, SharedTime", Revert(StorePoint.AtTime(StartMs), NowMs));
+        Assert.Equal("FutureTime", Revert(StorePoint.AtTime(NowMs + 2000), NowMs));
+        Assert.Equal("ClockBehind", Revert(StorePoint.Ago(10), NowMs - 5000));
+        Assert.Equal("a/1, WrongClock", Revert(StorePoint.AtTime(NowMs - 1), NowMs - 5000));
+
+        string Revert(StorePoint point, long nowMs) => Describe(new KeyEdit.Revert(Span("a/", "a0"), point), nowMs);
+    }
+
+    private string Describe(KeyEdit edit, long nowMs = 0)
+    {
+        using var view = _store.State.OpenView();
+        var plan = EditPlan.Create(view, edit, nowMs);
+        return plan.Fault?.Error.ToString() ?? string.Join(", ", plan.Changes.Pairs
+            .Select(static pair => Encoding.UTF8.GetString(pair.Key))
+            .Concat(plan.Skipped.Select(static skip => $"{Encoding.UTF8.GetString(skip.Key.Span)} {skip.Reason}"))
+            .Concat(plan.Warnings.Select(static warning => $"{warning.Kind}")));
     }
 
     private (HistoryError? Error, byte[] Preview) Plan(KeyEdit edit, byte[]? preview = null)

@@ -12,7 +12,7 @@ namespace Quorate.Server.Tests.Http;
 /// </summary>
 public sealed class HistoryRouteTests : IAsyncLifetime
 {
-    private const string Move = "/move?source=a/&destination=b/&prefix";
+    private const string Move = "/move?source=a/&destination=b/&prefix&include_leased";
 
     private readonly Queue<Action> _beforeApply = [];
     private ApiUnderTest _api = null!;
@@ -62,11 +62,13 @@ public sealed class HistoryRouteTests : IAsyncLifetime
         Member.Apply(new DeleteRangeCommand("a"u8.ToArray(), "b"u8.ToArray()));
         _beforeApply.Enqueue(() => Member.Apply(new LeaseRevokeCommand(7)));
 
-        var first = await PostAsync("/revert?prefix=a/&to=2");
+        var first = await PostAsync("/revert?prefix=a/&to=2&include_leased");
         Member.Apply(Put("a/3"));
-        var retry = await PostAsync("/revert?prefix=a/&to=2");
+        var retry = await PostAsync("/revert?prefix=a/&to=2&include_leased");
 
-        Assert.Equal("""[{"key":"a/2","lease":"7"}]""", $"{first.Json.GetProperty("skipped")}");
+        Assert.Equal(
+            """[{"key":"a/2","lease":"7","reason":"lease_ended","message":"its lease 0000000000000007 has ended"}]""",
+            $"{first.Json.GetProperty("skipped")}");
         Assert.Equal(("4", "true"), (retry.Header("Quorate-Revision"), retry.Header("Quorate-Replayed")));
         Assert.Equal("a/1 a/3", await KeysAsync());
     }
@@ -86,6 +88,51 @@ public sealed class HistoryRouteTests : IAsyncLifetime
 
         Assert.Equal(("4", 4), (retry.Header("Quorate-Revision"), retry.Json.GetProperty("diffs").GetArrayLength()));
         Assert.Equal("b/1 b/2 z", await KeysAsync());
+    }
+
+    [Theory]
+    [InlineData("/move?source=a/&destination=b/&prefix", "a/lock/{0}", 2)]
+    [InlineData("/revert?prefix=a/&to=1", "a/lock/{0}", 2)]
+    [InlineData("/bulk-delete?prefix=a/", "a/lock{0}/holder", 4)]
+    [InlineData("/revert?revision=2", "a/2", 1)]
+    public async Task Edit_succeeds_although_a_lock_changes_before_every_commit(string edit, string key, int commits)
+    {
+        foreach (var number in Enumerable.Range(0, 100))
+        {
+            _beforeApply.Enqueue(() => Member.Apply(Put(key.Replace("{0}", $"{number}")) with { Lease = 7 }));
+        }
+
+        var done = await PostAsync(await PreviewAsync(edit));
+
+        Assert.Equal((HttpStatusCode.OK, commits), (done.Status, Member.Proposed.Count));
+        Assert.StartsWith("a/2", await KeysAsync());
+    }
+
+    [Theory]
+    [InlineData("a/lock/1", "a/new")]
+    [InlineData("a/lock", "a/1")]
+    public async Task Edit_that_ignores_a_busy_lock_still_notices_a_changed_setting(string held, string setting)
+    {
+        _beforeApply.Enqueue(() => Member.Apply(Put(held) with { Lease = 7 }));
+        _beforeApply.Enqueue(() => Member.Apply(Put(setting) with { Value = "new"u8.ToArray() }));
+
+        var error = await PostAsync(await PreviewAsync("/bulk-delete?prefix=a/"));
+
+        Assert.Contains($"\"{setting}\" changed after the preview", error.Message);
+    }
+
+    [Theory]
+    [InlineData("{}", "b/1")]
+    [InlineData("""{"only":["b/1","a/old"]}""", "b/1 b/older")]
+    [InlineData("""{"excludeKeys":["a/1","b/old"]}""", "b/old")]
+    [InlineData("""{"excludePrefixes":["Yi9vbGQ="],"encoding":"base64"}""", "b/1 b/old b/older")]
+    public async Task Copy_with_prune_applies_the_selected_differences(string body, string expected)
+    {
+        Member.Apply(new CommitCommand { Puts = [Put("b/old"), Put("b/older"), Put("b/z") with { Lease = 7 }] });
+
+        await _api.PostAsync("/copy?source=a/&destination=b/&prefix&overwrite&prune", body);
+
+        Assert.Equal($"a/1 a/2 {expected} b/z", await KeysAsync());
     }
 
     [Fact]
@@ -108,7 +155,15 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     [InlineData("POST", "/revert/?revision=2", 400, "must not be empty")]
     [InlineData("POST", "/revert?revision=2&preview=", 400, "preview is empty")]
     [InlineData("POST", "/revert?revision=2&preview=AAAA", 400, "preview is not valid")]
-    [InlineData("POST", "/revert?revision=2", 400, "has no body", """{"dry_run":true}""")]
+    [InlineData("POST", "/revert?revision=2", 400, "in the query", """{"dry_run":true}""")]
+    [InlineData("POST", "/revert?revision=2", 400, "not empty", """{"only":[]}""")]
+    [InlineData("POST", "/revert?revision=2", 400, "lists of keys", """{"excludeKeys":"a/1"}""")]
+    [InlineData("POST", "/revert?revision=2", 400, "must not be empty", """{"excludePrefixes":[""]}""")]
+    [InlineData("POST", "/bulk-delete?prefix=a/", 400, "outside the keys", """{"excludeKeys":["1"]}""")]
+    [InlineData("POST", "/bulk-delete?prefix=", 400, "no keys selected")]
+    [InlineData("POST", "/copy?source=a/&destination=b/&prefix&prune", 400, "prune needs")]
+    [InlineData("POST", "/revert?all&to=2026-03-01T14:30", 400, "no time zone")]
+    [InlineData("POST", "/revert?all&to=2999-03-01T14:30Z", 412, "in the future")]
     [InlineData("POST", "/revert?revision=2&to=1&all", 400, "either")]
     [InlineData("POST", "/revert?revision=3", 412, "future")]
     [InlineData("POST", "/move?source=a&destination=a/b&prefix", 400, "overlap")]

@@ -110,6 +110,21 @@ public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<Secure
         Assert.Equal(moved.Revision + 2, await WriteAsync("other"));
     }
 
+    [Fact]
+    public async Task Owner_can_still_use_its_lease_after_an_administrator_copies_its_prefix()
+    {
+        var shop = await node.AddUserAsync("shop");
+        var lease = await new Lease.LeaseClient(node.Channel).LeaseGrantAsync(new() { TTL = 600 }, shop);
+        await node.Kv.PutAsync(new() { Key = Bytes("shop/web"), Lease = lease.ID }, shop);
+        await WriteAsync("shop/color");
+
+        var copied = await _history.CopyAsync(
+            new() { Source = Bytes("shop/"), Destination = Bytes("backup/"), Prefix = true }, node.Root);
+
+        await node.Kv.PutAsync(new() { Key = Bytes("shop/web"), Lease = lease.ID }, shop);
+        Assert.Equal((1, "leased"), (copied.Diffs.Count, Assert.Single(copied.Summary.SkipReasons).Code));
+    }
+
     private async Task KeepAsync(string prefix) => Assert.Null((await node.Node.Server.Services.Kv.WriteAsync(
         Mvcc.PolicyCommand.ForPrefix(Bytes(prefix).Memory, keepHistorySeconds: 86_400),
         new(Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1)), Caller.Node))).Refused);

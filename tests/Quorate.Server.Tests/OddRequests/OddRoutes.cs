@@ -77,6 +77,7 @@ internal sealed class OddRoutes(OddValues values)
         "/diff" or "/diff/**" => ([.. Some(["start", "end", .. OfPages, "to", "keys_only"]), .. Most("from")], null),
         "/revert" or "/revert/**" =>
             ([.. Some(["prefix", "all", "dry_run", "preview"]), .. Most(values.Pick("to", "revision"))], null),
+        "/bulk-delete" => ([.. Some(["include_leased", "dry_run", "preview"]), .. Most("prefix")], null),
         "/copy" or "/move" =>
             ([.. Some(["prefix", "overwrite", "dry_run", "preview"]), .. Most("source", "destination")], null),
         "/txn" => (Some(OfKeys), Json(Transaction())),

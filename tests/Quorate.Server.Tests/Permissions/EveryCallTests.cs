@@ -134,7 +134,7 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
         "/key/**" => ("/key/secret/key", verb == "PUT" ? "x" : null),
         "/key" when verb == "POST" => (path, """{"secret/key":"x"}"""),
         "/key" => ("/key?key=c2VjcmV0L2tleQ", verb == "PUT" ? "x" : null),
-        "/range" or "/watch" => ($"{path}?prefix=secret/", null),
+        "/range" or "/watch" or "/bulk-delete" => ($"{path}?prefix=secret/", null),
         "/diff" or "/diff/**" => ($"{path.Replace("**", "secret/key")}?from=1", null),
         "/revert" or "/revert/**" => ($"{path.Replace("**", "secret/key")}?revision=2", null),
         "/copy" or "/move" => ($"{path}?source=secret/key&destination=x", null),

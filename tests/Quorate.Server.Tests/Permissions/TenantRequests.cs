@@ -60,6 +60,7 @@ internal sealed class TenantRequests(Random random)
         "/diff/**" => ($"/diff/{Key()}?from={Revision()}", ""),
         "/revert" => ($"{path}?revision={Revision()}{Pick("", "&prefix=shop/")}{Pick("", "&dry_run")}", ""),
         "/revert/**" => ($"/revert/{Key()}?to={Revision()}", ""),
+        "/bulk-delete" => ($"{path}?prefix={Key()}{Pick("", "&dry_run")}", ""),
         "/copy" or "/move" => ($"{path}?source={Key()}&destination={Key()}{Pick("", "&prefix&overwrite")}", ""),
         "/txn" => (path, $$"""
             {"base":{{Revision()}},"reads":[{"prefix":"{{Key()}}"}],

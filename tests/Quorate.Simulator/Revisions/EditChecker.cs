@@ -7,18 +7,20 @@ using static Quorate.Simulator.RevisionChecker;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Checks the result of an edit: a revert, copy or move of keys. The expected result is computed from the keys just
-/// before the edit was applied, even if the server prepared the edit at an older revision.
+/// Checks the result of an edit: a revert, copy or move of keys. The expected result is computed from the keys that
+/// the edit was planned on. Those that it writes or copies must not change before it is applied.
 /// </summary>
 internal static class EditChecker
 {
     public static void Check(RevisionState state, KeyEdit edit, EditResult result, bool isDryRun)
     {
         var isWritten = result.Revision > 0;
-        var before = state[isWritten ? result.Revision - 1 : result.At.Value];
+        var before = state[isWritten ? state[result.Revision].Base : result.At.Value];
         var (keys, what) = (before.Keys, $"the {edit.Label} at revision {result.At}");
-        Require(!result.Skipped.Any(kv => state.Leases.Contains(kv.Lease)), $"{what} skips a key with a live lease");
-        foreach (var (key, content) in ComputeTargets(state, before, edit, what))
+        Require(
+            !result.Skipped.Any(skip => skip.Reason == SkipReason.LeaseEnded && state.Leases.Contains(skip.Lease)),
+            $"{what} reports that a live lease has ended");
+        foreach (var (key, content) in ComputeTargets(state, before, edit, result, what))
         {
             // An edit must skip keys whose lease has ended. If the edit created a revision, look up the leases that the
             // model recorded for that revision. Otherwise trust the result's list of skipped keys: leases can end
@@ -33,7 +35,13 @@ internal static class EditChecker
         Require(isWritten == (!isDryRun && expected.Count > 0), $"{what} has {expected.Count} changes to write");
         if (isWritten)
         {
-            RequireSame(expected, Diff(RevisionState.AllKeys, before, state[result.Revision]), what);
+            var (last, after) = (state[result.Revision - 1], state[result.Revision]);
+            RequireSame(expected, Diff(RevisionState.AllKeys, last, after), what);
+            Require(
+                edit is not KeyEdit.Copy copy || KeysOf(edit)
+                    .Where(key => after.Changed.Intersect([key, DestinationOf(copy, key)]).Any())
+                    .All(key => after[DestinationOf(copy, key)] == last[key]),
+                $"{what} leaves a destination that differs from its source");
         }
 
         if (!result.IsReplayed)
@@ -72,25 +80,46 @@ internal static class EditChecker
     private static string DestinationOf(KeyEdit.Copy copy, string key) =>
         Text(copy.Destination) + key[copy.Source.Length..];
 
+    // The clients only exclude keys, so all listed spans are exclusions.
+    private static bool IsExcluded(KeyEdit edit, string key) => edit.Rules.Listed.Any(one => one.Contains(Bytes(key)));
+
+    private static bool IsProtected(KeyEdit edit, params Content?[] versions) =>
+        edit is { Rules.IncludesLeased: false, Reads: not [{ RangeEnd.IsEmpty: true }, ..] }
+        && versions.Any(static version => version is { Lease: not 0 });
+
+    // Whether the edit has left a key alone, and reported that, because its version at the target may be gone.
+    private static bool IsPurged(RevisionState state, EditResult result, string key, long target) =>
+        state.Floors[key].Max > target && (result.IsReplayed
+            ? !state[result.Revision].Changed.Contains(key)
+            : result.Skipped.Any(static skip => skip.Reason == SkipReason.Purged)
+                && !result.Changes.Any(change => Text(change.Key) == key));
+
     private static IEnumerable<(string Key, Content? Content)> ComputeTargets(
-        RevisionState state, ModelRevision before, KeyEdit edit, string what)
+        RevisionState state, ModelRevision before, KeyEdit edit, EditResult result, string what)
     {
-        foreach (var key in KeysOf(edit))
+        foreach (var key in KeysOf(edit).Where(key => !IsExcluded(edit, key) && !IsProtected(edit, before[key])))
         {
             switch (edit)
             {
-                case KeyEdit.Revert revert:
-                    yield return (key, state[revert.To.Revision!.Value][key]);
+                case KeyEdit.Revert { To.Revision: { } target }
+                    when !IsProtected(edit, state[target][key]) && !IsPurged(state, result, key, target):
+                    yield return (key, state[target][key]);
                     break;
-                case KeyEdit.Undo undo when state[undo.Revision].Changed.Contains(key):
-                    Require(before[key] == state[undo.Revision][key], $"{what} discards a later change of {key}");
-                    yield return (key, state[undo.Revision - 1][key]);
+                case KeyEdit.Undo { Revision: var undone } when state[undone].Changed.Contains(key)
+                    && !IsProtected(edit, state[undone][key], state[undone - 1][key])
+                    && !IsPurged(state, result, key, undone - 1):
+                    Require(before[key] == state[undone][key], $"{what} discards a later change of {key}");
+                    yield return (key, state[undone - 1][key]);
                     break;
-                case KeyEdit.Copy copy when before[key] is { } content:
-                    var destination = DestinationOf(copy, key);
+                case KeyEdit.Delete:
+                    yield return (key, null);
+                    break;
+                case KeyEdit.Copy copy when (copy.Prunes || before[key] is not null)
+                    && DestinationOf(copy, key) is var destination
+                    && !IsExcluded(edit, destination) && !IsProtected(edit, before[destination]):
                     Require(copy.Overwrites || before[destination] is null, $"{what} overwrites {destination}");
-                    yield return (destination, content);
-                    yield return (key, copy.IsMove ? null : content);
+                    yield return (destination, before[key]);
+                    yield return (key, copy.IsMove ? null : before[key]);
                     break;
             }
         }

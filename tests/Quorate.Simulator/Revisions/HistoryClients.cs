@@ -164,7 +164,7 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
             CheckAuthor(result.Revision, options.Caller);
             cluster.Table.Count(edit switch
             {
-                _ when result.Skipped.Count > 0 => FaultKind.EndedLeaseSkipped,
+                _ when result.Skipped.Any(one => one.Reason == SkipReason.LeaseEnded) => FaultKind.EndedLeaseSkipped,
                 KeyEdit.Revert => FaultKind.KeysReverted,
                 KeyEdit.Undo => FaultKind.RevisionUndone,
                 _ => FaultKind.KeysCopied,
@@ -219,13 +219,17 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
         var (keys, revision, isPrefix) =
             (RevisionState.DrawSpan(random), State.DrawRevision(random), random.Chance(0.5));
         var names = isPrefix ? RevisionState.Prefixes[1..] : RevisionState.AllKeys;
-        return random.Below(3) switch
+        KeyEdit edit = random.Below(10) switch
         {
-            0 => new KeyEdit.Revert(keys, StorePoint.AtRevision(revision)),
-            1 => new KeyEdit.Undo(revision, isPrefix ? keys : null),
+            0 => new KeyEdit.Delete(keys),
+            < 4 => new KeyEdit.Revert(keys, StorePoint.AtRevision(revision)),
+            < 7 => new KeyEdit.Undo(revision, isPrefix ? keys : null),
             _ => new KeyEdit.Copy(
                 Bytes(random.Pick(names)), Bytes(random.Pick(names)), isPrefix, IsMove: random.Chance(0.5),
-                Overwrites: random.Chance(0.6)),
+                Overwrites: random.Chance(0.6)) { Prunes = isPrefix && random.Chance(0.2) },
         };
+        var (excluded, includesLeased) = (RevisionState.DrawSpan(random), random.Chance(0.3));
+        var excludes = edit.Reads is [] || edit.Reads.Any(named => named.Contains(excluded.Key.Span));
+        return edit with { Rules = new(excludes && random.Chance(0.5) ? [excluded] : [], includesLeased) };
     }
 }

@@ -47,7 +47,7 @@ internal sealed class RevisionModel(FaultTable table)
                 break;
             case CommitCommand commit when !IsOutdated(commit)
                 && (head.Session == 0 || _usedIds.Add((head.Session, head.Request))):
-                Write(commit.Removes.SelectMany(RevisionState.In), commit.Puts, stamp);
+                Write(commit.Removes.SelectMany(RevisionState.In), commit.Puts, stamp, commit.Base.Value);
                 break;
             case LeaseGrantCommand grant:
                 State = State with { Leases = State.Leases.Add(grant.Id) };
@@ -82,7 +82,7 @@ internal sealed class RevisionModel(FaultTable table)
         || commit.Reads.SelectMany(RevisionState.In).Any(
             key => State.LastChange(key, State.Revision) > commit.Base.Value);
 
-    private void Write(IEnumerable<string> deletes, IReadOnlyList<PutCommand> puts, RevisionStamp stamp)
+    private void Write(IEnumerable<string> deletes, IReadOnlyList<PutCommand> puts, RevisionStamp stamp, long basis = 0)
     {
         var before = State.Current;
         var deleted = deletes.Where(before.Keys.ContainsKey).ToList();
@@ -90,7 +90,7 @@ internal sealed class RevisionModel(FaultTable table)
         var after = new ModelRevision(
             before.Keys.RemoveRange(deleted).SetItems(written),
             [.. deleted.Union(written.Keys).Order(StringComparer.Ordinal)],
-            stamp with { UnixMs = Math.Max(stamp.UnixMs, before.Stamp.UnixMs) }, State.Leases);
+            stamp with { UnixMs = Math.Max(stamp.UnixMs, before.Stamp.UnixMs) }, State.Leases) { Base = basis };
         if (State.Policies.Any(pair => Exceeds(pair.Value, before.UsageOf(pair.Key), after.UsageOf(pair.Key))))
         {
             table.Count(FaultKind.LimitExceeded);

@@ -14,6 +14,9 @@ internal sealed record Content(string Value, long Lease)
 internal sealed record ModelRevision(
     ImmutableDictionary<string, Content> Keys, string[] Changed, RevisionStamp Stamp, ImmutableHashSet<long> Leases)
 {
+    /// <summary>The revision that a commit was planned at.</summary>
+    public long Base { get; init; }
+
     public Content? this[string key] => Keys.GetValueOrDefault(key);
 
     public PrefixUsage UsageOf(string prefix)

@@ -22,15 +22,19 @@ internal static class CopyCommand
         {
             source, destination, prefix, overwrite, dryRun,
         };
+        var flags = new EditFlags();
+        flags.AddTo(command);
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
-            var (from, to) = (Read(parsed, source), Read(parsed, destination));
+            var (from, to, rules) = (Read(parsed, source), Read(parsed, destination), flags.Read(parsed));
             var copy = new CopyOptions
             {
                 IsPrefix = parsed.GetValue(prefix),
                 Overwrite = parsed.GetValue(overwrite),
                 DryRun = parsed.GetValue(dryRun),
+                Exclude = rules.Exclude,
+                IncludeLeased = rules.IncludeLeased,
             };
             EditReport report;
             try
@@ -48,7 +52,11 @@ internal static class CopyCommand
 
             if (copy.DryRun)
             {
-                report.PrintDiff(isDryRun: true);
+                report.PrintPreview("from", isDryRun: true);
+            }
+            else
+            {
+                report.Preview.PrintNotes(call, listsAll: false);
             }
 
             await report.PrintResultAsync(copy.DryRun);

@@ -9,44 +9,25 @@ internal sealed class EditReport(ClientCall call, EditAnswer edit)
 {
     private readonly DiffPrinter _printer = new(call);
 
-    /// <summary>What the edit would do, in numbers.</summary>
-    public string Plan => $"{CountOf(ChangeKind.Add)} to add, {CountOf(ChangeKind.Change)} to change, "
-        + $"{CountOf(ChangeKind.Delete)} to delete{Skipped}";
+    public EditPreview Preview { get; } =
+        new(Count(edit, ChangeKind.Delete), Count(edit, ChangeKind.Change), Count(edit, ChangeKind.Add))
+        {
+            Skipped = edit.SkippedKeys, Unlisted = edit.SkippedCount - edit.SkippedKeys.Count, Warnings = edit.Warnings,
+        };
 
-    private string Skipped => edit.Skipped.Count > 0 ? $", {edit.Skipped.Count} skipped" : "";
+    private string? Time => edit.ResolvedTime is { } time ? $"{HistoryPoint.AtTime(time)}" : null;
 
-    /// <summary>Prints the diff, unless the output is JSON. A dry run lists every key.</summary>
-    public void PrintDiff(bool isDryRun)
+    /// <summary>Prints the preview, unless the output is JSON.</summary>
+    /// <param name="relation">How the edit relates to its resolved revision, such as "back to".</param>
+    /// <param name="isDryRun">A dry run lists every key.</param>
+    public void PrintPreview(string relation, bool isDryRun)
     {
-        if (call.WantsJson)
-        {
-            return;
-        }
-
-        // Limit the printed keys separately for each kind of change, so that a thousand restored keys cannot hide one
-        // deletion.
-        var keysMax = _printer.Shortens && !isDryRun ? DiffPrinter.KeysMax : int.MaxValue;
-        foreach (var group in edit.Differences.GroupBy(ChangeKinds.Of).OrderBy(static group => group.Key))
-        {
-            foreach (var difference in group.Take(keysMax))
-            {
-                _printer.Print(difference, group.Key);
-            }
-
-            if (group.Count() - keysMax is > 0 and var more)
-            {
-                _printer.Line($"... and {more} more; -o wide lists all {group.Count()} keys", LineStyle.Dim);
-            }
-        }
-
-        if (edit.Differences.Any(static difference => difference.ValuesOmitted))
+        var basis = $"{relation} revision {edit.ResolvedRevision}{(Time is null ? "" : $" of {Time}")}";
+        (Preview with { Basis = edit.ResolvedRevision > 0 ? basis : null }).Print(
+            call, edit.Differences, ChangeKinds.Of, one => _printer.Print(one, ChangeKinds.Of(one)), isDryRun);
+        if (!call.WantsJson && edit.Differences.Any(static difference => difference.ValuesOmitted))
         {
             _printer.Line("Some values are not shown, because the change is large.", LineStyle.Dim);
-        }
-
-        foreach (var skipped in edit.Skipped)
-        {
-            _printer.Line($"! {DiffPrinter.Quote(skipped.Key)} is skipped: its lease {skipped.Lease} has ended");
         }
     }
 
@@ -60,16 +41,20 @@ internal sealed class EditReport(ClientCall call, EditAnswer edit)
             {
                 EtcdJson.WriteKeys(json, "skipped", edit.Skipped);
                 json.WriteNumber("revision", edit.Revision);
+                json.WriteNumber("resolved_revision", edit.ResolvedRevision);
+                json.WriteString("resolved_time", Time);
+                Preview.WriteNotes(json);
             });
         }
 
+        var ((deleted, changed, added), skipped) = (Preview, Preview.SkippedSuffix);
         _printer.Line(
-            isDryRun ? $"Dry run: {Plan}"
-            : edit.Revision == 0 ? $"Nothing to change{Skipped}"
-            : $"Wrote revision {edit.Revision}: {CountOf(ChangeKind.Add)} added, {CountOf(ChangeKind.Change)} changed, "
-                + $"{CountOf(ChangeKind.Delete)} deleted{Skipped}");
+            isDryRun ? $"Dry run: {added} to add, {changed} to change, {deleted} to delete{skipped}"
+            : edit.Revision == 0 ? $"Nothing to change{skipped}"
+            : $"Wrote revision {edit.Revision}: {added} added, {changed} changed, {deleted} deleted{skipped}");
         return Task.CompletedTask;
     }
 
-    private int CountOf(ChangeKind kind) => edit.Differences.Count(difference => ChangeKinds.Of(difference) == kind);
+    private static int Count(EditAnswer edit, ChangeKind kind) =>
+        edit.Differences.Count(difference => ChangeKinds.Of(difference) == kind);
 }

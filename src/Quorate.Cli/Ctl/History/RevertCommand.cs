@@ -17,6 +17,7 @@ internal sealed class RevertCommand(ConfirmationPrompt prompt)
     private readonly Option<bool> _all = new("--all") { Description = "Revert all keys instead of a prefix." };
     private readonly Option<bool> _yes = ConfirmationPrompt.Yes();
     private readonly Option<bool> _dryRun = EditCalls.DryRun();
+    private readonly EditFlags _flags = new();
 
     public Command Create(CliContext context)
     {
@@ -26,6 +27,7 @@ internal sealed class RevertCommand(ConfirmationPrompt prompt)
             _to, _revision, _all, _yes, _dryRun,
         };
         _prefix.AddTo(command);
+        _flags.AddTo(command);
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, RunAsync);
         return command;
@@ -39,17 +41,18 @@ internal sealed class RevertCommand(ConfirmationPrompt prompt)
             throw CommandException.Usage(fault);
         }
 
-        var preview = await RevertAsync(new() { DryRun = true });
+        var rules = _flags.Read(parsed);
+        var preview = await RevertAsync(rules with { DryRun = true });
         var report = new EditReport(call, preview);
-        report.PrintDiff(isDryRun);
+        report.PrintPreview(parsed.GetValue(_to) is null ? "undo" : "back to", isDryRun);
         if (!isDryRun && preview.Differences.Count > 0)
         {
             if (!parsed.GetValue(_yes))
             {
-                await prompt.RequireAsync(call, $"{report.Plan}. Revert?", cancellationToken);
+                await prompt.RequireAsync(call, $"{report.Preview.Counts}. Revert?", cancellationToken);
             }
 
-            report = new EditReport(call, await RevertAsync(new() { Preview = preview.Preview }));
+            report = new EditReport(call, await RevertAsync(rules with { Preview = preview.Preview }));
         }
 
         await report.PrintResultAsync(isDryRun);

@@ -54,6 +54,15 @@ internal class SharedKeyCommand(ReplSession shell, Command syntax, string exampl
             {
                 isAfterOptions = true;
             }
+            else if (!isAfterOptions && options is [.., EditFlags.Exclude or EditFlags.ExcludeKey])
+            {
+                options.Add(Decode(word.Typed));
+            }
+            else if (!isAfterOptions
+                && word.Typed.Split('=', 2) is [(EditFlags.Exclude or EditFlags.ExcludeKey) and var flag, var key])
+            {
+                options.AddRange(flag, Decode(key));
+            }
             else if (!isAfterOptions
                 && (word.Typed.StartsWith('-') || CompletionPosition.Behind(Syntax, options).Target is Option))
             {
@@ -61,9 +70,7 @@ internal class SharedKeyCommand(ReplSession shell, Command syntax, string exampl
             }
             else
             {
-                keys.Add(shell.Notation.Read(word.Typed, out var bytes) is { } fault
-                    ? throw CommandException.Usage(fault)
-                    : ArgumentBytes.ToWord(bytes));
+                keys.Add(Decode(word.Typed));
             }
         }
 
@@ -79,4 +86,8 @@ internal class SharedKeyCommand(ReplSession shell, Command syntax, string exampl
         Changes(parsed) && session.Transactions.Current is not null
             ? throw new CommandException($"{Syntax.Name} cannot run in a transaction; `commit` or `rollback` first")
             : SharedCommand.RunActionAsync(parsed, session, cancellationToken);
+
+    private string Decode(string key) => shell.Notation.Read(key, out var bytes) is { } fault
+        ? throw CommandException.Usage(fault)
+        : ArgumentBytes.ToWord(bytes);
 }

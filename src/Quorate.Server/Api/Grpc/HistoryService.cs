@@ -126,6 +126,8 @@ internal sealed class HistoryService(ServiceLayer services, GrpcCalls calls) : H
     private static KeyDiff DiffOf(KeyTransition item, bool valuesOmitted) =>
         new() { Before = KvOf(item.Before), After = KvOf(item.After), ValuesOmitted = valuesOmitted };
 
+    private static EditNote NoteOf((string Code, string Text) note) => new() { Code = note.Code, Message = note.Text };
+
     private static StampedEvent EventOf(KeyTransition change) => new()
     {
         Event = new()
@@ -146,14 +148,25 @@ internal sealed class HistoryService(ServiceLayer services, GrpcCalls calls) : H
     private async Task<EditResponse> EditAsync(KeyEdit edit, EditOptions how, ServerCallContext context)
     {
         var options = OptionsOf(context) with { RequestId = how.RequestId.Memory };
+        KeySpan[] excluded = [.. how.Exclude.Select(static span => ToKeys(span.Key, span.RangeEnd))];
+        edit = edit with { Rules = new(excluded, how.IncludeLeased) };
         var result = calls.Settle(await services.Edits.RunAsync(edit, how.DryRun, how.Preview.Memory, options));
         return new EditResponse
         {
             Header = calls.HeaderAt(result.At),
             Diffs = { result.Changes.Select(static item => DiffOf(item, valuesOmitted: !item.HasValues)) },
-            Skipped = { result.Skipped.Select(static kv => KvResponses.Of(kv)) },
+            Skipped = { result.Skipped.Select(static one => KvOf(one.Version) ?? new() { Key = UnsafeWrap(one.Key) }) },
             Preview = UnsafeWrap(result.Preview),
             Revision = result.Revision,
+            Summary = new()
+            {
+                ResolvedRevision = result.Resolved.Revision,
+                ResolvedUnixMs = result.Resolved.UnixMs,
+                SkipReasons = { result.Skipped.Select(static skip => NoteOf(skip.Text)) },
+                SkippedCount = result.SkippedCount,
+                Warnings = { result.Warnings.Select(NoteOf) },
+                NowUnixMs = services.History.NowMs,
+            },
         };
     }
 }

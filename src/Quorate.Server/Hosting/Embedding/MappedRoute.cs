@@ -27,7 +27,7 @@ internal sealed class MappedRoute(EmbeddedNode node, string path)
     private static readonly string[] SharedNames =
     [
         "health", "livez", "readyz", "metrics", "version", "history", "diff", "revert", "copy", "move", "policies",
-        "top",
+        "top", "bulk-delete",
     ];
 
     private readonly string _name = path.Split('/')[1];

@@ -5,18 +5,25 @@ namespace Quorate.Server.Services;
 
 /// <summary>What an edit has changed, or would change. Its revision is 0 if nothing was written.</summary>
 internal sealed record EditResult(
-    Revision At, long Revision, KeyTransition[] Changes, IReadOnlyList<KeyValue> Skipped, byte[] Preview)
+    Revision At, long Revision, KeyTransition[] Changes, IReadOnlyList<EditSkip> Skipped, byte[] Preview)
 {
     /// <summary>
     /// Whether an earlier call with the same request id already wrote this edit. If so, the result lists only the
     /// changes that are still in the history.
     /// </summary>
     public bool IsReplayed { get; init; }
+
+    public long SkippedCount { get; init; }
+
+    public IReadOnlyList<(string Code, string Message)> Warnings { get; init; } = [];
+
+    /// <inheritdoc cref="EditPlan.Resolved"/>
+    public (long Revision, long UnixMs) Resolved { get; init; }
 }
 
 /// <summary>
-/// Reverts, copies and moves keys. It plans a commit from a view of the store, and plans again if the keys change
-/// before the commit is applied.
+/// Reverts, copies, moves and deletes keys. It plans a commit from a view of the store, and plans again if the keys
+/// change before the commit is applied.
 /// </summary>
 /// <remarks>
 /// A client's retry may plan a different commit, which the state machine would not recognize as a duplicate. So this
@@ -34,7 +41,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
     /// <param name="edit">The edit.</param>
     /// <param name="isDryRun">Only returns what would change.</param>
     /// <param name="preview">
-    /// The token from a dry run, which makes the edit fail if the keys have changed since. It may be empty.
+    /// The token from a dry run, which makes the edit fail if its plan has changed since. It may be empty.
     /// </param>
     /// <param name="options">The caller and the options of the call.</param>
     public async ValueTask<Outcome<EditResult>> RunAsync(
@@ -47,11 +54,11 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
 
         options = options with { Level = ReadLevel.Default, Bounds = Bounds };
         var needed = Privilege.Run(new CommitCommand { Reads = edit.Reads, Removes = edit.Writes });
-        long? nowMs = null;
+        var attempts = new EditAttempts();
         for (var attempt = 1; ; attempt++)
         {
             var planned = await HistoryRead.RunAsync(
-                kv.Reads, needed, options, context => Plan(context, edit, isDryRun, preview, nowMs ??= history.NowMs));
+                kv.Reads, needed, options, context => Plan(context, edit, isDryRun, preview, attempts));
             if (!planned.TryGet(out var plan, out var error))
             {
                 return error;
@@ -78,6 +85,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
                 continue;
             }
 
+            attempts.Conflict = error.Result?.Conflict;
             var isOutdated = error.Code == FailureCode.LeaseNotFound
                 || error.Result?.Error is ApplyError.Conflict or ApplyError.BaseCompacted;
             if (!isOutdated || attempt >= AttemptsMax || options.Deadline.IsOver)
@@ -87,8 +95,8 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
         }
     }
 
-    private static Outcome<PendingCopy<Planned>> Plan(
-        ReadContext context, KeyEdit edit, bool isDryRun, ReadOnlyMemory<byte> preview, long nowMs)
+    private Outcome<PendingCopy<Planned>> Plan(
+        ReadContext context, KeyEdit edit, bool isDryRun, ReadOnlyMemory<byte> preview, EditAttempts attempts)
     {
         var (view, options) = (context.View, context.Options);
         byte[] id = [];
@@ -97,7 +105,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             return Failures.Of(earlier) is { } failure ? failure : Replay(view, earlier.Revision.Value);
         }
 
-        var plan = EditPlan.Create(view, edit, nowMs, preview);
+        var plan = EditPlan.Create(view, edit, history.NowMs, preview, attempts);
         if (plan.Fault is { } fault)
         {
             return HistoryFailures.Of(fault, view.Revision);
@@ -112,11 +120,16 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
         }
 
         // Estimate the memory needed. The commit counts twice, because it exists both as objects and as bytes.
-        var shown = plan.Changes.Bytes + plan.Skipped.Sum(static kv => (long)kv.Key.Length);
+        var shown = plan.Changes.Bytes + plan.SkippedBytes;
         return new PendingCopy<Planned>(
             (HistoryCalls.Copies * shown) + (isDryRun ? 0 : 2 * plan.Bytes),
             () => new(
-                new EditResult(view.Revision, Revision: 0, plan.Changes.Copy(), plan.Skipped, plan.Preview),
+                new EditResult(view.Revision, Revision: 0, plan.Changes.Copy(), plan.Skipped, plan.Preview)
+                {
+                    SkippedCount = plan.SkippedCount,
+                    Warnings = plan.Warnings.ConvertAll(HistoryFailures.Describe),
+                    Resolved = (plan.Resolved, plan.ResolvedMs),
+                },
                 isDryRun ? null : plan.ToCommit(), id));
     }
 

@@ -4,7 +4,7 @@ using Quorate.Node;
 
 namespace Quorate.Server.Services;
 
-/// <summary>Validates history calls and edits, and builds their error messages.</summary>
+/// <summary>Validates history calls and edits, and builds their errors and warnings.</summary>
 internal static class HistoryFailures
 {
     public const string KeysChanged = "keys_changed", KeyExists = "key_exists", NoSource = "no_source";
@@ -43,12 +43,41 @@ internal static class HistoryFailures
         KeyEdit.Copy { Overlaps: true } copy => Failure.Invalid(copy.IsPrefix
             ? "the source and the destination overlap: neither prefix may begin with the other"
             : "the source and the destination are the same key"),
-        _ => edit.Reads is [var keys] ? Validate(keys) : null,
+        KeyEdit.Copy { Prunes: true } and not KeyEdit.Copy { IsPrefix: true, Overwrites: true } =>
+            Failure.Invalid("prune needs prefix and overwrite"),
+        _ => (edit.Reads is [var keys] ? Validate(keys) : null)
+            ?? Validate(edit.Rules, edit.Reads is [] ? [KeyEdit.AllKeys] : edit.Reads),
     };
+
+    public static (string Code, string Message) Describe(EditWarning warning) => warning.Kind switch
+    {
+        EditWarningKind.PartialRevision => (
+            "partial_revision",
+            $"revision {warning.Revision} is undone only in part: it also changed {Quote(warning.Key)}"),
+        EditWarningKind.SharedLease => (
+            "shared_lease",
+            $"{Quote(warning.Key)} gets the lease of its source, which then only users who may write it can renew"),
+        EditWarningKind.SharedTime => (
+            "ambiguous_time", $"several revisions have that time; revision {warning.Revision} is the last of them"),
+        _ => (
+            "ambiguous_time",
+            $"the cluster's clock was set back, so check that revision {warning.Revision} is the one that you mean"),
+    };
+
+    /// <summary>Formats a time so that it can be passed back as a point.</summary>
+    public static string FormatTime(long unixMs) =>
+        Client.HistoryPoint.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(unixMs)).ToString();
 
     public static Failure Of(HistoryFault fault, Revision current) => fault.Error switch
     {
         HistoryError.Future => Failures.Of(ReadError.FutureRevision, fault.Revision, oldest: default, current)!,
+        HistoryError.FutureTime => new(
+            FailureCode.FutureRevision,
+            $"that time is in the future: the cluster's clock shows {FormatTime(fault.NowMs)}; check the time zone"),
+        HistoryError.ClockBehind => new(
+            FailureCode.PreconditionFailed,
+            $"the cluster's clock shows {FormatTime(fault.NowMs)}, which is before its last change, so an age would "
+            + "select the wrong state; choose a revision from `quorate history`"),
         HistoryError.NotKept => new(
             FailureCode.Compacted,
             $"revision {fault.Revision} has been compacted or purged; these keys are kept from revision "
@@ -83,9 +112,18 @@ internal static class HistoryFailures
             KeyExists),
         _ => new(
             FailureCode.TooLarge,
-            $"a revert or copy is limited to {EditPlan.KeysMax} keys, a move to {EditPlan.KeysMax / 2}, and each to "
-            + $"{EditPlan.BytesMax >> 20} MiB; nothing was written; do it in parts, with longer prefixes"),
+            $"a revert, copy or delete is limited to {EditPlan.KeysMax} keys, a move to {EditPlan.KeysMax / 2}, and "
+            + $"each to {EditPlan.BytesMax >> 20} MiB; nothing was written; do it in parts, with longer prefixes"),
     };
+
+    private static Failure? Validate(EditRules rules, KeySpan[] scope) =>
+        rules.Listed.Length > EditPlan.KeysMax
+            ? Failure.Invalid($"at most {EditPlan.KeysMax} keys and prefixes can be excluded or selected")
+        : rules.Listed.Any(static span => span.Key.IsEmpty)
+            ? Failure.Invalid("an excluded or selected key must not be empty")
+        : rules.FindStray(scope) is { } stray
+            ? Failure.Invalid($"{Quote(stray.Key.Span)} is outside the keys to edit; give the full key or prefix")
+        : null;
 
     private static Failure NotAllKept(HistoryFault fault)
     {

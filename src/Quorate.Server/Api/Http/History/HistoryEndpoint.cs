@@ -5,12 +5,13 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary><c>/history</c>, <c>/diff</c>, <c>/revert</c>, <c>/copy</c> and <c>/move</c>.</summary>
+/// <summary>The routes that read history, and that revert, copy, move or delete keys by a plan.</summary>
 internal sealed class HistoryEndpoint(
     ServiceLayer services, ServerOptions options, TimeProvider time, Responder responder, Redirects redirects)
 {
     private static readonly string[] OfPages = ["prefix", "start", "end", "limit", "cursor", "keys_only"];
-    private static readonly string[] OfWrites = ["prefix", "start", "end", "all"], OfEdits = ["dry_run", "preview"];
+    private static readonly string[] OfWrites = ["prefix", "start", "end", "all"];
+    private static readonly string[] OfEdits = ["dry_run", "preview", "include_leased"];
 
     public RouteHandler Changes(bool keyInPath) => Handle(
         keyInPath, [.. OfPages, "since", "until", "author", "limit_per_revision", "readable"], (http, asked) =>
@@ -39,13 +40,21 @@ internal sealed class HistoryEndpoint(
         (http, asked) => EditAsync(http, asked, asked.ToRevert()));
 
     public RouteHandler Copy(bool isMove) => Handle(
-        keyInPath: false, [.. OfEdits, "source", "destination", "prefix", "overwrite"],
+        keyInPath: false, [.. OfEdits, "source", "destination", "prefix", "overwrite", "prune"],
         (http, asked) => EditAsync(http, asked, asked.ToCopy(isMove)));
 
-    public RouteHandler Purge(bool keyInPath) => Handle(keyInPath, OfWrites, (http, asked) =>
+    public RouteHandler BulkDelete() => Handle(
+        keyInPath: false, [.. OfWrites, .. OfEdits], (http, asked) => EditAsync(http, asked, asked.ToBulkDelete()));
+
+    public RouteHandler Purge(bool keyInPath) => Handle(keyInPath, OfWrites, async (http, asked) =>
     {
+        using (var body = await RequestBody.ReadAsync(http.Request, bytesMax: 0, http.RequestAborted))
+        {
+            asked.Require(body is not null, "this request has no body; put its parameters in the query");
+        }
+
         var keys = asked.ToWrittenKeys("purge");
-        return RespondAsync(http, asked, call => services.History.PurgeAsync(keys, call), (json, purged) =>
+        await RespondAsync(http, asked, call => services.History.PurgeAsync(keys, call), (json, purged) =>
         {
             responder.StampRevision(http.Response, purged.At);
             json.WriteNumber("revision", purged.At.Value);
@@ -54,25 +63,25 @@ internal sealed class HistoryEndpoint(
         });
     });
 
-    // Returns an error if a write request has a body or a conditional header; neither is supported. Ignoring them could
-    // cause an unintended write, for example if the body is {"dry_run":true}.
-    private static async ValueTask<string?> ValidateWriteAsync(HttpContext http)
-    {
-        using var body = await RequestBody.ReadAsync(http.Request, bytesMax: 0, http.RequestAborted);
-        return body is null ? "this request has no body; put its parameters in the query"
-            : http.Request.Headers is { IfMatch: [], IfNoneMatch: [] } ? null
-            : "this request does not accept If-Match or If-None-Match";
-    }
+    // Ignoring a conditional header could cause an unintended write.
+    private static string? ValidateWrite(HttpContext http) => http.Request.Headers is { IfMatch: [], IfNoneMatch: [] }
+        ? null
+        : "this request does not accept If-Match or If-None-Match";
 
     private RouteHandler Handle(bool keyInPath, string[] known, Func<HttpContext, RangeParameters, Task> respond) =>
         (http, rest, text) => respond(
             http,
             RangeParameters.OfHistory(keyInPath ? rest.ToString() : null, text, known, options.RequestTimeoutMax));
 
-    private Task EditAsync(HttpContext http, RangeParameters asked, KeyEdit edit)
+    private async Task EditAsync(HttpContext http, RangeParameters asked, KeyEdit edit)
     {
+        using (var body = await RequestBody.RequireAsync(http.Request, EditBody.BytesMax, http.RequestAborted))
+        {
+            edit = edit with { Rules = asked.ToRules(body.Text) };
+        }
+
         var (isDryRun, preview) = (asked.Flag("dry_run"), asked.ToPreview());
-        return RespondAsync(http, asked, call => services.Edits.RunAsync(edit, isDryRun, preview, call), (json, done) =>
+        await RespondAsync(http, asked, call => services.Edits.RunAsync(edit, isDryRun, preview, call), (json, done) =>
         {
             if (done.IsReplayed)
             {
@@ -92,7 +101,7 @@ internal sealed class HistoryEndpoint(
         var isRead = HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method);
         var fault = isRead
             ? asked.Fault
-            : await ValidateWriteAsync(http) ?? asked.Fault ?? WriteHeaders.ReadId(http.Request.Headers, ref call);
+            : ValidateWrite(http) ?? asked.Fault ?? WriteHeaders.ReadId(http.Request.Headers, ref call);
         if (fault is not null)
         {
             await responder.SendErrorAsync(http, ApiError.Invalid(fault));

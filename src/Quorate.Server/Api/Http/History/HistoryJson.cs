@@ -14,8 +14,7 @@ internal sealed class HistoryJson(Utf8JsonWriter json, bool isAllBase64)
 {
     public static void WriteStamp(Utf8JsonWriter json, RevisionStamp stamp)
     {
-        var time = DateTimeOffset.FromUnixTimeMilliseconds(stamp.UnixMs);
-        json.WriteString("time", stamp.IsKnown ? Client.HistoryPoint.AtTime(time).ToString() : null);
+        json.WriteString("time", stamp.IsKnown ? HistoryFailures.FormatTime(stamp.UnixMs) : null);
         json.WriteString("author", stamp.Author is "" ? null : stamp.Author);
         json.WriteString("authorKind", stamp.Kind.ToString().ToLowerInvariant());
     }
@@ -46,6 +45,12 @@ internal sealed class HistoryJson(Utf8JsonWriter json, bool isAllBase64)
     {
         json.WriteNumber("revision", edit.Revision);
         json.WriteString("preview", Base64Url.EncodeToString(edit.Preview));
+        WriteSummary(edit);
+        WriteArray("warnings", edit.Warnings, warning =>
+        {
+            json.WriteString("code", warning.Code);
+            json.WriteString("message", warning.Message);
+        });
         WriteArray("diffs", edit.Changes, change =>
         {
             WriteTransition(change);
@@ -54,14 +59,29 @@ internal sealed class HistoryJson(Utf8JsonWriter json, bool isAllBase64)
                 json.WriteBoolean("valuesOmitted", true);
             }
         });
-        WriteArray("skipped", edit.Skipped, kv =>
+        WriteArray("skipped", edit.Skipped, skip =>
         {
-            WriteKey(kv.Key.Span, hasBinaryValue: false);
-            json.WriteString("lease", $"{kv.Lease:x}");
+            WriteKey(skip.Key.Span, hasBinaryValue: false);
+            json.WriteString("lease", skip.Lease == 0 ? null : $"{skip.Lease:x}");
+            json.WriteString("reason", skip.Text.Code);
+            json.WriteString("message", skip.Text.Message);
         });
     }
 
     private static bool IsBinary(KeyValue? version) => version is { } kv && !Utf8.IsValid(kv.Value.Span);
+
+    private void WriteSummary(EditResult edit)
+    {
+        var (revision, unixMs) = edit.Resolved;
+        json.WriteStartObject("summary");
+        json.WriteNumber("deleted", edit.Changes.Count(static one => one.After is null));
+        json.WriteNumber("changed", edit.Changes.Count(static one => one is { Before: not null, After: not null }));
+        json.WriteNumber("added", edit.Changes.Count(static one => one.Before is null));
+        json.WriteNumber("skipped", edit.SkippedCount);
+        json.WriteNumber("resolvedRevision", revision);
+        json.WriteString("resolvedTime", unixMs > 0 ? HistoryFailures.FormatTime(unixMs) : null);
+        json.WriteEndObject();
+    }
 
     private void WriteArray<T>(string name, IEnumerable<T> items, Action<T> writeFields)
     {

@@ -66,6 +66,9 @@ internal sealed partial class RangeParameters
         Require(
             _values.ContainsKey("to") != _values.ContainsKey("revision"),
             "use either to=, to return keys to a point, or revision=, to undo one revision");
+        Require(
+            Text("to") is not { } text || !PointText.LacksOffset(text),
+            "to= has no time zone; add Z for UTC, or an offset, as in 2026-03-01T14:30:00+01:00");
         var namesKeys = Bounds.Append("key").Append("all").Any(_values.ContainsKey);
         return Point("to") is { } to
             ? new KeyEdit.Revert(ToWrittenKeys("revert"), to)
@@ -73,7 +76,20 @@ internal sealed partial class RangeParameters
     }
 
     public KeyEdit ToCopy(bool isMove) =>
-        new KeyEdit.Copy(Bytes("source"), Bytes("destination"), Flag("prefix"), isMove, Flag("overwrite"));
+        new KeyEdit.Copy(Bytes("source"), Bytes("destination"), Flag("prefix"), isMove, Flag("overwrite"))
+        {
+            Prunes = Flag("prune"),
+        };
+
+    public KeyEdit ToBulkDelete() => new KeyEdit.Delete(ToWrittenKeys("delete"));
+
+    /// <summary>Reads an edit's rules. The lists of keys are in the body, because they can be long.</summary>
+    public EditRules ToRules(ReadOnlyMemory<byte> body)
+    {
+        var rules = EditBody.Read(body, Flag("include_leased"));
+        Require(rules is not null, EditBody.Expected);
+        return rules ?? EditRules.Default;
+    }
 
     /// <summary>Returns the keys that a write applies to. Selecting all keys must be explicit.</summary>
     public KeySpan ToWrittenKeys(string verb)
@@ -120,5 +136,5 @@ internal sealed partial class RangeParameters
         return isValid ? Base64Url.DecodeFromUtf8(Bytes(name)) : [];
     }
 
-    private void Require(bool holds, string message) => Fault ??= holds ? null : message;
+    public void Require(bool holds, string message) => Fault ??= holds ? null : message;
 }

@@ -1,0 +1,37 @@
+namespace Quorate.Mvcc;
+
+/// <summary>
+/// Recognizes the keys of an Orleans membership table (docs/format/orleans.md). They have no lease, but rolling them
+/// back splits the Orleans cluster.
+/// </summary>
+internal static class OrleansKeys
+{
+    /// <summary>Under a custom prefix, the version key is recognized by the rows beside it in the view.</summary>
+    public static bool IsMembership(ReadOnlySpan<byte> key, ReadView? view)
+    {
+        var folder = Split(key, out var name);
+        if (!name.SequenceEqual("version"u8))
+        {
+            return IsRow(key);
+        }
+
+        return IsTable(folder) && (key.StartsWith("orleans/"u8) || HasRows(view, [.. folder, .. "/silos/"u8]));
+    }
+
+    private static bool HasRows(ReadView? view, byte[] prefix) => view is not null
+        && view.History.Keys(new(prefix, KeyRange.PrefixEnd(prefix))).Take(1).Any(static row => IsRow(row.Key));
+
+    // A row is named IP:PORT@GENERATION.
+    private static bool IsRow(ReadOnlySpan<byte> key) => IsTable(Split(Split(key, out var name), out var kind))
+        && (kind.SequenceEqual("silos"u8) || kind.SequenceEqual("heartbeats"u8))
+        && name.Contains((byte)':') && name.Contains((byte)'@');
+
+    private static bool IsTable(ReadOnlySpan<byte> folder) => Split(folder, out _).EndsWith("/clusters"u8);
+
+    private static ReadOnlySpan<byte> Split(ReadOnlySpan<byte> path, out ReadOnlySpan<byte> name)
+    {
+        var slash = path.LastIndexOf((byte)'/');
+        name = path[(slash + 1)..];
+        return path[..Math.Max(0, slash)];
+    }
+}
