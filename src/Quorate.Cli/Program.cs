@@ -1,4 +1,5 @@
 using Quorate.Cli.Common;
+using Quorate.Cli.Serve;
 using Quorate.Storage;
 
 namespace Quorate.Cli;
@@ -8,10 +9,12 @@ internal static class Program
 {
     public static int Main(string[] args)
     {
+        var isEtcd = ProgramName.IsEtcd;
+        args = isEtcd ? [ServeCommand.Name, .. args] : args;
         ProcessSetup.EnableSigint(args);
         DescriptorLimit.Raise();
         using var console = OperatingSystem.IsWindows() ? new WindowsConsole() : null;
-        var context = CliContext.OfThisProcess();
+        var context = CliContext.OfThisProcess() with { IsCalledEtcd = isEtcd };
         if (ProcessSetup.FindInvalidArgument(args) is not { } invalid)
         {
             return QuorateCommand.Run(args, context);

@@ -67,7 +67,11 @@ public sealed partial class DataDirectory
         files.CreateDirectory(path);
 
         // Check before locking, so that no lock file is created among unrelated files.
-        RefuseForeign(files, path);
+        if (!start.AllowsOtherFiles)
+        {
+            RefuseForeign(files, path);
+        }
+
         return Locked(files, path, directoryLock =>
         {
             var made = new DataDirectory(files, path, new IdentityFile(identity, DirectoryLife.First), directoryLock);

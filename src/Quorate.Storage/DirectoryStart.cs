@@ -26,6 +26,9 @@ public sealed record DirectoryStart
     /// <summary>Where a new data directory keeps its WAL; null to keep it inside.</summary>
     internal string? WalDirectory { get; init; }
 
+    /// <summary>Whether a new data directory may contain unrelated files, which are left alone.</summary>
+    internal bool AllowsOtherFiles { get; init; }
+
     /// <summary>The frames of the initial log, at least one. Overrides <see cref="FirstFrame"/> if set.</summary>
     internal IEnumerable<WalBatch>? Frames { get; init; }
 

@@ -49,6 +49,9 @@ internal sealed record CliContext
     /// <summary>The name by which the user invokes this program.</summary>
     public string Called { get; init; } = ProgramName.Usual;
 
+    /// <inheritdoc cref="ProgramName.IsEtcd"/>
+    public bool IsCalledEtcd { get; init; }
+
     /// <summary>Whether errors are printed as JSON.</summary>
     public bool ErrorsAreJson { get; init; }
 

@@ -15,11 +15,16 @@ internal static class ProgramName
     private const string Solution = "Quorate.slnx";
     private static readonly string[] BuildFolders = ["/bin/Debug/", "/bin/Release/"];
 
-    /// <summary>The name by which this process was invoked.</summary>
+    /// <summary>Whether the executable was started through a link or a copy named <c>etcd</c>.</summary>
+    public static bool IsEtcd => IsNamedEtcd(TypedFile());
+
+    /// <summary>The name by which this process was invoked, unless that is <c>etcd</c>, which only serves.</summary>
     public static string OfThisProcess() =>
         Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } told
             ? ShellLine.Quoted(told)
-            : Of(TypedFile(), AppContext.BaseDirectory, Environment.CurrentDirectory);
+            : new[] { TypedFile(), Environment.ProcessPath }.FirstOrDefault(file => !IsNamedEtcd(file)) is { } file
+                ? Of(file, AppContext.BaseDirectory, Environment.CurrentDirectory)
+                : Usual;
 
     /// <summary>Derives the name if no launcher script started the program.</summary>
     /// <param name="file">The executable, as the user typed it.</param>
@@ -36,6 +41,8 @@ internal static class ProgramName
 
         return isHosted ? $"{ShellLine.Quoted(file)} {ShellLine.Quoted(started)}" : ShellLine.Quoted(file);
     }
+
+    private static bool IsNamedEtcd(string? file) => Path.GetFileName(file) is "etcd" or "etcd.exe";
 
     // In a clone of the repository, finds the script that builds and starts the program.
     private static string? FindLauncher(string folder, string workingDirectory)

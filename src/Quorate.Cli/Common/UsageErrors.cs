@@ -101,7 +101,7 @@ internal static class UsageErrors
     private static List<string> UnknownOptions(ParseResult parsed, string[] args)
     {
         var known = parsed.CommandResult.Command.Options
-            .Concat(parsed.RootCommandResult.Command.Options)
+            .Concat(parsed.RootCommandResult.Command.Options.Where(static option => option.Recursive))
             .SelectMany(option => option.Aliases.Prepend(option.Name))
             .Distinct()
             .ToArray();

@@ -9,6 +9,8 @@ namespace Quorate.Cli.Common;
 /// </summary>
 internal sealed class YamlReader
 {
+    public const string SecondDocument = "found a second document; only one is allowed";
+
     private const int DepthMax = 32;
     private const long ExpansionMax = 1024 * 1024;
 
@@ -85,7 +87,7 @@ internal sealed class YamlReader
             {
                 root = root is YamlNode.Value { Text: null }
                     ? node
-                    : throw new RuleException(start, "found a second document; only one is allowed");
+                    : throw new RuleException(start, SecondDocument);
             }
         }
 

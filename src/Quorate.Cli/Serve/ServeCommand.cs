@@ -3,6 +3,7 @@ using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Serve.Spellings;
 using Quorate.Cli.Serve.Supervised;
+using Quorate.Server;
 
 namespace Quorate.Cli.Serve;
 
@@ -17,7 +18,8 @@ internal static class ServeCommand
         var verbose = new Option<bool>("--verbose") { Description = "Print stack traces with errors." };
         var parent = new Option<int?>("--exit-with-parent") { Hidden = true };
         var dashboard = new Option<string?>(SupervisorLink.Flag) { Hidden = true };
-        var command = new Command(Name, "Run one node.") { directory, verbose, parent, dashboard };
+        var version = new Option<bool>("--version");
+        var command = new Command(Name, "Run one node.") { directory, verbose, version, parent, dashboard };
 
         // All options are parsed as strings and validated later, so that all errors are reported at once.
         foreach (var flag in ServeStart.AllFlags)
@@ -27,12 +29,21 @@ internal static class ServeCommand
 
         command.SetAction(async (parsed, cancellationToken) =>
         {
+            if (parsed.GetValue(version))
+            {
+                // Install scripts parse the first line of `etcd --version`.
+                context.Out.WriteLine($"etcd Version: {QuorateServer.ApiVersion}");
+                context.Out.WriteLine(CliVersion.Line);
+                return ExitCodes.Ok;
+            }
+
             var given = new GivenFlags(
                 name => parsed.GetResult($"--{name}") is null ? null : parsed.GetValue<string?>($"--{name}"),
                 parsed.GetValue(directory));
             var start = new ServeStart(context.Environment, context.HostName)
             {
                 VariableNames = context.VariableNames(),
+                PrefersFile = context.IsCalledEtcd,
             };
             var read = start.Read(given, out var faults);
             if (faults.Count > 0)
@@ -43,6 +54,7 @@ internal static class ServeCommand
 
             var serve = new ServeRun(read, parsed.GetValue(verbose), context.Error)
             {
+                Called = context.Called,
                 Supervisor = parsed.GetValue(dashboard) is { } url ? new SupervisorLink(read.Name, url) : null,
             };
             return await serve.RunAsync(parsed.GetValue(parent), cancellationToken);

@@ -85,6 +85,7 @@ internal sealed class ServeHelp(HelpAction usual) : SynchronousCommandLineAction
         }
 
         WriteFlag(output, "--verbose", "Print stack traces with errors.");
+        WriteFlag(output, "--version", "Print the versions of the etcd API and of Quorate.");
         WriteFlag(output, "-h, --help", "Show this help.");
         output.WriteLine();
         Wrap(

@@ -29,6 +29,9 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
     /// <summary>The link to <c>quorate dev</c>, if that started this node.</summary>
     public SupervisorLink? Supervisor { get; init; }
 
+    /// <inheritdoc cref="CliContext.Called"/>
+    public string Called { get; init; } = ProgramName.Usual;
+
     private bool ShowsStacks => verbose || _settings.LogLevel <= LogLevel.Debug;
 
     public async Task<int> RunAsync(int? parentPid, CancellationToken cancellationToken)
@@ -49,6 +52,13 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         try
         {
             _settings = _settings.Discovery is { } domain ? SrvStart.Resolve(_settings, domain) : _settings;
+            if (DirectoryChecks.FindUnconverted(_settings) is { } etcd)
+            {
+                error.WriteLine($"quorate {Command}: {new EtcdConversion(etcd, _settings, Called).Explain()}");
+                return ExitCodes.Error;
+            }
+
+            _settings = DirectoryChecks.Check(_settings);
             using var traces = _settings.Traces is { } to
                 ? TraceExport.Start(to, _settings.Name, loggers.CreateLogger(Category))
                 : null;
@@ -98,6 +108,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         }
 
         SayWhatStarts(logger);
+        DropUnusedTls(_settings.Node, logger);
         var server = await QuorateServer.StartAsync(
             _settings.ToServerOptions(), _settings.ToMemberOptions(), loggers, meters: null, cancellationToken);
         if (port is not null)
@@ -131,6 +142,20 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         if (_settings.Unused.Count > 0)
         {
             logger.WithoutEffect(string.Join(", ", _settings.Unused));
+        }
+    }
+
+    // etcd reads its client TLS files only for a TLS listener, so templates often name files that do not exist.
+    private static void DropUnusedTls(EmbeddedNodeOptions node, ILogger logger)
+    {
+        var tls = node.ClientTls;
+        string?[] files = [tls.CertFile, tls.KeyFile, tls.TrustedCaFile, tls.CrlFile];
+        if (!node.ListenClientUrls.Concat(node.ListenMetricsUrls).Concat(node.Join.Targets).Any(NodeUrl.UsesTls)
+            && !tls.Faults(TlsRole.Client, []).Any()
+            && Array.Find(files, static path => path is not null && !File.Exists(path)) is { } missing)
+        {
+            logger.SettingIgnored($"Serving clients without TLS: no client URL uses https, and {missing} is missing.");
+            node.ClientTls = new TlsOptions();
         }
     }
 

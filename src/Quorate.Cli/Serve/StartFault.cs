@@ -21,11 +21,6 @@ internal static class StartFault
             return DirectoryInUse(settings.DataDirectory);
         }
 
-        if (fault is IdentityException { IsForeign: true } && EtcdDirectory.IsAt(settings.DataDirectory))
-        {
-            return EtcdDirectory.Explain(settings.DataDirectory, settings.Node.AdvertiseClientUrls[0]);
-        }
-
         if (fault is StorageException && SystemFault.IsForbidden(fault.InnerException))
         {
             return $"{fault.Message} The data directory and everything in it must belong to the user that runs the "

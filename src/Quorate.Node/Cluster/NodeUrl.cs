@@ -89,6 +89,15 @@ internal readonly record struct NodeUrl(string Host, int Port)
     /// <summary>Parses a URL, which must name its port.</summary>
     public static bool TryParse(string text, out NodeUrl url) => Parse(text, out url) is null;
 
+    /// <summary>Whether a URL's host is a wildcard. Most other URLs are recognized without being parsed.</summary>
+    public static bool HasWildcard(string text) =>
+        (text.Contains("//0", StringComparison.Ordinal) || text.Contains("//[", StringComparison.Ordinal))
+        && TryParse(text, out var url) && url.IsWildcard;
+
+    /// <summary>Replaces a wildcard host, by default with loopback. Other URLs keep their exact text.</summary>
+    public static string ReplaceWildcard(string text, string? host = null) =>
+        TryParse(text, out var url) && url.IsWildcard ? $"{url with { Host = host ?? "127.0.0.1" }}" : text;
+
     /// <summary>Whether a URL has a TLS scheme, even if the rest of it is invalid.</summary>
     public static bool UsesTls(string text) => SchemeOf(text) is "https" or "unixs";
 

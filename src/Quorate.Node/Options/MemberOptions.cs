@@ -47,6 +47,12 @@ public sealed class MemberOptions
     /// <summary>Whether the member starts to serve clients only once authentication is enabled.</summary>
     internal bool RequiresAuth { get; init; }
 
+    /// <summary>Whether etcd's <c>--force-new-cluster</c> is set. It is rejected if it would remove members.</summary>
+    internal bool ForcesNewCluster { get; init; }
+
+    /// <inheritdoc cref="DirectoryStart.AllowsOtherFiles"/>
+    internal bool AllowsOtherFiles { get; init; }
+
     /// <summary>
     /// Whether a new data directory belongs to no cluster. The node then waits, with an empty log, to be added to one.
     /// </summary>

@@ -33,7 +33,7 @@ public static class BackupRestore
         // different token.
         identity = identity with { Cluster = MemberList.WithState(identity.Cluster, state), Token = "" };
         var start = SnapshotStart.Of(machine, NodeStarter.FirstId, NodeStarter.FirstConfig(members), note: null, state);
-        start = start with { WalDirectory = member.WalDirectory };
+        start = start with { WalDirectory = member.WalDirectory, AllowsOtherFiles = member.AllowsOtherFiles };
         DataDirectory.Create(files, member.DataDirectory, identity, start).Dispose();
         return new RecoveredCluster(identity, machine.CurrentRevision, machine.Stats.Keys);
     }

@@ -56,6 +56,7 @@ internal static class NodeStarter
             Expect(options, directory);
             directory.PrepareToWrite();
             Migrate(options, seams, directory);
+            RejectForcedSplit(options, directory);
             return directory;
         }
         catch
@@ -118,6 +119,7 @@ internal static class NodeStarter
             Log = options.Log,
             FirstFrame = firstFrame,
             WalDirectory = options.WalDirectory,
+            AllowsOtherFiles = options.AllowsOtherFiles,
         };
         return DataDirectory.Create(seams.Files, options.DataDirectory, identity, start);
     }
@@ -214,6 +216,25 @@ internal static class NodeStarter
                 $"{directory.Path} belongs to a cluster that was bootstrapped with the token \"{identity.Token}\", not "
                 + $"\"{options.InitialClusterToken}\": start with --initial-cluster-token "
                 + $"{TypedCommand.Word(identity.Token)}, or use a different --data-dir");
+        }
+    }
+
+    private static void RejectForcedSplit(MemberOptions options, DataDirectory directory)
+    {
+        if (!options.ForcesNewCluster)
+        {
+            return;
+        }
+
+        var snapshot = directory.ListSnapshots().MaxBy(static one => one.ConfigIndex);
+        var config = directory.Inspect().Log.Configs is [.., var last] && !(snapshot?.ConfigIndex > last.Index)
+            ? last.Config
+            : snapshot?.Config;
+        if (config is not null && Roster.Of(config).Members.Any(member => member.Id != directory.Identity.Member))
+        {
+            throw new MemberStartException(
+                $"--force-new-cluster would split {directory.Path} off from the other members of its cluster: remove "
+                + "the flag. If the quorum is lost for good, see `quorate recover --help`");
         }
     }
 

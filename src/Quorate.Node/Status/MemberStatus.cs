@@ -177,5 +177,21 @@ public sealed record MemberStatus
     }
 
     /// <summary>A member's client URLs; empty if it has not published any.</summary>
-    public IReadOnlyList<string> ClientUrlsOf(NodeId id) => Published.Find(id.Value)?.ClientUrls ?? [];
+    /// <remarks>
+    /// A wildcard address is replaced by the host of the member's peer URL. In a cluster of one it is replaced by
+    /// loopback, where a connection to the wildcard would go too, so that a container's published port works.
+    /// </remarks>
+    public IReadOnlyList<string> ClientUrlsOf(NodeId id)
+    {
+        var urls = Published.Find(id.Value)?.ClientUrls ?? [];
+        if (!urls.Any(NodeUrl.HasWildcard))
+        {
+            return urls;
+        }
+
+        var host = (Members.Count > 1 ? Find(id)?.PeerUrls ?? [] : [])
+            .Select(static text => NodeUrl.TryParse(text, out var url) && !url.IsWildcard ? url.Host : null)
+            .FirstOrDefault(static host => host is not null);
+        return [.. urls.Select(url => NodeUrl.ReplaceWildcard(url, host)).Distinct()];
+    }
 }

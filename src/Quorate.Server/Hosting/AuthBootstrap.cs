@@ -10,7 +10,8 @@ namespace Quorate.Server;
 /// </summary>
 /// <remarks>
 /// Several members may do this at once. Every step can be repeated, and is anonymous, so the state machine rejects it
-/// once authentication is enabled: a late or lagging member cannot reset a password.
+/// once authentication is enabled: a late or lagging member cannot reset a password. The steps do not go through
+/// <see cref="Proposer"/>, which waits until the member serves.
 /// </remarks>
 internal sealed class AuthBootstrap(IHostedMember member, string password, int cost, ILogger logger)
 {

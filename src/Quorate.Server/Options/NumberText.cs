@@ -25,6 +25,13 @@ internal static class NumberText
             return isHex && hex <= long.MaxValue;
         }
 
+        if (digits is ['0', ('o' or 'b') and var prefix, _, ..])
+        {
+            var radix = prefix == 'o' ? 8 : 2;
+            number = digits[2..].Aggregate(0m, (sum, digit) => Math.Clamp((sum * radix) + digit - '0', 0, 1e20m));
+            return digits[2..].All(digit => digit >= '0' && digit < '0' + radix) && number <= long.MaxValue;
+        }
+
         return decimal.TryParse(digits, Styles, CultureInfo.InvariantCulture, out number)
             && Math.Abs(number) <= long.MaxValue;
     }

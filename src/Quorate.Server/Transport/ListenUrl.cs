@@ -128,7 +128,9 @@ public readonly record struct ListenUrl
                 + $"{string.Join(", ", found.Select(one => one.ToString()))}, which is not an address of this machine");
     }
 
-    private IPAddress[] LookUp()
+    /// <summary>All addresses of the host, local or not. It blocks, so call it only at startup.</summary>
+    /// <exception cref="IOException">The host cannot be resolved.</exception>
+    internal IPAddress[] LookUp()
     {
         try
         {

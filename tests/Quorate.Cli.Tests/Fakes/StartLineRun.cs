@@ -23,8 +23,8 @@ internal sealed record StartLineRun(ServeSettings Settings, IReadOnlyList<string
         var words = ServeArguments.Normalize(["serve", .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
         var flags = words.Skip(1).Where(word => word.StartsWith("--", StringComparison.Ordinal))
             .Select(word => word[2..].Split('=', 2))
-            .ToDictionary(parts => parts[0], parts => parts[1]);
-        var directory = words.Skip(1).SingleOrDefault(word => !word.StartsWith("--", StringComparison.Ordinal));
+            .ToDictionary(parts => parts[0], parts => parts.ElementAtOrDefault(1) ?? "");
+        var directory = words.Skip(1).SingleOrDefault(word => word is not ("" or ['-', '-', ..]));
         var start = new ServeStart(
             name => environment.FirstOrDefault(pair => pair.Variable == name).Value, () => hostName)
         {

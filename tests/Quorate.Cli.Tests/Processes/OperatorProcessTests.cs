@@ -75,7 +75,7 @@ public sealed class OperatorProcessTests : IDisposable
 
         Assert.Equal(1, await node.AwaitExitAsync());
         Assert.Contains("alone is an etcd data directory, which", node.Output, StringComparison.Ordinal);
-        Assert.Contains("`etcdctl make-mirror 127.0.0.1:", node.Output, StringComparison.Ordinal);
+        Assert.Contains(" snapshot restore ", node.Output, StringComparison.Ordinal);
         Assert.Equal("member", Path.GetFileName(Assert.Single(
             Directory.GetFileSystemEntries(Path.Combine(_directory, "alone")))));
     }

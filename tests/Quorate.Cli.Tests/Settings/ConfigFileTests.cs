@@ -36,19 +36,33 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("\nnmae: n1", "f.yml:2: unknown setting 'nmae', did you mean 'name'?")]
-    [InlineData("name: a\nzzzzzzzzzz: {x: [1, {y: 2}]}\nsnapshot-count: 1", "f.yml:2: unknown setting 'zzzzzzzzzz'")]
+    [InlineData("\ndata_dir: d", "f.yml:2: unknown setting 'data_dir', did you mean 'data-dir'?")]
     [InlineData("name: {a: b}", "f.yml:1: the value of 'name' must be a single value or a list")]
     [InlineData("listen-peer-urls: [a, [b]]", "f.yml:1: the list 'listen-peer-urls' must not contain lists")]
-    [InlineData("name: a\nname: b", "f.yml:2: 'name' is set twice")]
     [InlineData("? [a]\n: b", "f.yml:1: invalid YAML: the name of a setting must be a plain string")]
     [InlineData("- name", "f.yml:1: expected settings such as 'name: n1'")]
     [InlineData("name", "f.yml:1: expected settings such as 'name: n1'")]
-    [InlineData("name: a\n---\nname: b", "a second document; only one is allowed")]
     [InlineData("name: *nowhere", "f.yml:1: ")]
     [InlineData("name: 'a", "f.yml:1: invalid YAML")]
     public void Errors_are_reported_with_their_line(string text, string expected) =>
         Assert.Contains(Of(text).Faults, fault => fault.Contains(expected, StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData("name: b\nnmae: a", ":2: ignoring unknown setting 'nmae', did you mean 'name'?")]
+    [InlineData("zzzzzzzzzz: {x: [1, {y: 2}]}\nName: b", ":1: ignoring unknown setting 'zzzzzzzzzz'")]
+    [InlineData("name: a\nname: b", ":2: 'name' is set more than once")]
+    [InlineData("name: b\n---\nname: a", ":2: ignoring everything after the first")]
+    [InlineData("name: b\ndata_dir: x\ndata-dir: y", ":2: ignoring unknown setting 'data_dir'")]
+    [InlineData("name: b\npeer-transport-security: {peer-client-cert-auth: true}", "security.client-cert-auth'?")]
+    [InlineData("name: b\nclient-transport-security: {ca-file: c}", ":2: ignoring unknown setting")]
+    public void What_etcd_ignores_causes_a_warning(string text, string expected)
+    {
+        var (settings, faults) = StartLineRun.Of("", ("QUORATE_CONFIG_FILE", Write(text)));
+
+        Assert.Empty(faults);
+        Assert.Equal("b", settings.Name);
+        Assert.Contains(expected, Assert.Single(settings.Warnings));
+    }
 
     [Fact]
     public void Deeply_nested_file_is_an_error_and_not_a_crash() =>
@@ -72,13 +86,13 @@ public sealed class ConfigFileTests : IDisposable
     [Fact]
     public void Errors_in_the_file_named_by_QUORATE_CONFIG_FILE_are_reported_along_with_flag_errors()
     {
-        var path = Write("name: n1\nsnapshot-count: many\nlog-levle: info\n");
+        var path = Write("name: n1\nsnapshot-count: many\ndatadir: d\n");
 
         var run = StartLineRun.Of("--heartbeat-interval x", ("QUORATE_CONFIG_FILE", path));
 
         Assert.Equal(
             [
-                $"{path}:3: unknown setting 'log-levle', did you mean 'log-level'?",
+                $"{path}:3: unknown setting 'datadir', did you mean 'data-dir'?",
                 $"{path}:2 snapshot-count 'many' is not a whole number of 0 or more",
                 "--heartbeat-interval 'x' is not a duration such as 500ms, or a number of milliseconds from 1 to "
                     + "2147483647",

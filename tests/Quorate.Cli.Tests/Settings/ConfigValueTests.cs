@@ -125,7 +125,7 @@ public sealed class ConfigValueTests : IDisposable
     [InlineData("# one\nname:\u00A0a\ncors: '*'\n", ":2: invalid YAML: this line has a non-breaking space")]
     [InlineData("```yaml\nname: a\n```\n", ":1: invalid YAML: this is a Markdown code fence")]
     [InlineData("name: a\n\ncors: @all\n", ":3: invalid YAML")]
-    [InlineData("grpc-keepalive-timeout: -5", "'-5' is not a duration")]
+    [InlineData("grpc-keepalive-timeout: -x", "'-x' is not a duration")]
     [InlineData("strict-reconfig-check: maybe", "'maybe' is not true or false")]
     [InlineData("data-dir: ~bob/data", "data-dir '~bob/data' starts with '~bob', which is not expanded")]
     [InlineData("data-dir: $HOME/data", "data-dir '$HOME/data' starts with '$HOME', which is not expanded")]

@@ -11,7 +11,7 @@ public sealed class ForeignSettingsTests : IDisposable
 
     [Theory]
     [InlineData("discovery", "https://example.com/token", "list the members in --initial-cluster")]
-    [InlineData("force-new-cluster", "true", "quorate recover")]
+    [InlineData("proxy", "on", "remove it")]
     public void Setting_that_is_unsafe_to_ignore_fails_startup_from_any_source(
         string name, string value, string expected)
     {
@@ -107,7 +107,7 @@ public sealed class ForeignSettingsTests : IDisposable
     [Theory]
     [InlineData("peer-transport-security: {client-cert-auth: 7}", "peer-transport-security.client-cert-auth '7' is")]
     [InlineData("peer-transport-security: [a]", ":1: 'peer-transport-security' is a section")]
-    [InlineData("peer-transport-security:\n  key-fiel: k", "did you mean 'peer-transport-security.key-file'?")]
+    [InlineData("peer-transport-security:\n  allowed-nc: k", "did you mean 'peer-transport-security.allowed-cn'?")]
     public void Invalid_setting_in_a_config_file_section_is_rejected(string text, string expected) =>
         Assert.Contains(expected, StartLineRun.Of($"--config-file {Write(text)}").Fault, StringComparison.Ordinal);
 

@@ -81,9 +81,8 @@ public sealed class ServeSettingsTests
     [InlineData("--snapshot-send-rate=-1", "--snapshot-send-rate '-1' is not a number of bytes")]
     [InlineData("--quota-backend-bytes 2XB", "--quota-backend-bytes '2XB' is not a number of bytes")]
     [InlineData("--auto-compaction-retention soon", "'soon' is not a duration such as 30m or 7d, or a number")]
-    [InlineData("--auto-compaction-mode revision", "needs --auto-compaction-retention: the number of revisions")]
     [InlineData(
-        "--auto-compaction-mode revision --auto-compaction-retention 5m", "'5m' is not a number of revisions")]
+        "--auto-compaction-mode revision --auto-compaction-retention 5x", "'5x' is not a number of revisions")]
     public void Invalid_store_limits_are_rejected(string line, string expected) =>
         Assert.Contains(expected, StartLineRun.Of(line).Fault, StringComparison.Ordinal);
 
@@ -111,7 +110,6 @@ public sealed class ServeSettingsTests
 
     [Theory]
     [InlineData("--max-txn-ops many", "--max-txn-ops 'many' is not a number from 1 to 4294967295")]
-    [InlineData("--max-request-bytes 67108865", "--max-request-bytes must be from 1024 to 67108864, not 67108865")]
     [InlineData("--memory-budget-bytes 1MiB", "--memory-budget-bytes must be at least 33554432")]
     [InlineData("--grpc-keepalive-interval 7", "--grpc-keepalive-interval '7' is not a duration with a unit")]
     public void Invalid_client_limits_are_rejected(string line, string expected) =>
@@ -152,12 +150,10 @@ public sealed class ServeSettingsTests
     [InlineData("--election-timeout-max=900", "(900 ms) must be at least --election-timeout (1000 ms)")]
     [InlineData("--snapshot-count -1", "--snapshot-count '-1'")]
     [InlineData("--listen-client-urls=foo", "'foo' is not a valid URL")]
-    [InlineData("--listen-client-urls=", "lists no URL")]
+    [InlineData("--listen-client-urls=,", "lists no URL")]
     [InlineData("--listen-client-urls=ftp://127.0.0.1:2379", "must start with http://, https://")]
     [InlineData("--listen-client-urls=http://127.0.0.1", "must end with a port")]
-    [InlineData("--listen-client-urls=http://0.0.0.0:2379", "--advertise-client-urls is required")]
-    [InlineData("--listen-peer-urls=http://[::]:2380", "--initial-advertise-peer-urls is required")]
-    [InlineData("--initial-advertise-peer-urls=http://0.0.0.0:2380", "not the wildcard http://0.0.0.0:2380")]
+    [InlineData("--initial-advertise-peer-urls=http://0.0.0.0:2380 --join=a:1", "not http://0.0.0.0:2380")]
     [InlineData("--initial-cluster=n1=http://127.0.0.1:2380", "does not list this node ('default'")]
     [InlineData("--initial-cluster=default=http://שרת1.invalid:2380", "nor a valid DNS name")]
     [InlineData("--initial-advertise-peer-urls=http://שרת1.invalid:2380", "nor a valid DNS name")]
@@ -175,7 +171,6 @@ public sealed class ServeSettingsTests
     [InlineData("--join=a:1 --initial-cluster=default=http://127.0.0.1:2380", "cannot be used together")]
     [InlineData("--log-level=loud", "'loud' is not one of")]
     [InlineData("--log-format=xml", "'xml' is not one of simple, json, console")]
-    [InlineData("--data-dir=", "--data-dir is empty")]
     [InlineData("--config-file=/no/such/file", "the config file cannot be read")]
     public void A_bad_setting_is_named_with_its_source(string line, string expected) =>
         Assert.Contains(

@@ -74,6 +74,7 @@ internal sealed class RestoreOptions
             WalDirectory = parsed.GetValue(_wal)?.Trim() is { Length: > 0 } wal
                 ? Path.GetFullPath(HomePath.ExpandNew(_wal.Name, wal, context.Environment))
                 : null,
+            AllowsOtherFiles = parsed.GetValue(_path) is { } path && Serve.EtcdDirectory.IsAt(path),
             InitialCluster = lines,
             AdvertisePeerUrls = own,
             InitialClusterToken = parsed.GetRequiredValue(_token).Trim(),

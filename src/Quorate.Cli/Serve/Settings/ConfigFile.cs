@@ -12,10 +12,20 @@ internal sealed class ConfigFile
 {
     private const int BytesMax = 1024 * 1024;
     private const char Undecodable = '\uFFFD';
+
+    // A node that ignored a misspelling of one of these would start empty, alone or unprotected.
+    private static readonly string[] Critical =
+    [
+        "data-dir", "initial-cluster", "initial-cluster-state", "client-cert-auth", "trusted-ca-file", "crl-file",
+        "allowed-cn", "allowed-hostname", "root-password-file",
+    ];
+
     private readonly string _path;
     private readonly IReadOnlyList<string> _known;
     private readonly Dictionary<string, RawSetting> _settings = [];
     private readonly List<string> _faults = [];
+    private readonly List<string> _warnings = [];
+    private readonly List<(string Name, long Line, YamlNode Node)> _unknown = [];
 
     private ConfigFile(string path, IReadOnlyList<string> known)
     {
@@ -25,6 +35,9 @@ internal sealed class ConfigFile
 
     /// <summary>The errors in the file.</summary>
     public IReadOnlyList<string> Faults => _faults;
+
+    /// <summary>The parts of the file that are ignored, as they are by etcd.</summary>
+    public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>The file's settings.</summary>
     public SettingLayer Layer => name => _settings.TryGetValue(name, out var raw) ? raw : null;
@@ -68,11 +81,16 @@ internal sealed class ConfigFile
     {
         switch (YamlReader.Read(text, out var fault))
         {
+            case null when fault.Cause == YamlReader.SecondDocument:
+                Warn(fault.Line, "ignoring everything after the first YAML document");
+                Parse(string.Join('\n', text.ReplaceLineEndings("\n").Split('\n').Take((int)fault.Line - 1)));
+                break;
             case null:
                 Fault(fault.Line, $"invalid YAML: {fault.Cause}");
                 break;
             case YamlNode.Map map:
                 ReadMap(map, section: "");
+                _unknown.ForEach(key => ReportUnknown(key.Name, key.Line, key.Node));
                 break;
             case var other and not YamlNode.Value { Text: null }:
                 Fault(other.Line, "expected settings such as 'name: n1'");
@@ -82,9 +100,15 @@ internal sealed class ConfigFile
 
     private void ReadMap(YamlNode.Map map, string section)
     {
-        foreach (var (key, node) in map.Entries)
+        // As in etcd, keys may be in any letter case, and the last of repeated keys counts.
+        foreach (var entries in map.Entries.GroupBy(entry => section + entry.Key.Text?.ToLowerInvariant()))
         {
-            var name = section + key.Text;
+            var (name, (key, node)) = (entries.Key, entries.Last());
+            if (entries.Count() > 1)
+            {
+                Warn(key.Line, $"'{name}' is set more than once; using this value");
+            }
+
             if (_known.Contains(name))
             {
                 ReadSetting(name, key.Line, node);
@@ -95,7 +119,7 @@ internal sealed class ConfigFile
             }
             else
             {
-                RejectUnknown(name, key.Line, node);
+                _unknown.Add((name, key.Line, node));
             }
         }
     }
@@ -113,14 +137,29 @@ internal sealed class ConfigFile
         }
     }
 
-    // Reports an unknown key as an error. Keys that start with "x-" are allowed. So are keys that define YAML anchors,
-    // unless the name looks like a misspelled setting.
-    private void RejectUnknown(string name, long line, YamlNode node)
+    // Keys that start with "x-" are not reported. Nor are keys that define YAML anchors, unless the name looks like a
+    // misspelled setting.
+    private void ReportUnknown(string name, long line, YamlNode node)
     {
-        var meant = Suggestion.For(name, _known);
-        if (!name.StartsWith("x-", StringComparison.Ordinal) && (meant is not null || !node.HasAnchor))
+        var dashed = name.Replace('_', '-');
+        var meant = Suggestion.For(dashed, _known);
+        if (name.StartsWith("x-", StringComparison.Ordinal) || (meant is null && node.HasAnchor))
         {
-            Fault(line, $"unknown setting '{name}'{(meant is null ? "" : $", did you mean '{meant}'?")}");
+            return;
+        }
+
+        var message = $"unknown setting '{name}'{(meant is null ? "" : $", did you mean '{meant}'?")}";
+        var isOff = node is YamlNode.Value { Text: var text }
+            && (text is null or "" or "new" || BoolText.Parse(text) == false);
+        if (!isOff && meant is not null && !_settings.ContainsKey(meant)
+            && Critical.Any(critical => meant.EndsWith(critical, StringComparison.Ordinal))
+            && (Suggestion.Distance(dashed, meant) <= 2 || dashed == "root-password"))
+        {
+            Fault(line, message);
+        }
+        else
+        {
+            Warn(line, $"ignoring {message}");
         }
     }
 
@@ -159,6 +198,8 @@ internal sealed class ConfigFile
                 return null;
         }
     }
+
+    private void Warn(long line, string words) => _warnings.Add($"{_path}:{line}: {words}");
 
     private void Fault(long line, string words) => _faults.Add($"{_path}:{line}: {words}");
 }

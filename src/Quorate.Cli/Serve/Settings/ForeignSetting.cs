@@ -9,13 +9,10 @@ internal sealed record ForeignSetting(string Name)
     /// <summary>Whether the flag alone means <c>true</c>.</summary>
     public bool IsSwitch { get; init; }
 
-    /// <summary>Why startup fails if the setting is in use; null if it is safe to ignore.</summary>
+    /// <summary>Why bootstrap fails if the setting is in use; null if it is safe to ignore.</summary>
     public ForeignDemand? Demand { get; init; }
 
-    /// <summary>
-    /// A warning that says where Quorate actually writes the data. Set for ignored settings that choose a storage
-    /// location in etcd.
-    /// </summary>
+    /// <summary>What Quorate does instead. Set for ignored settings whose absence users would notice.</summary>
     public string? Warning { get; init; }
 
     /// <summary>

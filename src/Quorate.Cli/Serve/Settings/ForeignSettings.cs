@@ -6,9 +6,11 @@ namespace Quorate.Cli.Serve.Settings;
 /// </summary>
 internal sealed class ForeignSettings
 {
-    public ForeignSettings(IReadOnlyList<ForeignSetting> known, SettingSources sources)
+    public ForeignSettings(IReadOnlyList<ForeignSetting> known, SettingSources sources, bool isRestart)
     {
+        // As in etcd, discovery and proxy mode do not apply to a member that has data.
         var given = known
+            .Select(setting => isRestart ? setting with { Demand = null } : setting)
             .Select(setting => (Setting: setting, Raw: sources.Find(setting.Name)))
             .Where(static one => one.Raw is not null)
             .Select(static one => (one.Setting, one.Raw!.Value.Text, one.Raw.Value.Source))

@@ -56,7 +56,12 @@ internal sealed record ServeSettings
     /// <summary>Informational messages about the settings, for the log.</summary>
     public required IReadOnlyList<string> Notes { get; init; }
 
-    /// <summary>Warnings about ignored etcd settings that would have changed where data is written.</summary>
+    /// <summary>Where etcd would keep its data with these settings; null in another system's flag style.</summary>
+    public string? EtcdDataDirectory { get; init; }
+
+    public bool HasDefaultDataDirectory { get; init; }
+
+    /// <summary>Warnings about settings that are ignored or changed.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>

@@ -26,15 +26,15 @@ internal sealed class ServeSettingsReader(
     {
         CheckRequired();
         var keepsPort = draft.KeepsClientPort && raw.Find("listen-client-urls") is null;
-        ResolvePeerUrls();
-        ResolveClientUrls(keepsPort);
+        var addresses = new AddressSettings(raw, draft, hostName);
+        addresses.ResolvePeerUrls();
+        addresses.ResolveClientUrls(keepsPort);
         ResolveName();
         ResolveJoin();
         ResolveBackup();
         CheckCombinations();
         _node.DataDirectory = ReadDataDirectory(_node.MemberName, _node.InMemory);
-        _node.InitialClusterIsAssumed = _node.InitialCluster.Count == 0;
-        _node.InitialCluster = CheckCluster(_node.InitialCluster, _node.MemberName, _node.AdvertisePeerUrls);
+        addresses.ResolveCluster(isRestart: !_node.InMemory && DirectoryChecks.IsInitialized(_node.DataDirectory));
         _node.DiscoveryDomain = _values.DiscoverySrv?.TrimEnd('.');
         _node.RootPassword = PasswordSettings.ReadRoot(raw);
         _node.RequestTimeout = draft.RequestTimeout;
@@ -42,6 +42,7 @@ internal sealed class ServeSettingsReader(
         return new ServeSettings
         {
             Node = _node,
+            HasDefaultDataDirectory = raw.Find("data-dir") is null,
             KeepsClientPort = keepsPort,
             Discovery = _values.DiscoverySrv is { } domain ? new SrvDomain(domain, _values.DiscoverySrvName) : null,
             Traces = _values.IsTracing ? ReadTraces(_values.TraceCollector) : null,
@@ -58,38 +59,6 @@ internal sealed class ServeSettingsReader(
         {
             raw.Require(raw.Find(setting) is not null || (_node.InMemory && setting == "data-dir"), error);
         }
-    }
-
-    // Determines the advertised peer URLs, by default from this node's entry in --initial-cluster. The entry is found
-    // by name, so call this before the default name is replaced with one derived from the peer address.
-    private void ResolvePeerUrls()
-    {
-        const string flag = "initial-advertise-peer-urls";
-        var self = _node.InitialCluster.FirstOrDefault(member => member.Name == _node.MemberName);
-        _node.AdvertisePeerUrls = ReadAdvertised(flag, _node.AdvertisePeerUrls, self?.PeerUrls ?? _node.ListenPeerUrls);
-        _node.PeerHostIsAssumed =
-            raw.Find(flag) is null && self is null && _node.ListenPeerUrls.Any(UrlList.IsWildcard);
-    }
-
-    private void ResolveClientUrls(bool keepsPort)
-    {
-        var listen = keepsPort ? ["http://127.0.0.1:0"] : _node.ListenClientUrls;
-        var twice = listen.FirstOrDefault(client => _node.ListenPeerUrls.Any(peer => UrlList.Overlap(client, peer)));
-        raw.Require(
-            twice is null,
-            $"{raw.SourceOf("listen-client-urls")} and {raw.SourceOf("listen-peer-urls")} both use the port of {twice}"
-            + ": clients and peers need separate ports");
-        if (raw.Find("listen-client-urls") is { IsDefault: true } assumed)
-        {
-            var address = UrlList.Parsed(assumed.Text).Authority;
-            draft.Note(
-                $"Listening for clients on {address}, the default of the raftdb flag style (quorate serve DIR), but "
-                + $"client commands connect to 127.0.0.1:2379. Run them with --endpoints {address}, or start this "
-                + $"node with --listen-client-urls {SettingTable.DefaultClientUrl}.");
-        }
-
-        _node.AdvertiseClientUrls = ReadAdvertised("advertise-client-urls", _node.AdvertiseClientUrls, listen);
-        _node.ListenClientUrls = [.. listen.Union(_values.ListenClientHttpUrls)];
     }
 
     private void ResolveName()
@@ -136,72 +105,6 @@ internal sealed class ServeSettingsReader(
 
         return path;
     }
-
-    // By default the listen address is advertised, unless it is a wildcard.
-    private IReadOnlyList<string> ReadAdvertised(
-        string name, IReadOnlyList<string> given, IReadOnlyList<string> fallback)
-    {
-        if (raw.Find(name) is not null)
-        {
-            var wildcard = given.FirstOrDefault(UrlList.IsWildcard);
-            raw.Require(
-                wildcard is null,
-                $"{raw.SourceOf(name)} must be an address that others can connect to, not the wildcard {wildcard}");
-            return given.Count > 0 ? given : fallback;
-        }
-
-        return [.. fallback.Select(url => UrlList.IsWildcard(url) ? Reachable(url, name) : url)];
-    }
-
-    private string Reachable(string wildcard, string name)
-    {
-        if (draft.GuessesHost && hostName() is { } host)
-        {
-            return (UrlList.Parsed(wildcard) with { Host = host }).ToString();
-        }
-
-        var because = draft.GuessesHost ? " and the host name of this machine cannot be resolved" : "";
-        raw.Require(false, $"--{name} is required: others cannot connect to {wildcard}{because}");
-        return wildcard;
-    }
-
-    private IReadOnlyList<StartMember> CheckCluster(
-        IReadOnlyList<StartMember> cluster, string name, IReadOnlyList<string> advertised)
-    {
-        if (cluster.Count == 0)
-        {
-            return [new StartMember(name, advertised)];
-        }
-
-        var self = cluster.FirstOrDefault(member => member.Name == name);
-        if (self is null && !_node.StartsUnconfigured && IsAdditionalNode(cluster, advertised))
-        {
-            _node.StartsUnconfigured = true;
-            draft.Note($"--initial-cluster does not list '{name}', so this node never bootstraps a cluster.");
-        }
-
-        raw.Require(
-            self is not null || _node.StartsUnconfigured,
-            $"--initial-cluster does not list this node ('{name}', see --name); to add it to a running cluster, use "
-            + "--initial-cluster-state existing");
-        raw.Require(
-            self is null || self.PeerUrls.Order().SequenceEqual(advertised.Order()),
-            $"--initial-cluster has {string.Join(',', self?.PeerUrls ?? [])} for '{name}', but"
-                + $" --initial-advertise-peer-urls is {string.Join(',', advertised)}: they must match");
-        var shared = cluster.SelectMany(member => member.PeerUrls)
-            .GroupBy(url => url)
-            .FirstOrDefault(group => group.Count() > 1);
-        raw.Require(shared is null, $"--initial-cluster lists {shared?.Key} twice");
-        return cluster;
-    }
-
-    // Whether this node, whose name is not in --initial-cluster, is meant to be a new member. That happens when a
-    // StatefulSet is scaled up and all pods share the flag. Its peer URLs must not be listed either; otherwise it could
-    // be a listed member with a mistyped name.
-    private bool IsAdditionalNode(IReadOnlyList<StartMember> cluster, IReadOnlyList<string> advertised) =>
-        raw.Find("name") is not null && raw.Find("initial-advertise-peer-urls") is not null
-        && raw.Find("initial-cluster-state") is null && _values.Bootstrap is null
-        && !cluster.SelectMany(member => member.PeerUrls).Intersect(advertised).Any();
 
     private void ResolveJoin()
     {
@@ -266,10 +169,13 @@ internal sealed class ServeSettingsReader(
             !hasList || raw.Find("join") is null,
             $"{Conflict("join", "initial-cluster")}: initial members do not need to join");
         raw.Require(!_node.InsecureAdmin || !_values.RestrictsAdmin, Conflict("insecure-admin", "restrict-admin"));
-        raw.Require(
-            _values.CompactionMode != "revision" || raw.Find(SettingTable.RetentionFlag) is not null,
-            $"{raw.SourceOf("auto-compaction-mode")} revision needs --{SettingTable.RetentionFlag}: the number of "
-            + "revisions to keep");
+        if (_values.CompactionMode == "revision" && raw.Find(SettingTable.RetentionFlag) is null)
+        {
+            _node.History = HistoryKept.All;
+            draft.Warnings.Add(
+                $"{raw.SourceOf("auto-compaction-mode")} is revision, but --{SettingTable.RetentionFlag} is not set, "
+                + "so all history is kept.");
+        }
 
         var election = Quote("election-timeout", _node.ElectionTimeout);
         raw.Require(

@@ -20,6 +20,9 @@ internal sealed class SettingDraft
     /// <summary>Informational messages for the operator.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
+    /// <summary>Messages about settings that are ignored or changed.</summary>
+    public List<string> Warnings { get; } = [];
+
     /// <summary>The required settings, each with the error to report if it is missing.</summary>
     public IReadOnlyList<(string Setting, string Words)> Needs => _needs;
 

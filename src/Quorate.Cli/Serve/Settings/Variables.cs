@@ -1,4 +1,5 @@
 using Quorate.Cli.Common;
+using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Settings;
 
@@ -41,7 +42,17 @@ internal sealed class Variables
                select $"The environment variable {name} is ignored; did you mean {meant}?",
         ];
         Unused = [.. unknown.Where(static name => name.StartsWith(EtcdPrefix, StringComparison.Ordinal))];
+        Warnings =
+        [
+            .. from name in Unused
+               let advice = BoolText.Parse(valueOf(name)!) == false ? null : AdviceFor(name[EtcdPrefix.Length..], known)
+               where advice is not null
+               select $"Ignoring the environment variable {name}. {advice}",
+        ];
     }
+
+    /// <summary>A warning for each unknown ETCD_ variable that was probably expected to have an effect.</summary>
+    public IReadOnlyList<string> Warnings { get; }
 
     /// <summary>An error for each unknown QUORATE_ variable.</summary>
     public IReadOnlyList<string> Faults { get; }
@@ -53,6 +64,16 @@ internal sealed class Variables
 
     /// <summary>The ETCD_ variables that have no effect.</summary>
     public IReadOnlyList<string> Unused { get; }
+
+    // Container images and older etcd versions interpret more variables than etcd does.
+    private static string? AdviceFor(string name, string[] known) => name switch
+    {
+        "START_FROM_SNAPSHOT" or "DISASTER_RECOVERY" => "To start from a snapshot, run `quorate snapshot restore`.",
+        "CA_FILE" or "PEER_CA_FILE" => $"To require certificates, set {EtcdPrefix}{name.Replace("CA", "TRUSTED_CA")}.",
+        _ when name.Contains("PASSWORD", StringComparison.Ordinal) =>
+            "To enable authentication, set ETCD_ROOT_PASSWORD.",
+        _ => Suggestion.For(name, known) is { } meant ? $"Did you mean {EtcdPrefix}{meant}?" : null,
+    };
 
     private static bool IsOwn(string name) => name.StartsWith(OwnPrefix, StringComparison.Ordinal);
 

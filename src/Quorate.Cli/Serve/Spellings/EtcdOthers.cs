@@ -20,9 +20,6 @@ internal static class EtcdOthers
 
     private static readonly ForeignDemand Proxy = new("proxy mode, which Quorate does not support", "remove it");
 
-    private static readonly ForeignDemand NewCluster = new(
-        "a new cluster from an existing data directory", "remove it, and see \"quorate recover --help\"");
-
     private static readonly string[] Harmless =
     [
         "max-snapshots", "max-wals", "metrics", "client-transport-security.skip-client-san-verification",
@@ -47,10 +44,14 @@ internal static class EtcdOthers
 
     private static readonly string[] HarmlessSwitches =
     [
-        "initial-election-tick-advance", "pre-vote", "enable-v2",
+        "initial-election-tick-advance", "pre-vote", "enable-v2-discovery",
         "enable-pprof", "disable-log-sampling", "socket-reuse-port", "socket-reuse-address",
         "unsafe-no-fsync", "discovery-insecure-transport", "discovery-insecure-skip-tls-verify",
         "next-cluster-version-compatible", "socket-options.reuse-port", "socket-options.reuse-address",
+
+        // Flags of etcd 0.4, which later versions accept and ignore too.
+        "cluster-active-size", "cluster-remove-delay", "cluster-sync-interval", "force", "max-result-buffer",
+        "max-retry-attempts", "peer-heartbeat-interval", "peer-election-timeout", "retry-interval", "snapshot", "vv",
     ];
 
     // etcd settings that are safe to ignore, and whose names start with "experimental-" in older etcd versions.
@@ -58,15 +59,21 @@ internal static class EtcdOthers
     [
         "corrupt-check-time", "compact-hash-check-time", "compaction-batch-limit", "compaction-sleep-interval",
         "downgrade-check-time", "bootstrap-defrag-threshold-megabytes",
-        "snapshot-catchup-entries", "enable-v2v3",
+        "snapshot-catchup-entries", "enable-v2v3", "wait-cluster-ready-timeout",
     ];
 
     private static readonly string[] ExperimentalSwitches =
     [
         "initial-corrupt-check", "compact-hash-check-enabled", "enable-lease-checkpoint",
         "enable-lease-checkpoint-persist", "txn-mode-write-with-shared-buffer", "stop-grpc-service-on-defrag",
-        "memory-mlock",
+        "memory-mlock", "set-member-localaddr",
     ];
+
+    public static ForeignSetting NewCluster { get; } = new("force-new-cluster")
+    {
+        IsSwitch = true,
+        Warning = "It changes nothing for a new or only member, and any other member fails to restart with it.",
+    };
 
     /// <summary>
     /// All unimplemented etcd settings, by flag name. A setting in a config file section is named <c>section.key</c>.
@@ -82,7 +89,8 @@ internal static class EtcdOthers
         new("discovery-config.token"),
         .. DiscoveryClient.Select(name => new ForeignSetting($"discovery-config.client.{name}")),
         new("proxy") { Demand = Proxy, Neutral = ["off"] },
-        new("force-new-cluster") { IsSwitch = true, Demand = NewCluster },
+        NewCluster,
+        new("enable-v2") { IsSwitch = true, Warning = "Quorate has no v2 API, so clients must use v3." },
         .. Harmless.Concat(UnderBothNames(Experiments)).Select(name => new ForeignSetting(name)),
         .. HarmlessSwitches.Concat(UnderBothNames(ExperimentalSwitches))
             .Select(name => new ForeignSetting(name) { IsSwitch = true }),

@@ -43,5 +43,10 @@ internal sealed class RaftdbSpelling : Spelling
         // endpoints.
         draft.AllowsRemoteSetup = given.FirstOf(Flags) is not null;
         RefuseStartList(given, draft);
+        if (given.Directory is ("help" or "version" or "serve" or "etcd" or "gateway" or "grpc-proxy") and var word
+            && given.FirstOf(Flags) is null && !DirectoryChecks.IsInitialized(word))
+        {
+            draft.Fault($"'{word}' is not a subcommand of serve; for a data directory of that name, write ./{word}");
+        }
     }
 }

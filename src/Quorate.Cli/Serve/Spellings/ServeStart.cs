@@ -38,6 +38,9 @@ internal sealed class ServeStart
     /// <summary>Whether the default is to log only warnings and errors, and no slow requests or applies.</summary>
     public bool IsQuiet { get; init; }
 
+    /// <summary>Whether the config file overrides flags and <c>ETCD_</c> variables, which etcd ignores then.</summary>
+    public bool PrefersFile { get; init; }
+
     /// <summary>The names of all environment variables, for detecting misspelt settings.</summary>
     public IReadOnlyList<string> VariableNames { get; init; } = [];
 
@@ -77,25 +80,56 @@ internal sealed class ServeStart
         // etcd-style flags can be mixed with the flags of one other system. Both are translated into one SettingDraft,
         // which detects a setting that was given in both styles.
         _etcd.Translate(given, draft);
-        Pick(given, draft)?.Translate(given, draft);
+        var style = Pick(given, draft);
+        style?.Translate(given, draft);
         var file = ReadConfigFile(draft);
-        SettingLayer[] layers = [draft.Given, .. _variables, file?.Layer ?? (_ => null), draft.Defaults];
-        var sources = new SettingSources(layers);
-        var raw = new GivenSettings(sources, Parse(sources));
+        var (inFile, forEtcd) = (file?.Layer ?? (_ => null), new SettingSources(draft.Given, _variables[1]));
+        var sources = PrefersFile && file is not null
+            ? new SettingSources(_variables[0], inFile, draft.Given, _variables[1], draft.Defaults)
+            : new SettingSources([draft.Given, .. _variables, inFile, draft.Defaults]);
+        var values = new EtcdValues(sources, draft.Warnings);
+        var raw = new GivenSettings(sources, values.Find, Parse(values));
         var settings = new ServeSettingsReader(raw, draft, _hostName, _environment).Read();
-        var foreign = new ForeignSettings(EtcdOthers.All, sources);
+        var isRestart = !settings.Node.InMemory && DirectoryChecks.IsInitialized(settings.DataDirectory);
+        var foreign = new ForeignSettings(EtcdOthers.All, sources, isRestart);
+        settings.Node.ForcesNewCluster = sources.Find(EtcdOthers.NewCluster.Name) is { } forced
+            && EtcdOthers.NewCluster.Asks(forced.Text);
+        if (settings.RootPassword is null && BoolText.Parse(_environment("ALLOW_NONE_AUTHENTICATION") ?? "") == false)
+        {
+            draft.Warnings.Add("Ignoring ALLOW_NONE_AUTHENTICATION. To enable authentication, set ETCD_ROOT_PASSWORD.");
+        }
+
         var variables = new Variables(
             VariableNames, _environment, [.. FileKeys.Union(SettingTable.All.SelectMany(setting => setting.Names))]);
         faults = [.. draft.Faults, .. file?.Faults ?? [], .. raw.Values.Errors, .. foreign.Faults, .. variables.Faults];
         return settings with
         {
             Notes = [.. settings.Notes, .. variables.Notes],
-            Warnings = foreign.Warnings,
+            EtcdDataDirectory = style is null ? EtcdDirectoryOf(file is null ? forEtcd : new(inFile)) : null,
+            Warnings =
+            [
+                .. draft.Warnings, .. file?.Warnings ?? [], .. FindConflicts(new(inFile), forEtcd), .. foreign.Warnings,
+                .. variables.Warnings,
+            ],
             Unused = [.. foreign.Unused, .. variables.Unused],
         };
     }
 
-    private SettingValues Parse(SettingSources sources)
+    private static string EtcdDirectoryOf(SettingSources sources) =>
+        sources.Find("data-dir") is { Text.Length: > 0 } path
+            ? path.Text
+            : $"{sources.Find("name")?.Text ?? "default"}.etcd";
+
+    private IEnumerable<string> FindConflicts(SettingSources file, SettingSources others) => SettingTable.All
+        .Select(setting => (file.Find(setting.Names), others.Find(setting.Names)) is ({ } key, { } other)
+            && key.Text != other.Text
+                ? PrefersFile
+                    ? $"{key.Source} overrides {other.Source}, as in etcd."
+                    : $"{other.Source} overrides {key.Source}. etcd would use the file's value."
+                : null)
+        .OfType<string>().Distinct();
+
+    private SettingValues Parse(EtcdValues given)
     {
         var node = new EmbeddedNodeOptions
         {
@@ -103,14 +137,14 @@ internal sealed class ServeStart
             ListenPeerUrls = [SettingTable.DefaultPeerUrl],
         };
         var values = new SettingValues(node) { ExpandPath = path => HomePath.Expand(path, _environment) };
-        values.Read(setting => sources.Find(setting.Names));
+        values.Read(given.Find);
         return values;
     }
 
     private ConfigFile? ReadConfigFile(SettingDraft draft)
     {
         SettingLayer[] layers = [draft.Given, .. _variables];
-        return new SettingSources(layers).Find(SettingTable.ConfigFileFlag) is { } path
+        return new SettingSources(layers).Find(SettingTable.ConfigFileFlag) is { Text.Length: > 0 } path
             ? ConfigFile.Read(HomePath.Expand(path.Text, _environment), FileKeys)
             : null;
     }

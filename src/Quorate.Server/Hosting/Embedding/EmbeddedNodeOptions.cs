@@ -195,6 +195,12 @@ public sealed class EmbeddedNodeOptions
     /// <inheritdoc cref="ServerOptions.RootPassword"/>
     internal string? RootPassword { get; set; }
 
+    /// <inheritdoc cref="MemberOptions.ForcesNewCluster"/>
+    internal bool ForcesNewCluster { get; set; }
+
+    /// <inheritdoc cref="MemberOptions.AllowsOtherFiles"/>
+    internal bool AllowsOtherFiles { get; set; }
+
     /// <inheritdoc cref="MemberOptions.SlowApply"/>
     internal TimeSpan SlowApply { get; set; } = Member.SlowApply;
 
@@ -327,6 +333,8 @@ public sealed class EmbeddedNodeOptions
         InitialCluster = InitialCluster.Count > 0 ? InitialCluster : [new StartMember(MemberName, PeerUrls)],
         InitialClusterIsAssumed = InitialClusterIsAssumed || InitialCluster.Count == 0,
         RequiresAuth = RootPassword is not null,
+        ForcesNewCluster = ForcesNewCluster,
+        AllowsOtherFiles = AllowsOtherFiles,
         SeeksPeers = Join.Targets.Count > 0 || DiscoveryDomain is not null,
         InitialClusterToken = InitialClusterToken,
         StartsUnconfigured = StartsUnconfigured || (Join.Targets.Count > 0 && !BootstrapsBeforeJoin),

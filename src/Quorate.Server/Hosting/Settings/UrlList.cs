@@ -10,14 +10,14 @@ internal static class UrlList
     public static string? TryParse(string text, out IReadOnlyList<string> urls)
     {
         var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        urls = [.. parts.Select(part => part.TrimEnd('/'))];
+        urls = [.. parts.Select(part => part.TrimEnd('/')).Distinct()];
         return parts.Length == 0
             ? "lists no URL"
             : urls.Select(url => ListenUrl.Parse(url, out _)).FirstOrDefault(fault => fault is not null);
     }
 
     /// <summary>Whether the host is a wildcard such as 0.0.0.0, which others cannot connect to.</summary>
-    public static bool IsWildcard(string url) => ListenUrl.Parse(url, out var parsed) is null && parsed.IsWildcard;
+    public static bool IsWildcard(string url) => NodeUrl.HasWildcard(url);
 
     /// <summary>Whether two listeners would need the same socket file, or the same port of one host.</summary>
     public static bool Overlap(string left, string right) =>

@@ -1,0 +1,51 @@
+using Quorate.Compat.Tests.Servers;
+using Quorate.Eng;
+
+namespace Quorate.Compat.Tests.Startup;
+
+/// <summary>
+/// Runs a shell script in an empty directory and a network namespace of its own, where servers may use wildcard
+/// addresses and the default ports.
+/// </summary>
+internal static class Sandbox
+{
+    // "start" runs a server in the background, and fails if it exits before it serves.
+    private const string Prelude = """
+        set -e; cd "$0"; ip link set lo up
+        echo '127.0.0.1 localhost this-host' >hosts; mount --bind hosts /etc/hosts
+        trap 'kill -9 $pid 2>/dev/null || :' EXIT
+        start() {
+          "$@" >log 2>&1 & pid=$!
+          until ss -ltn | grep -q :2379 && etcdctl --command-timeout 2s get none >/dev/null 2>&1; do
+            kill -0 $pid 2>/dev/null || { pid=; echo "rejected: $(tail -n 9 log)"; return 1; }
+            sleep 0.1
+          done
+        }
+        stop() { kill -${1:-TERM} $pid; wait $pid 2>/dev/null || :; pid=; }
+        """;
+
+    /// <summary>The command line of <c>quorate serve</c>.</summary>
+    public static string Serve => string.Join(' ', Build.UnderTest.Command.Select(Quote));
+
+    public static string Quote(string word) => $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+
+    /// <summary>Returns the script's output. It stops at the first command that fails.</summary>
+    public static async Task<string> RunAsync(string script)
+    {
+        var folder = Directory.CreateTempSubdirectory("quorate-startup-");
+        var path = $"{Path.GetDirectoryName(EtcdPrograms.Etcd)}:{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin";
+        var executable = Path.ChangeExtension(Build.UnderTest.Executable, null);
+        try
+        {
+            using var shell = new ChildProcess(
+                ["unshare", .. Needs.UnshareFlags!, "sh", "-c", $"{Prelude}\n{script}", folder.FullName],
+                [("PATH", path), ("QUORATE_CALLED_AS", executable)]);
+            await shell.AwaitExitAsync(TimeSpan.FromMinutes(2));
+            return shell.Output;
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+}
