@@ -9,7 +9,7 @@ internal sealed class Deployment : IAsyncDisposable
     public const string ClientHost = "clients.test", S3Host = "s3.test", TraceHost = "traces.test";
     public const string OldBackupPrefix = "soak/quorate-0000000000000001";
     public const int OldBackups = 1100;
-    public const long MemoryLimitBytes = 512 << 20;
+    public const long MemoryLimitBytes = 512 << 20, QuotaBytes = 160 << 20;
 
     public static readonly TimeSpan BackupInterval = TimeSpan.FromSeconds(8);
 
@@ -82,6 +82,7 @@ internal sealed class Deployment : IAsyncDisposable
         Cluster.Flags =
         [
             "--peer-cert-allowed-cn", "quorate-node", "--auto-compaction-retention", "2m",
+            "--quota-backend-bytes", $"{QuotaBytes}",
             "--backup-dir", BackupUrl, "--backup-interval", $"{BackupInterval.TotalSeconds}s", "--backup-keep", "3",
             "--enable-distributed-tracing", "--distributed-tracing-address", $"{TraceHost}:{Traces.Port}",
             "--distributed-tracing-sampling-rate", "100000",

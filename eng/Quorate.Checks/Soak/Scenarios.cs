@@ -5,7 +5,8 @@ namespace Quorate.Checks;
 /// <summary>
 /// The steps of a soak run. After the first rolling restart, the first node is never restarted, so that leaks show.
 /// </summary>
-internal sealed class Scenarios(Deployment deployment, IQuorateClient admin, Tenant[] tenants, Random random)
+internal sealed class Scenarios(
+    Deployment deployment, IQuorateClient admin, Tenant[] tenants, Workloads workloads, Random random)
 {
     private const int ImportedKeys = 500;
 
@@ -22,6 +23,7 @@ internal sealed class Scenarios(Deployment deployment, IQuorateClient admin, Ten
         Func<ClusterNode, Scenario>[] round =
         [
             _ => new("restart members in turn", Impact.Leader, () => RestartInTurnAsync(isFirst), IsFault: false),
+            _ => new("greedy tenant", Impact.None, FloodAsync),
             _ => new("import and revert", Impact.None, ImportAndRevertAsync, IsFault: false),
             _ => new("compact", Impact.None, CompactAsync, IsFault: false),
             _ => new("renew certificates", Impact.None, RenewCertificatesAsync, IsFault: false),
@@ -37,7 +39,9 @@ internal sealed class Scenarios(Deployment deployment, IQuorateClient admin, Ten
             _ => new("slow S3 and traces", Impact.None, SlowDownServicesAsync),
             _ => new("stop S3 and traces", Impact.None, StopServicesAsync),
         ];
-        random.Shuffle(round.AsSpan(isFirst ? 1 : 0));
+
+        // The first flood fills the caches. Later in the run, that growth would look like a leak.
+        random.Shuffle(round.AsSpan(isFirst ? 2 : 0));
         return round;
     }
 
@@ -87,6 +91,14 @@ internal sealed class Scenarios(Deployment deployment, IQuorateClient admin, Ten
         await deployment.AdministerAsync("import", file, "--prefix", "imported/");
         var imported = await admin.Kv.GetAsync("imported/KEY0");
         return imported.First?.Value == value ? imported : throw new InvalidOperationException("The import is lost.");
+    }
+
+    // Every other client must keep working while the greedy tenant holds all the space that it can get.
+    private async Task FloodAsync()
+    {
+        await GreedyTenant.FloodAsync(deployment);
+        await workloads.WaitForRecoveryAsync();
+        await CompactAsync();
     }
 
     private Task CompactAsync() =>

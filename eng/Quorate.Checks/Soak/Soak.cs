@@ -76,7 +76,8 @@ internal sealed class Soak(CheckContext context) : ICheck
                 async (application, _) => await application.StartAsync(workloads));
             await new GoClient(tenants[0], deployment).StartAsync(workloads, random);
             await workloads.WaitForRecoveryAsync();
-            await RunRoundsAsync(deployment.Cluster, new Scenarios(deployment, admin, tenants, random), workloads);
+            var scenarios = new Scenarios(deployment, admin, tenants, workloads, random);
+            await RunRoundsAsync(deployment.Cluster, scenarios, workloads);
             await deployment.WaitForBackupAndTracesAsync();
         }
         finally
@@ -98,6 +99,7 @@ internal sealed class Soak(CheckContext context) : ICheck
         var tenants = Enumerable.Range(0, ((_clients - 1) / ClientsPerTenant) + 1)
             .Select(number => new Tenant($"team{number}", _timeline)).ToArray();
         await Task.WhenAll(tenants.Select(tenant => tenant.CreateAsync(admin)));
+        await GreedyTenant.CreateAsync(admin);
         foreach (var user in (string[])["root", "load"])
         {
             await admin.Auth.AddUserAsync(user, password: null);
