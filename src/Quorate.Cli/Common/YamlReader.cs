@@ -1,5 +1,6 @@
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
+using Part = (string? Path, Quorate.Cli.Common.YamlNode Node);
 
 namespace Quorate.Cli.Common;
 
@@ -21,9 +22,9 @@ internal sealed class YamlReader
     private long _expanded;
     private int _anchorsSeen;
 
-    private YamlReader(string text)
+    private YamlReader(TextReader text)
     {
-        _scanner = new Scanner(new StringReader(text));
+        _scanner = new Scanner(text);
         _parser = new Parser(_scanner);
     }
 
@@ -32,7 +33,7 @@ internal sealed class YamlReader
     /// <param name="fault">The line and the cause if the text is invalid; the result is null then.</param>
     public static YamlNode? Read(string text, out (long Line, string Cause) fault)
     {
-        var reader = new YamlReader(text);
+        var reader = new YamlReader(new StringReader(text));
         try
         {
             fault = default;
@@ -40,30 +41,65 @@ internal sealed class YamlReader
         }
         catch (Exception e) when (e is YamlException or InvalidOperationException)
         {
-            fault = reader.Locate(e, text);
+            fault = reader.Locate(e, new StringReader(text));
             return null;
+        }
+    }
+
+    /// <summary>Streams documents as small nodes with their paths. Only nodes with an anchor stay in memory.</summary>
+    /// <param name="open">Opens the text at its start. It is called again to locate an error.</param>
+    /// <param name="selects">Gets the first line of each non-empty document, and returns whether to read it.</param>
+    /// <param name="join">Appends a key or a list index to a path. The path of the root is null.</param>
+    /// <exception cref="InvalidDataException">The text is invalid, or breaks a rule of this reader.</exception>
+    public static IEnumerable<Part> ReadParts(
+        Func<TextReader> open, Func<long, bool> selects, Func<string?, YamlNode.Value, string> join)
+    {
+        using var text = open();
+        var reader = new YamlReader(text);
+        using var parts = reader.StreamDocuments(selects, join).GetEnumerator();
+        while (Advance())
+        {
+            yield return parts.Current;
+        }
+
+        bool Advance()
+        {
+            try
+            {
+                return parts.MoveNext();
+            }
+            catch (Exception e) when (e is YamlException or InvalidOperationException)
+            {
+                using var again = open();
+                var (line, cause) = reader.Locate(e, again);
+                throw new InvalidDataException(
+                    $"line {line}{(e is RuleException ? "" : " is not valid YAML")}: {cause}");
+            }
         }
     }
 
     // Finds the line and the cause of a parse error. YamlDotNet gives some errors no position, and does not point out
     // stray characters that an editor or pasting has introduced.
-    private (long Line, string Cause) Locate(Exception fault, string text)
+    private (long Line, string Cause) Locate(Exception fault, TextReader text)
     {
         var stoppedAt = _scanner.CurrentPosition.Line;
         var startsAt = fault is YamlException { End.Index: > 0 } at ? at.Start.Line : stoppedAt;
-        var lines = text.ReplaceLineEndings("\n").Split('\n');
+        var found = (startsAt, fault.Message);
 
-        // Search back to the previous line, because the parser may notice a broken line only on the next one.
-        for (var line = Math.Min(stoppedAt, lines.Length); line >= Math.Max(startsAt - 1, 1); line--)
+        // Include the previous line, because the parser may notice a broken line only on the next one.
+        for (var line = 1L; fault is not RuleException && line <= stoppedAt && text.ReadLine() is { } content; line++)
         {
-            if (fault is not RuleException && StrayCharacterIn(lines[line - 1].TrimStart(' ')) is { } cause)
+            if (line >= startsAt - 1 && StrayCharacterIn(content.TrimStart(' ')) is { } cause)
             {
-                return (line, cause);
+                found = (line, cause);
             }
         }
 
-        return (startsAt, fault.Message);
+        return found;
     }
+
+    private static bool IsNull(ParsingEvent? next) =>
+        next is Scalar { Style: ScalarStyle.Plain, Value: "" or "~" or "null" or "Null" or "NULL" };
 
     private static string? StrayCharacterIn(string line) => line switch
     {
@@ -92,6 +128,52 @@ internal sealed class YamlReader
         }
 
         return root;
+    }
+
+    private IEnumerable<Part> StreamDocuments(Func<long, bool> selects, Func<string?, YamlNode.Value, string> join)
+    {
+        _parser.Consume<StreamStart>();
+        while (_parser.TryConsume<DocumentStart>(out _))
+        {
+            if (IsNull(_parser.Current) || !selects(_parser.Current!.Start.Line))
+            {
+                _parser.SkipThisAndNestedEvents();
+            }
+            else
+            {
+                foreach (var part in StreamNode(path: null, depth: 0, join))
+                {
+                    yield return part;
+                }
+            }
+
+            _parser.Consume<DocumentEnd>();
+        }
+    }
+
+    private IEnumerable<Part> StreamNode(string? path, int depth, Func<string?, YamlNode.Value, string> join)
+    {
+        if (_parser.Current is not (NodeEvent { Anchor.IsEmpty: true, Tag.IsEmpty: true } and not Scalar)
+            || depth >= DepthMax || (path is null && _parser.Current is SequenceStart))
+        {
+            yield return (path, ReadNode(depth));
+            yield break;
+        }
+
+        var start = _parser.Consume<NodeEvent>();
+        if (_parser.Current is MappingEnd or SequenceEnd)
+        {
+            yield return (path, new YamlNode.Map(start.Start.Line, []));
+        }
+
+        foreach (var (key, node) in start is MappingStart ? ReadKeys(depth + 1) : ReadIndexes())
+        {
+            var inner = join(path, key);
+            foreach (var part in node is null ? StreamNode(inner, depth + 1, join) : [(inner, node)])
+            {
+                yield return part;
+            }
+        }
     }
 
     private YamlNode ReadNode(int depth)
@@ -137,35 +219,39 @@ internal sealed class YamlReader
     private YamlNode.Value ReadValue(Scalar scalar)
     {
         _size += scalar.Value.Length;
-        var isNull = scalar is { Style: ScalarStyle.Plain, Value: "" or "~" or "null" or "Null" or "NULL" };
-        return new YamlNode.Value(scalar.Start.Line, isNull ? null : scalar.Value)
+        return new YamlNode.Value(scalar.Start.Line, IsNull(scalar) ? null : scalar.Value)
         {
             IsPlain = scalar.Style == ScalarStyle.Plain,
         };
     }
 
-    private YamlNode.List ReadList(NodeEvent start, int depth)
-    {
-        var items = new List<YamlNode>();
-        while (!_parser.TryConsume<SequenceEnd>(out _))
-        {
-            items.Add(ReadNode(depth));
-        }
+    private YamlNode.List ReadList(NodeEvent start, int depth) =>
+        new(start.Start.Line, [.. ReadIndexes().Select(_ => ReadNode(depth))]);
 
-        return new YamlNode.List(start.Start.Line, items);
+    private YamlNode.Map ReadMap(NodeEvent start, int depth) =>
+        new(start.Start.Line, [.. ReadKeys(depth).Select(entry => (entry.Key, entry.Node ?? ReadNode(depth)))]);
+
+    // Like ReadKeys, for a list.
+    private IEnumerable<(YamlNode.Value Key, YamlNode? Node)> ReadIndexes()
+    {
+        for (var index = 0; !_parser.TryConsume<SequenceEnd>(out _); index++)
+        {
+            yield return (new YamlNode.Value(_parser.Current!.Start.Line, $"{index}"), null);
+        }
     }
 
-    // A mapping's own keys override merged ones, and an earlier merge overrides a later one.
-    private YamlNode.Map ReadMap(NodeEvent start, int depth)
+    // Where the node is null, the caller reads it from the parser before it asks for the next key. A mapping's own keys
+    // override merged ones, and an earlier merge overrides a later one.
+    private IEnumerable<(YamlNode.Value Key, YamlNode? Node)> ReadKeys(int depth)
     {
-        List<(YamlNode.Value Key, YamlNode Node)> own = [], merged = [];
+        var (own, merged) = (new List<string?>(), new List<(YamlNode.Value Key, YamlNode Node)>());
         while (!_parser.TryConsume<MappingEnd>(out _))
         {
             var at = _parser.Current!;
             var key = ReadNode(depth) as YamlNode.Value
                 ?? throw new RuleException(at, "the name of a setting must be a plain string");
-            var node = ReadNode(depth);
-            if (key.Text == "<<" && (node is not YamlNode.Value || key.IsPlain))
+            var node = key.Text == "<<" ? ReadNode(depth) : null;
+            if (node is not null && (node is not YamlNode.Value || key.IsPlain))
             {
                 merged.AddRange(((node as YamlNode.List)?.Items ?? [node]).SelectMany(source =>
                     (source as YamlNode.Map)?.Entries
@@ -173,12 +259,15 @@ internal sealed class YamlReader
             }
             else
             {
-                own.Add((key, node));
+                own.Add(key.Text);
+                yield return (key, node);
             }
         }
 
-        var names = own.Select(static entry => entry.Key.Text).ToHashSet();
-        return new YamlNode.Map(start.Start.Line, [.. own, .. merged.Where(entry => names.Add(entry.Key.Text))]);
+        foreach (var entry in merged.Count == 0 ? [] : merged.ExceptBy(own, static entry => entry.Key.Text))
+        {
+            yield return entry;
+        }
     }
 
     // The syntax is valid, but the document breaks a rule of this reader.

@@ -23,12 +23,12 @@ internal static class DumpFile
         {
             if (name is null)
             {
-                return await SpoolAsync(context.RawIn, cancellationToken);
+                return await SpoolAsync(context.RawIn, context, cancellationToken);
             }
 
             var path = HomePath.Expand(name, context.Environment);
             var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, BufferBytes);
-            return file.CanSeek ? file : await SpoolAsync(file, cancellationToken);
+            return file.CanSeek ? file : await SpoolAsync(file, context, cancellationToken);
         }
         catch (Exception e) when (IsOfFile(e))
         {
@@ -51,8 +51,7 @@ internal static class DumpFile
                 return;
             }
 
-            var path = (target.LinkTarget is null ? target : target.ResolveLinkTarget(true)!).FullName;
-            await DurableFile.ReplaceAsync(path, write);
+            await DurableFile.ReplaceAsync(Resolve(target).FullName, write);
         }
         catch (Exception e) when (IsOfFile(e))
         {
@@ -76,28 +75,13 @@ internal static class DumpFile
         }
     }
 
-    private static bool IsOfFile(Exception e) => e is IOException or UnauthorizedAccessException or ArgumentException;
+    public static FileInfo Resolve(FileInfo file) =>
+        file.LinkTarget is null ? file : new(file.ResolveLinkTarget(returnFinalTarget: true)!.FullName);
 
-    private static async Task<Stream> SpoolAsync(Stream pipe, CancellationToken cancellationToken)
-    {
-        await using var source = pipe;
-        var copy = DurableFile.CreatePrivate(
-            Path.Combine(Path.GetTempPath(), Path.GetRandomFileName()), FileOptions.DeleteOnClose);
-        try
-        {
-            // Unlink the open file now, so that it disappears even if the process is killed.
-            if (!OperatingSystem.IsWindows())
-            {
-                File.Delete(copy.Name);
-            }
+    public static bool IsOfFile(Exception e) => e is IOException or UnauthorizedAccessException or ArgumentException;
 
-            await source.CopyToAsync(copy, cancellationToken);
-            return copy;
-        }
-        catch
-        {
-            await copy.DisposeAsync();
-            throw;
-        }
-    }
+    private static Task<Stream> SpoolAsync(Stream pipe, CliContext context, CancellationToken cancellationToken) =>
+        PipeCopy.CreateAsync(
+            pipe, context.Environment("TMPDIR") is [_, ..] directory ? directory : Path.GetTempPath(),
+            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2, cancellationToken);
 }

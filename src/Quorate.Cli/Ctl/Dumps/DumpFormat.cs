@@ -16,6 +16,7 @@ internal enum DumpFormat
     Nested,
     Yaml,
     Env,
+    Properties,
 }
 
 /// <summary>Selects a format from an option, a file name or the content.</summary>
@@ -25,14 +26,16 @@ internal static partial class DumpFormats
 
     public static Option<string> NewOption(string description) =>
         new Option<string>("--format") { Description = description }.AcceptOnlyFromAmong(
-            [.. Enum.GetNames<DumpFormat>().Select(name => name.ToLowerInvariant())]);
+            [.. Enum.GetValues<DumpFormat>().Select(Name)]);
+
+    public static string Name(this DumpFormat format) => format.ToString().ToLowerInvariant();
 
     public static DumpFormat? Parse(string? option) =>
         option is null ? null : Enum.Parse<DumpFormat>(option, ignoreCase: true);
 
     /// <summary>Whether this is a format for application settings. Such a file omits the keys' common prefix.</summary>
     public static bool HoldsSettings(this DumpFormat format) =>
-        format is DumpFormat.Nested or DumpFormat.Yaml or DumpFormat.Env;
+        format is DumpFormat.Nested or DumpFormat.Yaml or DumpFormat.Env or DumpFormat.Properties;
 
     /// <summary>
     /// For a settings format, appends a slash to the key prefix, as the configuration provider does. A prefix that is
@@ -48,6 +51,7 @@ internal static partial class DumpFormats
         ".csv" => DumpFormat.Csv,
         ".xml" => DumpFormat.Xml,
         ".yaml" or ".yml" => DumpFormat.Yaml,
+        ".properties" => DumpFormat.Properties,
         ".env" => DumpFormat.Env,
         _ => Path.GetFileName(name).StartsWith(".env.", StringComparison.Ordinal) ? DumpFormat.Env : null,
     };
@@ -74,6 +78,7 @@ internal static partial class DumpFormats
             (_, DumpFormat.Yaml) => DumpFormat.Yaml,
             (['{' or '[', ..] or ['/', '/' or '*', ..], _) => DumpFormat.Json,
             (_, DumpFormat.Env) => DumpFormat.Env,
+            (not "key,value,encoding", DumpFormat.Properties) => DumpFormat.Properties,
             (_, null) when EnvStart().IsMatch(line) => DumpFormat.Env,
             (_, null) when YamlStart().IsMatch(line) => DumpFormat.Yaml,
             _ => DumpFormat.Csv,
@@ -81,7 +86,7 @@ internal static partial class DumpFormats
     }
 
     // Matches a NAME= line of a .env file, but not "sep=;", which is the first line of some CSV files.
-    [GeneratedRegex(@"^(?!sep=.?$)(export\s+)?[\w.-]+\s*=")]
+    [GeneratedRegex(@"^(?!sep=.?$)(export\s+|declare -x )?[\w.-]+\s*=")]
     private static partial Regex EnvStart();
 
     [GeneratedRegex(@"^(---|%YAML|[^,;\t|]+:(\s|$))")]

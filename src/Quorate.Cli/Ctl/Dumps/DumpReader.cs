@@ -17,6 +17,11 @@ internal sealed record DumpOptions(DumpFormat? Format, RecordEncoding? Encoding)
     /// </summary>
     public bool IsLenient { get; init; }
 
+    /// <summary>The document to read from a file that has several, counted from 1.</summary>
+    public long? Document { get; init; }
+
+    public EnvDialect? Dialect { get; init; }
+
     public static DumpOptions Of(string? format, bool isText, bool isBase64) => isText && isBase64
         ? throw CommandException.Usage("--text and --base64 cannot be used together")
         : new(DumpFormats.Parse(format), isText ? RecordEncoding.Text : isBase64 ? RecordEncoding.Base64 : null);
@@ -25,9 +30,6 @@ internal sealed record DumpOptions(DumpFormat? Format, RecordEncoding? Encoding)
 /// <summary>Reads the pairs of a seekable file in any format, once to validate them and again to write them.</summary>
 internal sealed class DumpReader
 {
-    // The size limit for YAML and .env files, which are read into memory whole.
-    private const long SettingsBytesMax = 64 << 20;
-
     private readonly Stream _file;
     private readonly string _name;
     private readonly DumpOptions _options;
@@ -40,6 +42,11 @@ internal sealed class DumpReader
     {
         (_file, _name, _options, Limits, _context) = (file, name, options, limits, context);
         Format = Guard(DetectFormat);
+        if (options.Document is not null && Format is not (DumpFormat.Yaml or DumpFormat.Properties))
+        {
+            throw CommandException.Usage("--document applies only to --format yaml and properties");
+        }
+
         _encoding = Format == DumpFormat.Jsonl ? options.Encoding ?? Guard(DetectEncoding) : RecordEncoding.Consul;
     }
 
@@ -47,12 +54,15 @@ internal sealed class DumpReader
 
     public TransactionLimits Limits { get; }
 
+    private bool IsFormatGuessed => (_options.Format ?? DumpFormats.OfName(_name)) is null;
+
     /// <summary>Reads the file from its beginning, and shows the progress under a title.</summary>
     /// <exception cref="CommandException">The file is invalid.</exception>
     public IEnumerable<DumpPair> Read(string title, CancellationToken cancellationToken)
     {
         using var progress = new ProgressDisplay(_context);
-        using var text = TextEncoding.Open(_file);
+        using var text = Guard(
+            () => Format == DumpFormat.Properties ? PropertiesDump.Open(_file, _notes) : TextEncoding.Open(_file));
         using var pairs = Guard(() => Parse(text).GetEnumerator());
         Func<bool> advance = pairs.MoveNext;
         for (var length = _file.Length; Guard(advance);)
@@ -90,11 +100,9 @@ internal sealed class DumpReader
 
         // Do not delete keys if the file's format was only guessed. A failed export may leave just "Error: timeout",
         // which is valid YAML with one key, so all other keys would be deleted.
-        if (deletingFlag is not null && Format is DumpFormat.Yaml or DumpFormat.Env
-            && (_options.Format ?? DumpFormats.OfName(_name)) is null)
+        if (deletingFlag is not null && Format is DumpFormat.Yaml or DumpFormat.Env && IsFormatGuessed)
         {
-            var format = Format.ToString().ToLowerInvariant();
-            throw Fault($"its format is only a guess; to use {deletingFlag}, confirm it with --format {format}");
+            throw Fault($"its format is only a guess; to use {deletingFlag}, confirm it with --format {Format.Name()}");
         }
 
         foreach (var warning in _context.ErrorsAreJson ? [] : Warnings)
@@ -104,6 +112,8 @@ internal sealed class DumpReader
     }
 
     public IEnumerable<string> Warnings => _notes.Warnings;
+
+    public void Warn(long line, string warning) => _notes.Warn(line, warning);
 
     public CommandException Fault(string cause) =>
         new(TablePrinter.Printable($"\"{_name}\" cannot be loaded: {cause}"));
@@ -125,8 +135,9 @@ internal sealed class DumpReader
     {
         DumpFormat.Xml => XmlDump.Read(text, Limits.CommitBytes),
         DumpFormat.Csv => CsvDump.Read(text, Limits.CommitBytes),
-        DumpFormat.Yaml => NestedReader.ReadYaml(ReadAll(text), _notes),
-        DumpFormat.Env => EnvDump.Read(ReadAll(text), _notes),
+        DumpFormat.Yaml => NestedReader.ReadYaml(_file, _options.Document, _notes),
+        DumpFormat.Env => new EnvReader(Lines(text), _options.Dialect, _notes) { IsGuess = IsFormatGuessed }.Read(),
+        DumpFormat.Properties => PropertiesDump.Read(Lines(text), _options.Document),
         DumpFormat.Nested => NestedReader.ReadJson(Tokens(text), _notes),
         _ => Records(text).Select(record => record.Decode(_encoding)),
     };
@@ -135,15 +146,7 @@ internal sealed class DumpReader
 
     private IEnumerable<JsonRecord> Records(TextReader text) => new JsonRecords(Tokens(text), _options, _notes).Read();
 
-    private string ReadAll(TextReader reader)
-    {
-        var text = _file.Length <= SettingsBytesMax
-            ? reader.ReadToEnd().TrimStart(TextEncoding.ByteOrderMark).Replace("\r\n", "\n").Replace('\r', '\n')
-            : throw Fault($"YAML and .env files are limited to {SettingsBytesMax >> 20} MiB; use JSON");
-        return text.IndexOf(TextEncoding.Invalid) is >= 0 and var at
-            ? throw Fault($"line {text.AsSpan(0, at).Count('\n') + 1} {TextEncoding.NotUtf8}")
-            : text;
-    }
+    private SettingsText Lines(TextReader text) => new(text, Limits.CommitBytes);
 
     private T Guard<T>(Func<T> read)
     {

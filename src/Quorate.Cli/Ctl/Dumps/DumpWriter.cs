@@ -1,8 +1,15 @@
+using System.Text;
 using Quorate.Cli.Common;
 using Quorate.Cli.Common.Progress;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;
+
+/// <summary>A setting to write. Its value stays UTF-8 until then, which halves the memory of an export.</summary>
+internal readonly record struct ExportedSetting(string Name, byte[] Value)
+{
+    public string Text => Encoding.UTF8.GetString(Value);
+}
 
 /// <summary>Exports the keys as of one revision in the given file format, and shows the progress.</summary>
 internal sealed class DumpWriter(ClientCall call, DumpFormat format)
@@ -28,6 +35,15 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
     /// <summary>Whether every JSON record has an <c>encoding</c> field.</summary>
     public bool StatesEncoding { get; init; }
 
+    /// <summary>Whether booleans and numbers are written without quotes.</summary>
+    public bool IsTyped
+    {
+        get;
+        init => field = value && format is not (DumpFormat.Nested or DumpFormat.Yaml)
+            ? throw CommandException.Usage("--typed applies only to --format nested and yaml")
+            : value;
+    }
+
     public bool IndentsXml { get; init; }
 
     public bool ShowsProgress { get; init; } = true;
@@ -49,14 +65,25 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
         {
             DumpFormat.Csv => CsvDump.WriteAsync(ScanAsync(), file),
             DumpFormat.Xml => XmlDump.WriteAsync(ScanAsync(), file, IndentsXml),
-            DumpFormat.Nested => WriteSettingsAsync(NestedWriter.WriteJson),
-            DumpFormat.Yaml => WriteSettingsAsync(NestedWriter.WriteYaml),
-            DumpFormat.Env => WriteSettingsAsync(EnvDump.Write),
+            DumpFormat.Nested => WriteSettingsAsync(new NestedWriter(IsTyped).WriteJson),
+            DumpFormat.Yaml => WriteSettingsAsync(new NestedWriter(IsTyped).WriteYaml),
+            DumpFormat.Env => WriteSettingsAsync(EnvWriter.Write),
+            DumpFormat.Properties => WriteSettingsAsync(PropertiesDump.Write),
             _ => JsonDump.WriteAsync(ScanAsync(), file, this),
         });
 
-        async Task WriteSettingsAsync(Action<List<(string, string)>, Stream> write) =>
-            write(await ScanAsync().Select(ToSetting).ToListAsync(cancellationToken), file);
+        async Task WriteSettingsAsync(Action<List<ExportedSetting>, Stream> write)
+        {
+            try
+            {
+                write(await ScanAsync().Select(ToSetting).ToListAsync(cancellationToken), file);
+            }
+            catch (OutOfMemoryException)
+            {
+                throw new CommandException(
+                    "the settings do not fit into memory; use a longer --prefix, or --format json, which is streamed");
+            }
+        }
 
         async IAsyncEnumerable<KeyValue> ScanAsync()
         {
@@ -77,8 +104,8 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
         }
     }
 
-    private (string, string) ToSetting(KeyValue pair) =>
-        PlainText.Of(pair.Key.Span[PrefixLength..]) is { } name && PlainText.Of(pair.Value.Span) is { } value
-            ? (name, value)
+    private ExportedSetting ToSetting(KeyValue pair) =>
+        PlainText.Of(pair.Key.Span[PrefixLength..]) is { } name && PlainText.Of(pair.Value.Span) is not null
+            ? new(name, pair.Value.Span.ToArray())
             : throw NotText(pair);
 }

@@ -16,7 +16,7 @@ internal sealed class ExportCommand
 
     private readonly Option<string> _prefix = new("--prefix")
     {
-        HelpName = "PREFIX", Description = "Export only keys with this prefix. Nested JSON, YAML and .env omit it.",
+        HelpName = "PREFIX", Description = "Export only keys with this prefix. Settings formats omit it.",
     };
 
     private readonly Option<string> _format =
@@ -24,12 +24,17 @@ internal sealed class ExportCommand
 
     private readonly Option<bool> _text = new("--text") { Description = "Use base64 only for binary JSON records." };
 
+    private readonly Option<bool> _typed = new("--typed")
+    {
+        Description = "Write booleans and numbers without quotes in YAML and nested JSON, as Helm needs.",
+    };
+
     public static Command Create(CliContext context)
     {
         var (export, options) = (new ExportCommand(), new ClientOptions(context) { FailsOverEarly = true });
         var command = new Command("export", "Write the keys and values of one revision to a file.")
         {
-            export._file, export._prefix, export._format, export._text,
+            export._file, export._prefix, export._format, export._text, export._typed,
         };
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, export.RunAsync);
@@ -40,16 +45,24 @@ internal sealed class ExportCommand
     {
         var name = parsed.GetRequiredValue(_file);
         var isOutput = name is "-" or "/dev/stdout";
-        var format = DumpFormats.Parse(parsed.GetValue(_format)) ?? DumpFormats.OfName(name) ?? DumpFormat.Json;
+        var format = DumpFormats.Parse(parsed.GetValue(_format)) ?? ExportTarget.FormatOf(name);
         var prefix = format.CompletePrefix(ArgumentBytes.Of(parsed.GetValue(_prefix) ?? ""));
         var writer = new DumpWriter(call, format)
         {
             AsText = parsed.GetValue(_text),
+            IsTyped = parsed.GetValue(_typed),
             StatesEncoding = true,
             IndentsXml = true,
             PrefixLength = prefix.Length,
             ShowsProgress = !(isOutput && call.Context.OutputIsTerminal),
         };
+        DumpFormat? found = null;
+        var replaces = !isOutput && ExportTarget.HasContent(name, call.Context, out found);
+        if (replaces && found != format && parsed.GetValue(_format) is null)
+        {
+            throw ExportTarget.Mismatch(name, found, format);
+        }
+
         await using var transaction = await call.OpenAsync(
             DumpWriter.Pinned with { Label = "export" }, cancellationToken);
         if (isOutput)
@@ -62,9 +75,14 @@ internal sealed class ExportCommand
         using var interruption = new Interruption(call.Context, cancellationToken);
         try
         {
-            await DumpFile.ReplaceAsync(
-                name, call.Context,
-                file => writer.WriteAsync(transaction, KeyRange.Prefix(prefix), file, interruption.Token));
+            await DumpFile.ReplaceAsync(name, call.Context, async file =>
+            {
+                await writer.WriteAsync(transaction, KeyRange.Prefix(prefix), file, interruption.Token);
+                if (replaces && writer.Count == 0 && format.HoldsSettings())
+                {
+                    throw new CommandException("there are no keys to export, so the file was kept; check --prefix");
+                }
+            });
         }
         catch (OperationCanceledException) when (interruption.HasCome)
         {

@@ -18,14 +18,15 @@ internal sealed class ImportCommand
     private readonly Option<bool> _atomic = Switch("--atomic", "Fail if the changes do not fit into one transaction.");
     private readonly Option<bool> _text = Switch("--text", "JSON records hold plain text.");
     private readonly Option<bool> _base64 = Switch("--base64", "JSON records hold base64.");
+    private readonly SyntaxFlags _syntax = new();
 
     public static Command Create(CliContext context)
     {
         var (import, options) = (new ImportCommand(), new ClientOptions(context) { FailsOverEarly = true });
-        var command = new Command("import", "Store the keys of a JSON, YAML, .env, CSV, Consul or etcdctl file.")
+        var command = new Command("import", "Store the keys of a JSON, YAML, .env, .properties or CSV file.")
         {
             import._file, import._prefix, import._strip, import._dryRun, import._prune, import._all, import._atomic,
-            import._format, import._text, import._base64,
+            import._format, import._text, import._base64, import._syntax.Document, import._syntax.Dialect,
         };
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, import.RunAsync);
@@ -57,7 +58,7 @@ internal sealed class ImportCommand
         await using var file = await DumpFile.OpenAsync(name == "-" ? null : name, call.Context, cancellationToken);
         var cluster = await call.AskAsync(
             client => client.Transactions.DescribeAsync(cancellationToken), cancellationToken);
-        var reader = new DumpReader(file, name, options, cluster.Limits, call.Context);
+        var reader = new DumpReader(file, name, _syntax.Apply(parsed, options), cluster.Limits, call.Context);
         using var interruption = new Interruption(call.Context, cancellationToken);
         try
         {

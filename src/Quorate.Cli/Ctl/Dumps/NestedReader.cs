@@ -32,14 +32,21 @@ internal static class NestedReader
         }
     }
 
-    public static IEnumerable<DumpPair> ReadYaml(string text, DumpNotes notes) =>
-        YamlReader.Read(text, out var fault) switch
+    public static IEnumerable<DumpPair> ReadYaml(Stream file, long? document, DumpNotes notes)
+    {
+        var choice = new DocumentChoice(document);
+        var parts = YamlReader.ReadParts(
+            () => new SettingsText(TextEncoding.Open(file), bytesMax: long.MaxValue), choice.Enter,
+            (path, key) => Join(path, NameOf(key)));
+        foreach (var pair in parts.SelectMany(part => part is (null, not YamlNode.Map)
+            ? throw new InvalidDataException($"line {part.Node.Line}: expected a mapping, as in 'name: value'")
+            : Flatten(part.Node, part.Path, notes)))
         {
-            null => throw new InvalidDataException($"line {fault.Line} is not valid YAML: {fault.Cause}"),
-            YamlNode.Value { Text: null } => [],
-            YamlNode.Map map => Flatten(map, path: null, notes),
-            var other => throw new InvalidDataException($"line {other.Line}: expected a mapping, as in 'name: value'"),
-        };
+            yield return pair;
+        }
+
+        choice.Validate();
+    }
 
     private static IEnumerable<DumpPair> Flatten(JsonTokens json, string? path, DumpNotes notes)
     {

@@ -16,13 +16,14 @@ internal sealed class KvLoadCommand : ReplCommand
     private readonly Option<bool> _base64 = KeyArguments.Flag("--base64", "JSON records hold base64");
     private readonly Option<string> _format = DumpFormats.NewOption("as in `quorate import`; overrides detection");
     private readonly Argument<string> _file = new("FILE");
+    private readonly SyntaxFlags _flags = new();
 
-    public KvLoadCommand() => _format.HelpName = "FORMAT";
+    public KvLoadCommand() => (_format.HelpName, _flags.Dialect.HelpName) = ("FORMAT", "NAME");
 
     /// <inheritdoc/>
     public override Command Syntax => field ??= new("kvload", "Load keys and values from a file.")
     {
-        _wipe, _atomic, _text, _base64, _format, _file,
+        _wipe, _atomic, _text, _base64, _format, _flags.Document, _flags.Dialect, _file,
     };
 
     /// <inheritdoc/>
@@ -51,7 +52,8 @@ internal sealed class KvLoadCommand : ReplCommand
         var cluster = await call.AskAsync(
             client => client.Transactions.DescribeAsync(cancellationToken), cancellationToken);
         var options = DumpOptions.Of(parsed.GetValue(_format), parsed.GetValue(_text), parsed.GetValue(_base64));
-        var reader = new DumpReader(file, name, options with { IsLenient = true }, cluster.Limits, call.Context);
+        var reader = new DumpReader(
+            file, name, _flags.Apply(parsed, options) with { IsLenient = true }, cluster.Limits, call.Context);
         DumpWrite[] wipe = parsed.GetValue(_wipe) ? [new(KeyRange.All, Value: null)] : [];
         var (count, bytes) = (0L, wipe.Sum(write => write.SizeIn(cluster.Limits)));
         foreach (var pair in reader.Read("checking", cancellationToken))

@@ -61,6 +61,12 @@ internal sealed class KvSaveCommand(KeyArguments keys) : ReplCommand
             DumpFormat.Json or DumpFormat.Jsonl => DumpFormat.Jsonl,
             _ => asText ? DumpFormat.Jsonl : DumpFormat.Xml,
         };
+        if (parsed.GetValue(_format) is null && ExportTarget.HasContent(name, session.Call.Context, out var found)
+            && (found ?? ExportTarget.FormatOf(name)).HoldsSettings())
+        {
+            throw ExportTarget.Mismatch(name, found, format);
+        }
+
         var writer = new DumpWriter(session.Call, format) { AsText = asText, IndentsXml = parsed.GetValue(_indent) };
         await DumpFile.ReplaceAsync(name, session.Call.Context, file => session.Transactions.ReadAsync(
             parsed.GetValue(_weak) ? Weak : Pinned,

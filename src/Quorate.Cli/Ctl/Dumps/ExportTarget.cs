@@ -1,0 +1,83 @@
+using System.Xml;
+using Quorate.Cli.Common;
+
+namespace Quorate.Cli.Ctl.Dumps;
+
+/// <summary>Keeps an export without <c>--format</c> from replacing a file that has another format.</summary>
+internal static class ExportTarget
+{
+    private const long PairBytesMax = 64 << 20;
+
+    private static readonly DumpOptions AnyRecords = new(Format: null, RecordEncoding.Text);
+
+    /// <summary>The format that a file name implies.</summary>
+    public static DumpFormat FormatOf(string name) => DumpFormats.OfName(name) switch
+    {
+        DumpFormat.Json when Path.GetFileName(name).StartsWith("appsettings.", StringComparison.OrdinalIgnoreCase) =>
+            DumpFormat.Nested,
+        var format => format ?? DumpFormat.Json,
+    };
+
+    /// <summary>Returns whether the file exists and is not empty. Devices and pipes count as empty.</summary>
+    /// <param name="name">The file.</param>
+    /// <param name="context">Supplies the home directory.</param>
+    /// <param name="format">Its format; null if no export could have written it.</param>
+    public static bool HasContent(string name, CliContext context, out DumpFormat? format)
+    {
+        (format, var hasContent) = (null, false);
+        try
+        {
+            var target = DumpFile.Resolve(new FileInfo(HomePath.Expand(name, context.Environment)));
+            if (target is { Exists: true, Length: > 0 })
+            {
+                hasContent = true;
+                using var file = target.OpenRead();
+                format = Identify(file, name);
+            }
+        }
+        catch (Exception e) when (e is InvalidDataException or XmlException || DumpFile.IsOfFile(e))
+        {
+            // The format stays unknown. A path that is unusable is reported when it is written.
+        }
+
+        return hasContent;
+    }
+
+    public static CommandException Mismatch(string name, DumpFormat? found, DumpFormat written) =>
+        new(TablePrinter.Printable(found is { } format
+            ? $"\"{name}\" has the format {format.Name()} and would be replaced with {written.Name()}; to keep its "
+                + $"format, use `quorate export` with --format {format.Name()}, or choose another file"
+            : $"\"{name}\" has content that an export would not preserve, such as another format or several "
+                + $"documents; choose another file, or add --format {written.Name()} to discard that content"));
+
+    private static DumpFormat Identify(Stream file, string name)
+    {
+        var format = DumpFormats.Detect(file, name);
+        if (format == DumpFormat.Json)
+        {
+            using var start = TextEncoding.Open(file);
+            format = JsonShape.Detect(new JsonTokens(start, PairBytesMax), AnyRecords);
+        }
+
+        var notes = new DumpNotes();
+        using var text = format == DumpFormat.Properties ? PropertiesDump.Open(file, notes) : TextEncoding.Open(file);
+        if (format == DumpFormat.Jsonl)
+        {
+            var first = new JsonRecords(new JsonTokens(text, PairBytesMax), AnyRecords, notes).Read().FirstOrDefault();
+            return first?.Flags is not null ? DumpFormat.Consul
+                : DumpFormats.OfName(name) == DumpFormat.Jsonl ? DumpFormat.Jsonl
+                : DumpFormat.Json;
+        }
+
+        // The first pair identifies a dump. A second document shows only at the end of a settings file.
+        _ = (format switch
+        {
+            DumpFormat.Xml => XmlDump.Read(text, PairBytesMax).Take(1),
+            DumpFormat.Csv => CsvDump.Read(text, PairBytesMax).Take(1),
+            DumpFormat.Yaml => NestedReader.ReadYaml(file, document: null, notes),
+            DumpFormat.Properties => PropertiesDump.Read(new SettingsText(text, PairBytesMax), document: null),
+            _ => [],
+        }).Count();
+        return format;
+    }
+}
