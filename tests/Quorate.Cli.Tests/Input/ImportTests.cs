@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.Configuration;
 using Quorate.Cli.Tests.Fakes;
 
@@ -125,13 +126,14 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
 
         Assert.Equal(
             """
-            + "app/a" = "\x1b"
-            ~ "app/b" = "1" -> "2"
+            Plan: 1 to delete, 1 to change, 1 to add (compared with revision N)
             - "app/d" = "4"
+            ~ "app/b" = "1" -> "2"
+            + "app/a" = "\x1b"
             Dry run: 1 to add, 1 to change, 1 to delete, 1 unchanged (one transaction)
 
             """,
-            dry.Out);
+            Regex.Replace(dry.Out, @"revision \d+", "revision N"));
         Assert.Equal("""{"added":1,"changed":1,"deleted":1,"unchanged":1,"atomic":true}""", run.Out.Trim());
         Assert.Equal("app/a=\e|app/b=2|app/c=3|apple=5|keep=me", await StoreAsync());
     }
@@ -145,6 +147,9 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
     [InlineData("nested")]
     [InlineData("yaml")]
     [InlineData("env")]
+    [InlineData("properties")]
+    [InlineData("nested", "--typed")]
+    [InlineData("yaml", "--typed")]
     public async Task Importing_an_exported_file_finds_every_key_unchanged(string format, params string[] options)
     {
         var random = new Random(1);
@@ -208,7 +213,4 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
         Assert.All(runs, run => Assert.Equal("", run.Error));
         Assert.Contains((await StoreAsync()).Replace('|', '\n'), files);
     }
-
-    private Task<TestRun> ImportAsync(string text, params string[] options) =>
-        RunAsync(Encoding.UTF8.GetBytes(text), ["import", "-", .. options]);
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Input;
@@ -6,6 +7,8 @@ namespace Quorate.Cli.Tests.Input;
 public abstract class InputFixture(RealNode node) : IClassFixture<RealNode>, IAsyncLifetime
 {
     protected const string Unchanged = "keep=me";
+
+    protected string Endpoint => node.Endpoint;
 
     protected string Home { get; } = Directory.CreateTempSubdirectory("quorate-input-").FullName;
 
@@ -24,12 +27,17 @@ public abstract class InputFixture(RealNode node) : IClassFixture<RealNode>, IAs
         return Path.Combine(Home, name);
     }
 
+    protected string Save(string name, string text) => Save(name, Encoding.UTF8.GetBytes(text));
+
     /// <summary>Returns all keys and values in the store, formatted as <c>a=1|b=2</c>.</summary>
     protected async Task<string> StoreAsync() => string.Join(
         '|', Succeeded(await node.RunAsync("get", "--prefix", "")).Out.Split('\n')[..^1].Chunk(2).Select(
             pair => string.Join('=', pair)));
 
     private protected Task<TestRun> ShellAsync(string commands) => RunAsync([], "shell", "-c", commands);
+
+    private protected Task<TestRun> ImportAsync(string text, params string[] options) =>
+        RunAsync(Encoding.UTF8.GetBytes(text), ["import", "-", .. options]);
 
     private protected Task<TestRun> RunAsync(byte[] input, params string[] words) => TestRun.OfAsync(
         ["--endpoints", node.Endpoint, .. words],

@@ -5,8 +5,8 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>One key of a file, and the line on which it begins.</summary>
-internal readonly record struct DumpPair(byte[] Key, byte[] Value, long Line);
+/// <summary>One key of a file, the line on which it begins, and the lease that it had.</summary>
+internal readonly record struct DumpPair(byte[] Key, byte[] Value, long Line, long Lease = 0);
 
 /// <summary>How to read a dump file. A null format or encoding is detected automatically.</summary>
 internal sealed record DumpOptions(DumpFormat? Format, RecordEncoding? Encoding)
@@ -19,6 +19,9 @@ internal sealed record DumpOptions(DumpFormat? Format, RecordEncoding? Encoding)
 
     /// <summary>The document to read from a file that has several, counted from 1.</summary>
     public long? Document { get; init; }
+
+    /// <summary>Whether the caller skips records with a lease, so that they need no warning.</summary>
+    public bool SkipsLeased { get; init; }
 
     public EnvDialect? Dialect { get; init; }
 

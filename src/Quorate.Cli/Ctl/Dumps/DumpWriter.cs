@@ -44,6 +44,17 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
             : value;
     }
 
+    /// <summary>
+    /// Whether to keep an import from reviving keys with a lease, such as locks. They are marked if the format allows
+    /// it, and otherwise left out.
+    /// </summary>
+    public bool ProtectsLeased { get; init; }
+
+    public bool MarksLeases => ProtectsLeased && format is DumpFormat.Json or DumpFormat.Jsonl;
+
+    /// <summary>The number of keys that were left out because of their lease, and the last of them.</summary>
+    public (long Count, Bytes Example) Skipped { get; private set; }
+
     public bool IndentsXml { get; init; }
 
     public bool ShowsProgress { get; init; } = true;
@@ -91,6 +102,12 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
             var (bytes, total) = (0L, (long?)null);
             await foreach (var pair in transaction.ScanAsync(range, cancellationToken: cancellationToken))
             {
+                if (ProtectsLeased && !MarksLeases && pair.Lease.Value != 0)
+                {
+                    Skipped = (Skipped.Count + 1, pair.Key);
+                    continue;
+                }
+
                 yield return pair;
                 Count++;
                 if (ShowsProgress && (bytes += pair.Key.Length + pair.Value.Length) > DumpFile.QuietBytes)

@@ -110,7 +110,7 @@ internal sealed partial class EnvReader(SettingsText text, EnvDialect? dialect, 
         EnvDialect.Python => Unescape(raw, "abfnrtv\\\"'"),
         EnvDialect.Node => raw.Replace(@"\n", "\n").Replace(@"\r", "\r"),
         _ when Escape().Matches(raw).Any(escape => "abfv'\n".Contains(escape.Value[1])
-            || (escape.Value[1] is 'n' or 't' && DrivePath().IsMatch(raw))) =>
+            || (escape.Value[1] is 'n' or 'r' or 't' && DrivePath().IsMatch(raw))) =>
             throw Disputed("a backslash in this value"),
         _ => Unescape(raw, "nrt\\\"$`"),
     };
@@ -267,7 +267,7 @@ internal sealed partial class EnvReader(SettingsText text, EnvDialect? dialect, 
     [GeneratedRegex(@"(\\.)|\$(\$)")]
     private static partial Regex DoubledDollar();
 
-    [GeneratedRegex(@"\A[A-Za-z]:\\(?![\\r""$`])")]
+    [GeneratedRegex(@"\A[A-Za-z]:\\(?![\\""$`]|r\b)")]
     private static partial Regex DrivePath();
 
     // Backticks, $'...', an escaped special character, a continued line, or a second command. Windows paths and JSON

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Ctl.Printing;
 using Quorate.Client;
@@ -29,12 +30,17 @@ internal sealed class ExportCommand
         Description = "Write booleans and numbers without quotes in YAML and nested JSON, as Helm needs.",
     };
 
+    private readonly Option<bool> _includeLeased = new(EditFlags.IncludeLeased)
+    {
+        Description = "Write keys with a lease as ordinary keys. An import then stores them permanently.",
+    };
+
     public static Command Create(CliContext context)
     {
         var (export, options) = (new ExportCommand(), new ClientOptions(context) { FailsOverEarly = true });
         var command = new Command("export", "Write the keys and values of one revision to a file.")
         {
-            export._file, export._prefix, export._format, export._text, export._typed,
+            export._file, export._prefix, export._format, export._text, export._typed, export._includeLeased,
         };
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, export.RunAsync);
@@ -51,6 +57,7 @@ internal sealed class ExportCommand
         {
             AsText = parsed.GetValue(_text),
             IsTyped = parsed.GetValue(_typed),
+            ProtectsLeased = !parsed.GetValue(_includeLeased),
             StatesEncoding = true,
             IndentsXml = true,
             PrefixLength = prefix.Length,
@@ -65,38 +72,57 @@ internal sealed class ExportCommand
 
         await using var transaction = await call.OpenAsync(
             DumpWriter.Pinned with { Label = "export" }, cancellationToken);
-        if (isOutput)
-        {
-            await DumpFile.WriteOutputAsync(
-                call.Context, file => writer.WriteAsync(transaction, KeyRange.Prefix(prefix), file, cancellationToken));
-            return ExitCodes.Ok;
-        }
-
-        using var interruption = new Interruption(call.Context, cancellationToken);
+        using var interruption = isOutput ? null : new Interruption(call.Context, cancellationToken);
         try
         {
-            await DumpFile.ReplaceAsync(name, call.Context, async file =>
-            {
-                await writer.WriteAsync(transaction, KeyRange.Prefix(prefix), file, interruption.Token);
-                if (replaces && writer.Count == 0 && format.HoldsSettings())
-                {
-                    throw new CommandException("there are no keys to export, so the file was kept; check --prefix");
-                }
-            });
+            await (isOutput
+                ? DumpFile.WriteOutputAsync(call.Context, WriteAsync)
+                : DumpFile.ReplaceAsync(name, call.Context, WriteAsync));
         }
-        catch (OperationCanceledException) when (interruption.HasCome)
+        catch (OperationCanceledException) when (interruption is { HasCome: true })
         {
             throw new CommandException("interrupted; the file was not written");
         }
 
-        var revision = transaction.Basis!.Revision;
+        Report(call, writer, isOutput ? null : name, transaction.Basis!.Revision);
+        return ExitCodes.Ok;
+
+        async Task WriteAsync(Stream file)
+        {
+            var token = interruption?.Token ?? cancellationToken;
+            await writer.WriteAsync(transaction, KeyRange.Prefix(prefix), file, token);
+            if (replaces && writer.Count == 0 && format.HoldsSettings())
+            {
+                throw new CommandException("there are no settings to export, so the file was kept; check --prefix");
+            }
+        }
+    }
+
+    private static void Report(ClientCall call, DumpWriter writer, string? name, long revision)
+    {
+        var (skipped, example) = writer.Skipped;
+        if (skipped > 0 && !call.Context.ErrorsAreJson)
+        {
+            call.Context.Error.WriteLine(
+                $"warning: skipped {Plural.Of(skipped, "key")} with a lease, such as "
+                + $"{ImportSource.Quote(example.Span)}; see {EditFlags.IncludeLeased}");
+        }
+
+        if (name is null)
+        {
+            return;
+        }
+
         call.Context.Out.WriteLine(call.WantsJson
             ? EtcdJson.Object(json =>
             {
                 json.WriteNumber("keys", writer.Count);
                 json.WriteNumber("revision", revision);
+                if (skipped > 0)
+                {
+                    json.WriteNumber("skipped_count", skipped);
+                }
             })
             : TablePrinter.Printable($"Exported {Plural.Of(writer.Count, "key")} at revision {revision} to {name}"));
-        return ExitCodes.Ok;
     }
 }

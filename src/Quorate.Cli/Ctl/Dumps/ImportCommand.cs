@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Client;
 
@@ -14,11 +15,12 @@ internal sealed class ImportCommand
     private readonly Option<string> _strip = Prefix("--strip-prefix", "First remove this prefix from the file's keys.");
     private readonly Option<bool> _dryRun = Switch("--dry-run", "Show the differences and change nothing.");
     private readonly Option<bool> _prune = Switch("--prune", "Delete keys under --prefix that are not in the file.");
-    private readonly Option<bool> _all = Switch("--all", "Allow --prune without a prefix, for the whole store.");
+    private readonly Option<bool> _all = Switch("--all", "Allow --prune with no prefix, or one that ends mid-name.");
     private readonly Option<bool> _atomic = Switch("--atomic", "Fail if the changes do not fit into one transaction.");
     private readonly Option<bool> _text = Switch("--text", "JSON records hold plain text.");
     private readonly Option<bool> _base64 = Switch("--base64", "JSON records hold base64.");
     private readonly SyntaxFlags _syntax = new();
+    private readonly EditFlags _edit = new();
 
     public static Command Create(CliContext context)
     {
@@ -28,6 +30,7 @@ internal sealed class ImportCommand
             import._file, import._prefix, import._strip, import._dryRun, import._prune, import._all, import._atomic,
             import._format, import._text, import._base64, import._syntax.Document, import._syntax.Dialect,
         };
+        import._edit.AddTo(command);
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, import.RunAsync);
         return command;
@@ -53,36 +56,60 @@ internal sealed class ImportCommand
             throw CommandException.Usage($"--prefix needs a value, but is followed by {TablePrinter.Printable(flag)}");
         }
 
+        var rules = _edit.ReadRules(parsed);
+        if (rules.Listed.Any(span => span.Key.Span.StartsWith("--"u8)))
+        {
+            throw CommandException.Usage("an exclusion needs a value, but is followed by another flag");
+        }
+
         var name = parsed.GetRequiredValue(_file);
         var options = DumpOptions.Of(parsed.GetValue(_format), parsed.GetValue(_text), parsed.GetValue(_base64));
+        options = _syntax.Apply(parsed, options) with { SkipsLeased = !rules.IncludesLeased };
         await using var file = await DumpFile.OpenAsync(name == "-" ? null : name, call.Context, cancellationToken);
         var cluster = await call.AskAsync(
             client => client.Transactions.DescribeAsync(cancellationToken), cancellationToken);
-        var reader = new DumpReader(file, name, _syntax.Apply(parsed, options), cluster.Limits, call.Context);
+        var reader = new DumpReader(file, name, options, cluster.Limits, call.Context);
         using var interruption = new Interruption(call.Context, cancellationToken);
         try
         {
-            (await ImportAsync(parsed, call, reader, interruption.Token)).Print(call, reader.Warnings);
+            var report = await ImportAsync(parsed, call, reader, rules, interruption.Token);
+            report.Print(call, reader.Warnings, interruption.Token);
             return ExitCodes.Ok;
         }
         catch (OperationCanceledException) when (interruption.HasCome)
         {
             throw new CommandException("interrupted; add --dry-run to see what remains to be imported");
         }
+        catch (OutOfMemoryException)
+        {
+            throw new CommandException(
+                "the import ran out of memory and may be incomplete; run it again with more memory, or import one "
+                + "prefix at a time");
+        }
     }
 
     private Task<ImportReport> ImportAsync(
-        ParseResult parsed, ClientCall call, DumpReader reader, CancellationToken cancellationToken)
+        ParseResult parsed, ClientCall call, DumpReader reader, Mvcc.EditRules rules,
+        CancellationToken cancellationToken)
     {
         var (prunes, isDryRun) = (parsed.GetValue(_prune), parsed.GetValue(_dryRun));
         var prefix = reader.Format.CompletePrefix(ArgumentBytes.Of(parsed.GetValue(_prefix) ?? ""));
         var stripped = parsed.GetValue(_strip) is { } text ? ArgumentBytes.Of(text) : null;
-        var source = new ImportSource(reader, prefix, stripped, isDryRun);
+        var source = new ImportSource(reader, prefix, stripped);
         source.Load(cancellationToken);
         reader.Accept(prunes ? _prune.Name : null);
-        return new Importer(call, reader, source)
+        var pruned = prunes ? PruneScope.Of(prefix, source.Keys, isConfirmed: parsed.GetValue(_all)) : null;
+        var scope = KeyRange.Prefix(prefix);
+        if (rules.FindStray(new Mvcc.KeySpan(scope.Key.Memory, scope.End.Memory)) is { } stray)
         {
-            Pruned = prunes ? KeyRange.Prefix(prefix) : default(KeyRange?),
+            throw CommandException.Usage(
+                $"the exclusion {ImportSource.Quote(stray.Key.Span)} is outside {ImportSource.Quote(prefix)}; give the "
+                + "full key or prefix");
+        }
+
+        return new Importer(call, reader, source, rules)
+        {
+            Pruned = pruned,
             IsDryRun = isDryRun,
             MustBeAtomic = parsed.GetValue(_atomic),
         }.RunAsync(cancellationToken);

@@ -1,57 +1,75 @@
 using System.Text.Json;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Printing;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
 /// <summary>Prints what an import has changed, or the diff of a dry run.</summary>
-internal sealed class ImportReport(ImportPlan plan, bool isAtomic, bool isDryRun)
+internal sealed class ImportReport(ImportPlan plan, long revision, bool isAtomic, bool isDryRun)
 {
     private readonly int _added = plan.Changes.Count(change => change.Old is null);
     private readonly int _deleted = plan.Changes.Count(change => change.New is null);
 
     private int Changed => plan.Changes.Count - _added - _deleted;
 
-    public void Print(ClientCall call, IEnumerable<string> warnings)
+    public void Print(ClientCall call, IEnumerable<string> warnings, CancellationToken cancellationToken)
     {
         var output = call.Context.Out;
+        var preview = new EditPreview(_deleted, Changed, _added)
+        {
+            Basis = $"compared with revision {revision}", Skipped = plan.Skipped,
+        };
         if (call.WantsJson)
         {
-            output.WriteLine(EtcdJson.Object(json => Write(json, warnings)));
+            output.WriteLine(EtcdJson.Object(json => Write(json, preview with { Warnings = [.. warnings] })));
             return;
         }
 
-        foreach (var change in isDryRun ? plan.Changes : [])
+        if (isDryRun && plan.Changes.Count > 0)
         {
-            output.WriteLine(LineOf(change).Painted(call.Context.HasColor));
+            var sampler = new ValueSampler(isEnabled: true);
+            var values = plan.ReadValues("reading", cancellationToken).TakeWhile(_ => !sampler.IsFull)
+                .ToDictionary(put => put.Key, put => sampler.Take(put.Value));
+            preview.Print(
+                call, plan.Changes, change => change.Kind,
+                change => output.WriteLine(LineOf(change, values).Painted(call.Context.HasColor)), listsAll: true);
+        }
+        else
+        {
+            preview.PrintNotes(call, listsAll: isDryRun);
         }
 
-        var how = plan.Changes.Count == 0 ? "" : isAtomic ? " (one transaction)" : " (several transactions)";
+        var how = preview.SkippedSuffix
+            + (plan.Changes.Count == 0 ? "" : isAtomic ? " (one transaction)" : " (several transactions)");
         output.WriteLine(isDryRun
             ? $"Dry run: {_added} to add, {Changed} to change, {_deleted} to delete, {plan.Unchanged} unchanged{how}"
             : $"Imported: {_added} added, {Changed} changed, {_deleted} deleted, {plan.Unchanged} unchanged{how}");
     }
 
-    private static ScreenLine LineOf(ImportChange change) => (change.Old, change.New) switch
+    private static ScreenLine LineOf(ImportChange change, Dictionary<ImportKey, ValueSample> values)
     {
-        (null, var added) => new($"+ {Quote(change.Key.Span)} = {Show(added!)}", LineStyle.Good),
-        ({ } old, null) => new($"- {Quote(change.Key.Span)} = {Show(old)}", LineStyle.Bad),
-        ({ } old, { } value) => new($"~ {Quote(change.Key.Span)} = {Show(old)} -> {Show(value)}", LineStyle.Literal),
-    };
+        var key = ImportSource.Quote(change.Key);
+        var value = change.New is { } put ? values.GetValueOrDefault(put) ?? new(put.Length, []) : null;
+        return change.Kind switch
+        {
+            ChangeKind.Add => new($"+ {key} = {Show(value!)}", LineStyle.Good),
+            ChangeKind.Delete => new($"- {key} = {Show(change.Old!)}", LineStyle.Bad),
+            _ => new($"~ {key} = {Show(change.Old!)} -> {Show(value!)}", LineStyle.Literal),
+        };
+    }
 
-    private static string Show(ValueDigest value) =>
-        Quote(value.Start) + (value.Start.Length < value.Length ? $"... ({value.Length} bytes)" : "");
+    private static string Show(ValueSample value) =>
+        ImportSource.Quote(value.Start) + (value.Start.Length < value.Length ? $"... ({value.Length} bytes)" : "");
 
-    private static string Quote(ReadOnlySpan<byte> bytes) => QuotedBytes.Write(bytes, onlyAscii: false);
-
-    private void Write(Utf8JsonWriter json, IEnumerable<string> warnings)
+    private void Write(Utf8JsonWriter json, EditPreview preview)
     {
         json.WriteNumber("added", _added);
         json.WriteNumber("changed", Changed);
         json.WriteNumber("deleted", _deleted);
         json.WriteNumber("unchanged", plan.Unchanged);
         json.WriteBoolean("atomic", isAtomic);
-        EtcdJson.WriteTexts(json, "warnings", [.. warnings]);
+        preview.WriteNotes(json);
         if (!isDryRun)
         {
             return;
@@ -62,7 +80,7 @@ internal sealed class ImportReport(ImportPlan plan, bool isAtomic, bool isDryRun
         {
             json.WriteStartObject();
             json.WriteString("op", change.Old is null ? "add" : change.New is null ? "delete" : "change");
-            json.WriteBase64String("key", change.Key.Span);
+            json.WriteBase64String("key", change.Key);
             json.WriteEndObject();
         }
 

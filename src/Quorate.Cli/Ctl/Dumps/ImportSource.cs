@@ -1,30 +1,36 @@
+using System.Collections;
 using System.Security.Cryptography;
 using Quorate.Cli.Common;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>
-/// A fingerprint that an import keeps instead of the whole value, so that memory use does not grow with value sizes.
-/// </summary>
-/// <param name="Hash">Half of the value's SHA-256.</param>
-/// <param name="Length">The size of the value.</param>
-/// <param name="Start">Its first bytes in a dry run; otherwise empty.</param>
-internal sealed record ValueDigest(UInt128 Hash, int Length, byte[] Start);
+/// <summary>A key of the file. It holds a hash instead of its value, so that large values need no memory.</summary>
+internal sealed record ImportKey(byte[] Key, Guid Hash, int Length, uint Line) : IComparable<ImportKey>
+{
+    /// <summary>Half of the value's SHA-256.</summary>
+    public static Guid HashOf(ReadOnlySpan<byte> value) => new(SHA256.HashData(value).AsSpan(0, 16));
+
+    public static ImportKey Of(DumpPair pair) =>
+        new(pair.Key, HashOf(pair.Value), pair.Value.Length, uint.CreateSaturating(pair.Line));
+
+    public int CompareTo(ImportKey? other) => Key.AsSpan().SequenceCompareTo(other?.Key);
+}
 
 /// <summary>Reads a file's key/value pairs, and maps each key to the key that it will have in the store.</summary>
-internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? stripped, bool isDryRun)
+internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? stripped)
 {
-    private const int PreviewBytes = 1024;
-
-    private readonly Dictionary<Bytes, (ValueDigest Value, long Line)> _keys = [];
+    private readonly List<ImportKey> _keys = [];
+    private readonly Dictionary<Bytes, long> _leases = [];
     private byte[] _stripped = stripped ?? [];
 
-    public IReadOnlyDictionary<Bytes, (ValueDigest Value, long Line)> Keys => _keys;
+    /// <summary>Distinct, and in key order.</summary>
+    public IReadOnlyList<ImportKey> Keys => _keys;
 
-    public ValueDigest Digest(ReadOnlySpan<byte> value) => new(
-        BitConverter.ToUInt128(SHA256.HashData(value)), value.Length,
-        isDryRun ? value[..Math.Min(value.Length, PreviewBytes)].ToArray() : []);
+    public static string Quote(ReadOnlySpan<byte> bytes) => QuotedBytes.Write(bytes, onlyAscii: false);
+
+    /// <summary>The lease that a key had when the file was written; 0 if it had none.</summary>
+    public long LeaseOf(byte[] key) => _leases.GetValueOrDefault(key);
 
     /// <summary>Validates the whole file and fills <see cref="Keys"/>.</summary>
     public void Load(CancellationToken cancellationToken)
@@ -37,41 +43,72 @@ internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? str
         foreach (var pair in Read("checking", cancellationToken))
         {
             reader.SizeOf(pair);
-            var value = Digest(pair.Value);
-            if (!_keys.TryAdd(pair.Key, (value, pair.Line)) && _keys[pair.Key].Value.Hash != value.Hash)
+            _keys.Add(ImportKey.Of(pair));
+            if (pair.Lease != 0)
             {
-                throw reader.Fault(
-                    $"line {pair.Line}: the key {Quote(pair.Key)} already has a different value on line "
-                    + $"{_keys[pair.Key].Line}; remove one of them");
+                _leases[pair.Key] = pair.Lease;
             }
         }
 
-        if (_keys.Count == 0)
+        var first = _keys.FirstOrDefault() ?? throw reader.Fault("it has no key/value pairs");
+        if (EndsInName(prefix) && !EndsInName(_stripped)
+            && PruneScope.IsInName(first.Key.ElementAtOrDefault(prefix.Length)))
         {
-            throw reader.Fault("it has no key/value pairs");
+            reader.Warn(first.Line, $"--prefix does not end with a separator, so the key becomes {Quote(first.Key)}");
         }
+
+        _keys.Sort((left, right) => left.CompareTo(right) is not 0 and var by ? by : left.Line.CompareTo(right.Line));
+        RemoveDuplicates();
     }
 
     /// <summary>Reads the file again for the values of these keys.</summary>
-    public IEnumerable<DumpWrite> ReadPuts(IEnumerable<Bytes> keys, CancellationToken cancellationToken)
+    public IEnumerable<(ImportKey Key, byte[] Value)> ReadValues(
+        IEnumerable<ImportKey> keys, string title, CancellationToken cancellationToken)
     {
-        var missing = keys.ToHashSet();
-        foreach (var pair in Read("importing", cancellationToken))
+        var missing = new BitArray(_keys.Count);
+        foreach (var key in keys)
         {
-            if (missing.Contains(pair.Key) && Digest(pair.Value).Hash == _keys[pair.Key].Value.Hash)
+            missing[_keys.BinarySearch(key)] = true;
+        }
+
+        foreach (var pair in missing.HasAnySet() ? Read(title, cancellationToken) : [])
+        {
+            var found = ImportKey.Of(pair);
+            if (_keys.BinarySearch(found) is >= 0 and var at && missing[at] && found.Hash == _keys[at].Hash)
             {
-                missing.Remove(pair.Key);
-                yield return new DumpWrite(pair.Key, pair.Value);
+                missing[at] = false;
+                yield return (_keys[at], pair.Value);
             }
         }
 
-        if (missing.Count > 0)
+        if (missing.HasAnySet())
         {
             throw reader.Fault("it changed during the import");
         }
     }
 
-    private static string Quote(byte[] key) => QuotedBytes.Write(key, onlyAscii: false);
+    private static bool EndsInName(byte[] text) => text is [.., var last] && PruneScope.IsInName(last);
+
+    private void RemoveDuplicates()
+    {
+        var count = 1;
+        for (var at = 1; at < _keys.Count; at++)
+        {
+            var (kept, key) = (_keys[count - 1], _keys[at]);
+            if (key.CompareTo(kept) != 0)
+            {
+                _keys[count++] = key;
+            }
+            else if (key.Hash != kept.Hash)
+            {
+                throw reader.Fault(
+                    $"line {key.Line}: the key {Quote(key.Key)} already has a different value on line {kept.Line}; "
+                    + "remove one of them");
+            }
+        }
+
+        _keys.RemoveRange(count, _keys.Count - count);
+    }
 
     private IEnumerable<DumpPair> Read(string title, CancellationToken cancellationToken) =>
         reader.Read(title, cancellationToken).Select(pair => pair.Key.AsSpan().StartsWith(_stripped)

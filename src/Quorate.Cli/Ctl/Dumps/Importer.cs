@@ -6,15 +6,18 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// Compares a file with the store and writes the differences. If the reads and writes fit in one commit, they form one
 /// transaction, so concurrent imports never leave a mix of their files.
 /// </summary>
-internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource source)
+internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource source, Mvcc.EditRules rules)
 {
     private const int AttemptsMax = 10;
 
     private static readonly TransactionOptions Options =
         new() { TimeLimit = Timeout.InfiniteTimeSpan, Label = "import" };
 
+    private int? _lastFingerprint;
+    private bool _isPlanStable;
+
     /// <summary>The range in which keys that are missing from the file are deleted; null to delete none.</summary>
-    public KeyRange? Pruned { get; init; }
+    public PruneScope? Pruned { get; init; }
 
     public bool IsDryRun { get; init; }
 
@@ -26,21 +29,30 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
         {
             try
             {
-                return await AttemptAsync(Options with { HasPriority = attempt > 2 && !IsDryRun }, cancellationToken);
+                // From the third attempt on, the import has priority over other writers. Priority expires, so a lock
+                // that keeps changing hands could still defeat every attempt on a large prefix. If such a conflict left
+                // the plan as it was, depend only on the keys to write.
+                var isNarrow = attempt > 3 && _isPlanStable;
+                var options = Options with { HasPriority = attempt > 2 && !IsDryRun && !isNarrow };
+                return await AttemptAsync(options, isNarrow, cancellationToken);
             }
             catch (QuorateException e) when (
                 attempt < AttemptsMax && e.Reason is QuorateErrorReason.Conflict or QuorateErrorReason.Compacted)
             {
-                // The failed transaction wrote nothing, so retry it. From the third attempt on, it has priority over
-                // other writers.
+                // The failed transaction wrote nothing, so retry it.
             }
         }
     }
 
-    private async Task<ImportReport> AttemptAsync(TransactionOptions options, CancellationToken cancellationToken)
+    private async Task<ImportReport> AttemptAsync(
+        TransactionOptions options, bool isNarrow, CancellationToken cancellationToken)
     {
         await using var transaction = await call.OpenAsync(options, cancellationToken);
-        var plan = await ImportPlan.ComputeAsync(source, Pruned, transaction, call.Context, cancellationToken);
+        var plan = new ImportPlan(source, rules, Pruned?.Keys, new ValueSampler(IsDryRun));
+        var reads = plan.ChooseReads(needsOneRange: options.HasPriority);
+        await plan.CompareAsync(isNarrow ? transaction.Weak : transaction, reads, call.Context, cancellationToken);
+        (_isPlanStable, _lastFingerprint) = (plan.Fingerprint == _lastFingerprint, plan.Fingerprint);
+        Pruned?.Validate(plan);
         var (limits, bytes) = (reader.Limits, plan.ComputeWriteBytes(reader.Limits));
         var batches = new DumpBatches(limits, plan.Changes.Count, bytes);
         if (MustBeAtomic && !batches.IsAtomic)
@@ -50,7 +62,8 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
 
         if (!IsDryRun && plan.Changes.Count > 0)
         {
-            var fitsWithReads = bytes + plan.Reads.Sum(keys => DumpWrite.SizeOf(keys, limits)) <= limits.CommitBytes;
+            reads = isNarrow ? [.. plan.Changes.Select(change => change.Key)] : reads;
+            var fitsWithReads = bytes + reads.Sum(keys => DumpWrite.SizeOf(keys, limits)) <= limits.CommitBytes;
             if (!fitsWithReads)
             {
                 // The import is too large for one commit, so each batch of writes gets its own transaction. First end
@@ -58,8 +71,14 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
                 // would block the batches.
                 await transaction.DisposeAsync();
             }
+            else if (isNarrow)
+            {
+                // Reading a key makes the commit depend on it.
+                await Parallel.ForEachAsync(reads, cancellationToken, async (key, token) =>
+                    await transaction.ScanAsync(key, new ScanOptions { KeysOnly = true }, token).CountAsync(token));
+            }
 
-            await batches.WriteAsync(plan.ReadWrites(source, cancellationToken), async batch =>
+            await batches.WriteAsync(plan.ReadWrites(cancellationToken), async batch =>
             {
                 await using var own = fitsWithReads ? null : call.Client.BeginTransaction(Options);
                 (own ?? transaction).Apply(batch);
@@ -67,6 +86,6 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
             });
         }
 
-        return new ImportReport(plan, batches.IsAtomic, IsDryRun);
+        return new ImportReport(plan, transaction.Basis!.Revision, batches.IsAtomic, IsDryRun);
     }
 }

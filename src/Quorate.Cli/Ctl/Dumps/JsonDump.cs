@@ -53,5 +53,12 @@ internal static class JsonDump
             json.WriteBase64String("value", pair.Value.Span);
             EtcdJson.WriteIfSet(json, "encoding", options.StatesEncoding || options.AsText ? "base64" : null);
         }
+
+        // The revision shows a reader that "lease" is metadata, rather than a field of the user's that would be lost.
+        if (options.MarksLeases && pair.Lease.Value != 0)
+        {
+            json.WriteNumber("mod_revision", pair.ModRevision);
+            json.WriteNumber("lease", pair.Lease.Value);
+        }
     }
 }

@@ -18,7 +18,7 @@ internal sealed class JsonRecord(List<JsonField> fields, long line)
     /// <summary>The <c>flags</c> field, which every record in a Consul export has.</summary>
     public Int128? Flags => Find("flags") is { Type: JsonTokenType.Null } ? 0 : Find("flags")?.Integer;
 
-    public bool HasLease => Find("lease")?.Integer is { } lease && lease != 0;
+    public long Lease => long.CreateSaturating(Find("lease")?.Integer ?? 0);
 
     /// <summary>Whether the record is part of a response of etcd's API or the HTTP API.</summary>
     public bool IsInResponse { get; init; }
@@ -70,7 +70,7 @@ internal sealed class JsonRecord(List<JsonField> fields, long line)
                 ({ } value, RecordEncoding.Text) => value.AsText(),
                 ({ } value, _) => value.FromBase64(advice),
             },
-            line);
+            line, Lease);
     }
 
     private JsonField? Find(string name) => fields.Find(one => one.Name == name);

@@ -167,7 +167,7 @@ internal sealed class JsonRecords(JsonTokens json, DumpOptions options, DumpNote
             notes.Warn(record.Line, "Consul's flags are not stored");
         }
 
-        if (record.HasLease)
+        if (record.Lease != 0 && !options.SkipsLeased)
         {
             notes.Warn(record.Line, "keys are stored without their leases, and will not expire");
         }

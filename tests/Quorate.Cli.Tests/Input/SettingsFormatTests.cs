@@ -1,0 +1,82 @@
+using System.Text;
+using Quorate.Cli.Tests.Fakes;
+
+namespace Quorate.Cli.Tests.Input;
+
+/// <summary>Imports of Java properties, .env dialects and files with several documents.</summary>
+public sealed class SettingsFormatTests(RealNode node) : InputFixture(node)
+{
+    private const string Stream = "---\n---\na: 1\n---\na: 2\n---\na: !vault x\n---\n";
+    private const string Profiles = "a=1\n#---\nspring.config.activate.on-profile=p\nb=2\n";
+
+    [Theory]
+    [InlineData("a.properties", "a.b=x\\:y\nb=\\u00e9\nc=No #1\nd = #f\ne='q'", "a.b=x:y|b=é|c=No #1|d=#f|e='q'")]
+    [InlineData("a.properties", "! c\\\na : 1 \r\nb 2\rc\nd\\ e=x\\\n  #y\\\\\nf==\\", "a=1 |b=2|c=|d e=x#y\\|f==")]
+    [InlineData("a.properties", "a=\\ud83d\\ude00é\n#---\nb=2", "a=\U0001F600é|b=2")]
+    [InlineData("a.properties", Profiles, "a=1", "--document=1")]
+    [InlineData("a.properties", """[{"key":"YQ==","value":"MQ=="}]""", "a=1")]
+    [InlineData("a.yml", Stream, "a=2", "--document=2")]
+    [InlineData("a.yml", "a: &x {b: 1, c: 1}\nd:\n  b: 2\n  <<: *x", "a/b=1|a/c=1|d/b=2|d/c=1")]
+    [InlineData(".env", "A=C:\\t\\\nB={\"a\": \"\\\"\"}\nC='\\\\'", "A=C:\\t\\|B={\"a\": \"\\\"\"}|C=\\\\")]
+    [InlineData(".env", "A=\"x\" # y \nB='", "A=\"x\" # y |B='", "--dialect=docker")]
+    [InlineData(".env", "A: 'it\\'s $$'\nB=a$$b#c # d\nC=\"$$\\t\"", "A=it's $$|B=a$b#c|C=$\t", "--dialect=compose")]
+    [InlineData(".env", "A='\\\\\\''\nB=\"\\'\\$\"", "A=\\'|B='\\$", "--dialect=python")]
+    [InlineData(".env", "A=`'x\"`\nB=a#b\nC=\"\\t\"", "A='x\"|B=a|C=\\t", "--dialect=node")]
+    [InlineData("x", "declare -x A='a'\\''s'\nB=a\\ \\\nb#\"\\n\"$'\\t' # c", "A=a's|B=a b#\\n\t", "--dialect=shell")]
+    public async Task Import_and_kvload_read_a_file_as_its_own_program_does(
+        string name, string text, string expected, params string[] options)
+    {
+        var run = await RunAsync([], ["import", Save(name, text), .. options]);
+        var imported = await StoreAsync();
+        await ShellAsync($"kvload -R {string.Join(' ', options)} ~/{name}");
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        Assert.Equal(($"{expected}|{Unchanged}", expected), (imported, await StoreAsync()));
+    }
+
+    [Theory]
+    [InlineData("a.yml", Stream, "3 documents (1 at line 3, 2 at line 5, 3 at line 7); choose one with --document")]
+    [InlineData("a.yml", Stream, "it has 3 documents", "--document=4")]
+    [InlineData("a.yml", Stream, "counts from 1", "--document=0")]
+    [InlineData("a.yml", "[a, b]: 1", "line 1: the name of a setting")]
+    [InlineData("a.yml", "a:\n\tb: 1", "line 2 is not valid YAML: a tab")]
+    [InlineData("a.properties", Profiles, "it has 2 documents")]
+    [InlineData("a.properties", "a=1\nb=C:\\users", "line 2: \\u must be")]
+    [InlineData("a.properties", "a=\\ud83d", "line 1: \\u must be")]
+    [InlineData("x", "title=No # 1\na.b=1", "line 1 has different values")]
+    [InlineData("x", "url=jdbc\\:h2", "--format properties")]
+    [InlineData(".env", "A=1", "applies only to", "--document=1")]
+    [InlineData(".env", "A=1", "applies only to", "--dialect=node", "--format=yaml")]
+    [InlineData(".env", "A=1\nHOME", "from the environment")]
+    [InlineData(".env", "A=`x`", "--dialect")]
+    [InlineData(".env", "A=$'x'", "--dialect")]
+    [InlineData(".env", "A=a\\ b", "--dialect")]
+    [InlineData(".env", "A=-Da=1\\\n-Db=2", "--dialect")]
+    [InlineData(".env", "A='it\\'s'", "--dialect")]
+    [InlineData(".env", "A=\"it\\'s\"", "--dialect")]
+    [InlineData(".env", "A=\"C:\\new\"", "--dialect")]
+    [InlineData(".env", "A=\"C:\\repos\"", "--dialect")]
+    [InlineData(".env", "A= #fff", "--dialect")]
+    [InlineData(".env", "A: 1", "--dialect")]
+    [InlineData(".env", "export A=1 B=2", "--dialect")]
+    [InlineData(".env", "A=$(date)", "does not run", "--dialect=shell")]
+    public async Task Ambiguous_settings_are_rejected(string name, string text, string error, params string[] options)
+    {
+        var run = await RunAsync([], ["import", Save(name, text), .. options]);
+
+        Assert.Contains(error, run.Error);
+        Assert.Equal((true, Unchanged), (run.ExitCode > 0, await StoreAsync()));
+    }
+
+    [Theory]
+    [InlineData("a=\u00e9", "ISO 8859-1", "a=é|")]
+    [InlineData("a=\u0080", "not valid UTF-8", "")]
+    [InlineData("a=\u00c3\u00a9\nb=\u00e9", "line 2 is not valid UTF-8", "")]
+    public async Task Properties_fall_back_to_Latin_1_only_if_all_bytes_fit(string bytes, string message, string stored)
+    {
+        var run = await RunAsync([], "import", Save("a.properties", Encoding.Latin1.GetBytes(bytes)));
+
+        Assert.Contains(message, run.Error);
+        Assert.Equal(stored + Unchanged, await StoreAsync());
+    }
+}
