@@ -69,6 +69,20 @@ public sealed class SettingsFormatTests(RealNode node) : InputFixture(node)
     }
 
     [Theory]
+    [InlineData("properties", "a=\"x\"", "a=\"x\"")]
+    [InlineData("env", "A=x#y", "A=x#y")]
+    [InlineData("env", "A=x #y", "A=x")]
+    [InlineData("env", "A=pa$$word", "A=pa$$word")]
+    [InlineData("csv", "key,value\na, 1", "a= 1")]
+    public async Task Value_that_may_surprise_is_stored_with_a_warning(string format, string text, string stored)
+    {
+        var run = await ImportAsync(text, "--format", format);
+
+        Assert.StartsWith("warning: line ", run.Error);
+        Assert.Equal($"{stored}|{Unchanged}", await StoreAsync());
+    }
+
+    [Theory]
     [InlineData("a=\u00e9", "ISO 8859-1", "a=é|")]
     [InlineData("a=\u0080", "not valid UTF-8", "")]
     [InlineData("a=\u00c3\u00a9\nb=\u00e9", "line 2 is not valid UTF-8", "")]

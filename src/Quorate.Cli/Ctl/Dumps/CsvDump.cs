@@ -34,9 +34,9 @@ internal static partial class CsvDump
 
     /// <summary>Reads pairs one at a time. Columns may be in any order, and unknown ones are ignored.</summary>
     /// <exception cref="InvalidDataException">The header is missing, or a row is invalid.</exception>
-    public static IEnumerable<DumpPair> Read(TextReader text, long bytesMax)
+    public static IEnumerable<DumpPair> Read(TextReader text, long bytesMax, DumpNotes notes)
     {
-        var rows = new CsvRows(text, bytesMax);
+        var rows = new CsvRows(text, bytesMax, notes);
         if (rows.ReadHeader() is not { } header)
         {
             yield break;

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// Reads RFC 4180 rows of bounded size, with the separator that the header uses: comma, semicolon, tab or bar. Empty
 /// rows are skipped, and every line break in a quoted cell is read as LF.
 /// </summary>
-internal sealed class CsvRows(TextReader text, long bytesMax)
+internal sealed class CsvRows(TextReader text, long bytesMax, DumpNotes notes)
 {
     private const int End = -1;
 
@@ -82,7 +82,14 @@ internal sealed class CsvRows(TextReader text, long bytesMax)
             isBlank &= after == ' ';
         }
 
-        return _isPadded && !isQuoted ? _cell.ToString().Trim() : _cell.ToString();
+        var cell = _cell.ToString();
+        if (!(isQuoted || _isHeader || _isPadded)
+            && cell.AsSpan().Trim().Length is > 0 and var length && length < cell.Length)
+        {
+            notes.Warn(Line, "spaces around a cell are stored as part of its key or value");
+        }
+
+        return _isPadded && !isQuoted ? cell.Trim() : cell;
     }
 
     private void ReadQuoted()

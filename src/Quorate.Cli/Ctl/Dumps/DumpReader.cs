@@ -137,10 +137,10 @@ internal sealed class DumpReader
     private IEnumerable<DumpPair> Parse(TextReader text) => Format switch
     {
         DumpFormat.Xml => XmlDump.Read(text, Limits.CommitBytes),
-        DumpFormat.Csv => CsvDump.Read(text, Limits.CommitBytes),
+        DumpFormat.Csv => CsvDump.Read(text, Limits.CommitBytes, _notes),
         DumpFormat.Yaml => NestedReader.ReadYaml(_file, _options.Document, _notes),
         DumpFormat.Env => new EnvReader(Lines(text), _options.Dialect, _notes) { IsGuess = IsFormatGuessed }.Read(),
-        DumpFormat.Properties => PropertiesDump.Read(Lines(text), _options.Document),
+        DumpFormat.Properties => PropertiesDump.Read(Lines(text), _options.Document, _notes),
         DumpFormat.Nested => NestedReader.ReadJson(Tokens(text), _notes),
         _ => Records(text).Select(record => record.Decode(_encoding)),
     };

@@ -73,9 +73,9 @@ internal static class ExportTarget
         _ = (format switch
         {
             DumpFormat.Xml => XmlDump.Read(text, PairBytesMax).Take(1),
-            DumpFormat.Csv => CsvDump.Read(text, PairBytesMax).Take(1),
+            DumpFormat.Csv => CsvDump.Read(text, PairBytesMax, notes).Take(1),
             DumpFormat.Yaml => NestedReader.ReadYaml(file, document: null, notes),
-            DumpFormat.Properties => PropertiesDump.Read(new SettingsText(text, PairBytesMax), document: null),
+            DumpFormat.Properties => PropertiesDump.Read(new SettingsText(text, PairBytesMax), document: null, notes),
             _ => [],
         }).Count();
         return format;

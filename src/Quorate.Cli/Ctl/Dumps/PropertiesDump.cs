@@ -49,7 +49,7 @@ internal static partial class PropertiesDump
     /// Spring starts a new document at <c>#---</c>, which is a comment to Java. It counts as a separator if a document
     /// is chosen, or if the file has one of Spring's activation conditions.
     /// </summary>
-    public static IEnumerable<DumpPair> Read(SettingsText text, long? document)
+    public static IEnumerable<DumpPair> Read(SettingsText text, long? document, DumpNotes notes)
     {
         var (choice, startsDocument, isChosen, hasConditions) = (new DocumentChoice(document), true, true, false);
         for (var line = text.Line; text.ReadLine() is { } first; line = text.Line)
@@ -62,7 +62,7 @@ internal static partial class PropertiesDump
             }
 
             (isChosen, startsDocument) = (startsDocument ? choice.Enter(line) : isChosen, false);
-            var pair = Parse(JoinLines(start, text, line), line);
+            var pair = Parse(JoinLines(start, text, line), line, notes);
             hasConditions |= pair.Key.AsSpan().StartsWith("spring.config.activate."u8);
             if (isChosen || document is null)
             {
@@ -98,13 +98,18 @@ internal static partial class PropertiesDump
         return entry.Append(part).ToString();
     }
 
-    private static DumpPair Parse(string entry, long line)
+    private static DumpPair Parse(string entry, long line, DumpNotes notes)
     {
         var head = Head().Match(entry);
         if (head.Groups["name"].ValueSpan.ContainsAny('\u00A0', '\u200B'))
         {
             throw new InvalidDataException(
                 $"line {line}: the name has a non-breaking or invisible space; use plain spaces");
+        }
+
+        if (entry.AsSpan(head.Length) is ['"', .., '"'] or ['\'', .., '\''])
+        {
+            notes.Warn(line, "quotes are stored as part of the value, as in Java");
         }
 
         try
@@ -149,6 +154,6 @@ internal static partial class PropertiesDump
     [GeneratedRegex(@"[^!-~]|[\\=:]|\A[#!<{\[/`]")]
     private static partial Regex SpecialInName();
 
-    [GeneratedRegex(@"[^ -~]|\\|\A ")]
+    [GeneratedRegex(@"[^ -~]|\\|\A[ '""]")]
     private static partial Regex SpecialInValue();
 }
