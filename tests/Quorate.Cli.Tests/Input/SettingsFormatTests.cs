@@ -57,6 +57,7 @@ public sealed class SettingsFormatTests(RealNode node) : InputFixture(node)
     [InlineData(".env", "A=\"C:\\new\"", "--dialect")]
     [InlineData(".env", "A=\"C:\\repos\"", "--dialect")]
     [InlineData(".env", "A= #fff", "--dialect")]
+    [InlineData(".env", "A= # c", "put quotes", "--dialect=python")]
     [InlineData(".env", "A: 1", "--dialect")]
     [InlineData(".env", "export A=1 B=2", "--dialect")]
     [InlineData(".env", "A=$(date)", "does not run", "--dialect=shell")]

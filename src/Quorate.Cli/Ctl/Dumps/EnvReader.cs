@@ -122,6 +122,8 @@ internal sealed partial class EnvReader(SettingsText text, EnvDialect? dialect, 
         {
             EnvDialect.Node => written.Split('#', 2)[0],
             EnvDialect.Compose => written.TrimStart().Split(" #", 2)[0],
+            EnvDialect.Python when written is [not '#', ..] && written.TrimStart() is ['#', ..] => throw Error(
+                "versions of python-dotenv disagree on whether this # starts a comment; put quotes around the value"),
             _ => Comment().Replace(written, ""),
         }).Trim();
         if (dialect is not null)
