@@ -31,9 +31,12 @@ internal sealed class ImportReport(ImportPlan plan, long revision, bool isAtomic
             var sampler = new ValueSampler(isEnabled: true);
             var values = plan.ReadValues("reading", cancellationToken).TakeWhile(_ => !sampler.IsFull)
                 .ToDictionary(put => put.Key, put => sampler.Take(put.Value));
+
+            // The preview groups its items in memory, and indexes are smaller than changes.
             preview.Print(
-                call, plan.Changes, change => change.Kind,
-                change => output.WriteLine(LineOf(change, values).Painted(call.Context.HasColor)), listsAll: true);
+                call, Enumerable.Range(0, plan.Changes.Count), at => plan.Changes[at].Kind,
+                at => output.WriteLine(LineOf(plan.Changes[at], values).Painted(call.Context.HasColor)),
+                listsAll: true);
         }
         else
         {
