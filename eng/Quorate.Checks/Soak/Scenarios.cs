@@ -25,6 +25,7 @@ internal sealed class Scenarios(
             _ => new("restart members in turn", Impact.Leader, () => RestartInTurnAsync(isFirst), IsFault: false),
             _ => new("greedy tenant", Impact.None, FloodAsync),
             _ => new("import and revert", Impact.None, ImportAndRevertAsync, IsFault: false),
+            _ => new("edit around locks", Impact.None, EditAroundLocksAsync, IsFault: false),
             _ => new("compact", Impact.None, CompactAsync, IsFault: false),
             _ => new("renew certificates", Impact.None, RenewCertificatesAsync, IsFault: false),
             leader => On(Pick(Cluster.Nodes.Skip(1)), leader, "replace", ReplaceAsync) with { IsFault = false },
@@ -81,6 +82,37 @@ internal sealed class Scenarios(
         if (reverted.KeyValues.Count(pair => pair.Value == good.First!.Value) != ImportedKeys)
         {
             throw new InvalidOperationException("The revert did not restore the imported values.");
+        }
+    }
+
+    // Edits a prefix that has a setting and the lock that a tenant's applications compete for. This client holds the
+    // lock during the first edits, so an application that got it then would be a second holder.
+    private async Task EditAroundLocksAsync()
+    {
+        var tenant = tenants[random.Next(tenants.Length)];
+        var (prefix, setting) = ($"{tenant.Name}/lock", $"{tenant.Name}/lock-setting");
+        var good = (await admin.Kv.PutAsync(setting, "good")).Header.Revision;
+        using var limit = new CancellationTokenSource(Deployment.RecoveryLimit);
+        await using (var held = await admin.Lock.AcquireAsync(prefix, cancellationToken: limit.Token))
+        {
+            tenant.OnAcquired("lock", held.FencingToken, held.Lost);
+            await EditAsync();
+            if ((await admin.Kv.GetAsync(held.Key)).First?.CreateRevision != held.FencingToken)
+            {
+                throw new InvalidOperationException("An edit took the lock from its holder.");
+            }
+        }
+
+        await EditAsync();
+
+        async Task EditAsync()
+        {
+            await admin.History.MoveAsync(prefix, "moved/lock", new() { IsPrefix = true, Overwrite = true });
+            var reverted = await admin.History.RevertAsync(KeyRange.Prefix(prefix), HistoryPoint.AtRevision(good));
+            if (reverted.Differences is not [{ After: { } restored }] || restored.Value != "good")
+            {
+                throw new InvalidOperationException("The revert did not restore exactly the moved setting.");
+            }
         }
     }
 

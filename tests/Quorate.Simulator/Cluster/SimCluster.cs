@@ -82,7 +82,7 @@ internal sealed class SimCluster : IDisposable
         Traps = new StoreTraps(this, _random.Fork("store traps"), options.Workload);
         Watches = new WatchClients(this, _random.Fork("watches"));
         Transactions = new TxnClients(this, options.Workload.TransactionClients, _random.Fork("transactions"));
-        _locks = new LockClients(this, options.Workload.LockClients, _random.Fork("locks"));
+        _locks = new LockClients(this, options.Workload, _random.Fork("locks"));
         _auth = new AuthClients(this, options.Workload.AuthClients, _random.Fork("auth"));
         Services = options.Workload.ServiceClients > 0
             ? new ServiceClients(this, options.Workload.ServiceClients, _random.Fork("services"))

@@ -155,6 +155,7 @@ internal enum FaultKind
     SeveralDamaged,
     BlockUnreadable,
     ValueLost,
+    LockSkipped,
     KeysReverted,
     RevisionUndone,
     KeysCopied,

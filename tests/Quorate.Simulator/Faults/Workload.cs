@@ -33,6 +33,9 @@ internal sealed class Workload
     /// <summary>How many clients compete for a lock. If there are any, no other clients run.</summary>
     public int LockClients { get; init; }
 
+    /// <summary>Whether the lock has a lease, and another client runs bulk edits over its prefix.</summary>
+    public bool EditsLocks { get; init; }
+
     /// <summary>How many clients manage and use users and roles. If there are any, no other clients run.</summary>
     public int AuthClients { get; init; }
 

@@ -8,7 +8,7 @@ namespace Quorate.Simulator;
 /// member's process stops, and is delayed while the member is paused.
 /// </summary>
 internal sealed class LockCall(
-    SimCluster cluster, SimNode node, SimRandom random, int client, Action<LockTicket?> respond)
+    SimCluster cluster, SimNode node, SimRandom random, int client, long lease, Action<LockTicket?> respond)
 {
     private const long PollUs = 40_000;
     private static readonly byte[] Name = OperationBook.Bytes("lock");
@@ -29,7 +29,7 @@ internal sealed class LockCall(
 
     public void Cancel() => node.Enter(_process, () => _isCanceled = true);
 
-    private void Enqueue() => Propose(node, LockTicket.Enqueue(_key, default, lease: 0), DeadlineTicks, outcome =>
+    private void Enqueue() => Propose(node, LockTicket.Enqueue(_key, default, lease), DeadlineTicks, outcome =>
     {
         if (outcome is not { Txn: { } txn, Revision.Value: var revision })
         {
@@ -46,7 +46,7 @@ internal sealed class LockCall(
     });
 
     private void TakeOver(long created) =>
-        Propose(node, LockTicket.TakeOver(_key, created, value: null, lease: 0), DeadlineTicks, outcome =>
+        Propose(node, LockTicket.TakeOver(_key, created, value: null, lease), DeadlineTicks, outcome =>
         {
             if (outcome is { Txn.Succeeded: true, Revision.Value: var revision })
             {

@@ -16,7 +16,7 @@ internal sealed class LockClient(SimCluster cluster, LockClients all, int number
         LockCall? call = null;
         if (all.PickNode(random) is { } node)
         {
-            call = new LockCall(cluster, node, random, number, ticket => Responded(attempt, ticket));
+            call = new LockCall(cluster, node, random, number, all.Lease, ticket => Responded(attempt, ticket));
             cluster.Events.After(DrawDelayUs(), call.Start);
         }
 

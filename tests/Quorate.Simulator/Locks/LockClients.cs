@@ -8,18 +8,22 @@ internal sealed class LockClients
     private const string Name = "OneHolder";
     private readonly SimCluster _cluster;
     private readonly List<LockClient> _clients;
+    private readonly LockEditor? _editor;
     private IReadOnlyList<SimNode>? _healed;
     private int? _holder;
     private long _fence;
     private bool _isRunning;
     private bool _isFinished;
 
-    public LockClients(SimCluster cluster, int count, SimRandom random)
+    public LockClients(SimCluster cluster, Workload workload, SimRandom random)
     {
         _cluster = cluster;
-        _clients = [.. Enumerable.Range(1, count)
+        _clients = [.. Enumerable.Range(1, workload.LockClients)
             .Select(at => new LockClient(cluster, this, at, random.Fork($"{at}")))];
+        _editor = workload.EditsLocks ? new LockEditor(cluster, this, random.Fork("editor")) : null;
     }
+
+    public long Lease => _editor is null ? 0 : LockEditor.Lease;
 
     public void Begin()
     {
@@ -28,6 +32,7 @@ internal sealed class LockClients
         {
             _isRunning = true;
             _clients.ForEach(static client => client.Acquire());
+            _editor?.Schedule();
         }
     }
 
