@@ -102,6 +102,10 @@ internal sealed class RangeBody(
             json.WriteNumber("createRevision"u8, kv.CreateRevision.Value);
             json.WriteNumber("modRevision"u8, kv.ModRevision.Value);
             json.WriteNumber("version"u8, kv.Version);
+            if (kv.Lease != 0)
+            {
+                json.WriteString("lease"u8, $"{kv.Lease:x}");
+            }
         }
 
         json.WriteEndObject();

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Quorate.Mvcc;
 
@@ -42,11 +43,17 @@ internal sealed class TxnBody(bool isBase64)
 
     private object? ReadWrite(JsonFields write) => write.Required("op") switch
     {
-        "put" => new PutCommand(Key(write), Bytes(write, "value") ?? Missing<ReadOnlyMemory<byte>>(write, "value")),
+        "put" => new PutCommand(
+            Key(write), Bytes(write, "value") ?? Missing<ReadOnlyMemory<byte>>(write, "value"), ReadLease(write)),
         "remove" => ReadSpan(write),
         "adjust" => new Adjustment(Key(write), write.Number("by") ?? Missing<long>(write, "by")),
         var other => Refuse<object>(write, $"\"op\" must be put, remove or adjust, not \"{other}\""),
     };
+
+    private static long ReadLease(JsonFields put) =>
+        long.TryParse(put.Text("lease") ?? "0", NumberStyles.AllowHexSpecifier, provider: null, out var id)
+            ? id
+            : Refuse<long>(put, "the field \"lease\" must be a lease id in hexadecimal");
 
     // Reject empty bounds, so that an unset shell variable cannot delete more keys than intended.
     private KeySpan ReadSpan(JsonFields span) =>
