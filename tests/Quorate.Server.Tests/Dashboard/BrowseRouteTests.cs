@@ -37,6 +37,22 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
+    public async Task Flat_listing_has_the_keys_of_subfolders_with_their_authors_and_permissions()
+    {
+        var user = await node.AddUserAsync("flat/team", PermissionType.Read);
+        await node.PutAsync("flat/other");
+        await node.PutAsync("flat/team/a/b");
+        var path = $"keys?flat&prefix={Url("flat/")}";
+
+        var (own, all) = (await GetAsync(path, user), await GetAsync(path, node.Root));
+
+        var key = Assert.Single(own["keys"]!.AsArray())!;
+        Assert.Equal(("flat/team/a/b", "root"), (Text(key["key"]), (string?)key["author"]));
+        Assert.False((bool)key["writable"]!);
+        Assert.Equal([true, true], all["keys"]!.AsArray().Select(static one => (bool)one!["writable"]!));
+    }
+
+    [Fact]
     public async Task User_who_may_only_write_sees_nothing()
     {
         var user = await node.AddUserAsync("inbox", PermissionType.Write);

@@ -22,7 +22,7 @@ export default async function ({ page, cluster, capture }) {
   await store.put('config/api/database', JSON.stringify({ ...config, tls: true }));
   await store.put('config/api/log-level', 'info');
   await store.put('config/api/old-flag', 'on');
-  await store.put('config/api/signing-key', Buffer.from(Array.from({ length: 200 }, (_, at) => (at * 37) % 256)));
+  await store.put('config/api/favicon', Buffer.from(Array.from({ length: 200 }, (_, at) => (at * 37) % 256)));
   await store.put('config/web/banner', 'Maintenance on Sunday\nfrom 02:00 to 03:00 UTC\n');
   await store.remove('config/api/old-flag');
   await store.put('config/api/database', JSON.stringify({ ...config, host: 'db-2.internal', tls: true }));
@@ -44,10 +44,11 @@ export default async function ({ page, cluster, capture }) {
   await click('Save');
   await show('keys-conflict', null, 'Conflict');
   await click('Cancel');
+  await click('Discard');
   await click('New key');
   await show('keys-new', null, 'TTL in seconds');
   await click('Cancel');
-  await show('keys-hex', 'keys?key=config/api/signing-key', '000010');
+  await show('keys-hex', 'keys?key=config/api/favicon', '000010');
   await show('keys-paged', 'keys?prefix=users/', 'Next');
   await page.getByRole('searchbox').fill('api');
   await show('keys-search', null, 'matches in');

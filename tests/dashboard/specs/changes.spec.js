@@ -37,7 +37,7 @@ test('an administrator finds who deleted 1,000 keys before a compaction, and und
     await page.getByRole('searchbox').fill('items/1500');
     await page.getByRole('link', { name: 'shop/items/1500 Deleted' }).click();
     await expect(page.getByRole('list', { name: 'History' }).getByRole('listitem'))
-      .toHaveText([/Deleted.*\d\d:\d\d:\d\dalice$/, /Created.*item 500.*root$/]);
+      .toHaveText([/Deleted.*\d\d:\d\d:\d\d\.\d{3}\+05:30alice$/, /Created.*item 500.*root$/]);
     await page.getByRole('link', { name: 'Show in the timeline' }).click();
     await expect(rows(page).first()).toHaveText(/aliceDeletedshop\/items\/\d+\+999 more/);
     await rows(page).first().click();
@@ -78,7 +78,7 @@ test('the timeline is live, pages, and keeps its filters in the URL', async ({ p
   await expect(rows(page)).toHaveCount(25);
   const time = rows(page).first().locator('time');
   const [shown, exact] = [await time.textContent(), await time.getAttribute('datetime')];
-  expect(Date.parse(`${shown}+05:30`)).toBe(1000 * Math.floor(Date.parse(exact) / 1000));
+  expect(Date.parse(shown)).toBe(Date.parse(exact));
   await click(page, 'Next page of the timeline');
   await expect(rows(page)).toHaveText([/\/4\./, /\/3\./, /\/2\./, /\/1\./, /\/0\./]);
 
@@ -119,7 +119,7 @@ test('undo writes nothing if the keys have changed, and a prefix can still be re
   expect(await store.text('race/a')).toBe('theirs');
 
   await click(page, 'Revert prefix to before this');
-  await expect(dialog(page)).toContainText('Update 1 keyDelete 1 key');
+  await expect(dialog(page)).toContainText('Delete 1 keyUpdate 1 key');
   await store.put('race/c', 'not previewed');
   await click(page, 'Revert 2 changes');
   await click(page, 'Preview again');

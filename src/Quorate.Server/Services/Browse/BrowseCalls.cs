@@ -11,9 +11,16 @@ namespace Quorate.Server.Services;
 /// <param name="kv">Opens views.</param>
 internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
 {
-    /// <summary>The keys and folders directly under a prefix.</summary>
+    /// <summary>The keys and folders directly under a prefix, or all of its keys.</summary>
     public ValueTask<Outcome<KeyPage>> ListAsync(PageQuery query, CallOptions options) =>
-        ReadAsync(Privilege.AnyUser, options, (view, user) => FolderListing.Read(view, user.Readable, query));
+        ReadAsync(Privilege.AnyUser, options, (view, user) =>
+        {
+            var page = FolderListing.Read(view, user.Readable, query);
+            return !query.IsFlat ? page : page with
+            {
+                Keys = [.. page.Keys.Select(key => key with { IsWritable = user.CanWrite(key.Key.Bytes, []) })],
+            };
+        });
 
     /// <summary>
     /// Finds the keys under a prefix that contain the search text, ignoring case. An empty page does not always mean

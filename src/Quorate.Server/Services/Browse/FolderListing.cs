@@ -52,13 +52,14 @@ internal sealed class FolderListing : IRangeSink
         }
 
         var slash = kv.Key[_query.Prefix.Length..].IndexOf((byte)'/');
-        if (slash >= 0)
+        if (slash >= 0 && !_query.IsFlat)
         {
             _folder = kv.Key[..(_query.Prefix.Length + slash + 1)].ToArray();
             return false;
         }
 
-        _keys.Add(KeySummary.Read(_view, kv.Key));
+        var summary = KeySummary.Read(_view, kv.Key);
+        _keys.Add(_query.IsFlat ? summary with { Stamp = _view.History.Latest(kv.Key)?.Stamp.Copy() } : summary);
         return true;
     }
 }

@@ -8,6 +8,9 @@ namespace Quorate.Server.Services;
 /// <param name="Limit">The most entries to return.</param>
 internal readonly record struct PageQuery(byte[] Prefix, byte[] Cursor, int Limit)
 {
+    /// <summary>Whether a listing has the keys of subfolders, instead of one entry for each subfolder.</summary>
+    public bool IsFlat { get; init; }
+
     /// <summary>The key range that remains to be listed: from the cursor to the end of the prefix.</summary>
     public KeySpan Rest => new(
         Cursor.AsSpan().SequenceCompareTo(Prefix) > 0 ? Cursor : Prefix, KeyRange.PrefixEnd(Prefix));
@@ -35,8 +38,11 @@ internal readonly record struct Excerpt(byte[] Bytes, int Length)
 internal sealed record KeySummary(
     Excerpt Key, Excerpt Value, long CreateRevision, long ModRevision, long Version, long Lease, bool IsDelete)
 {
-    /// <summary>The version's time and author. They are set only when a key's history is listed.</summary>
+    /// <summary>The version's time and author. They are set only in histories and flat listings.</summary>
     public RevisionStamp? Stamp { get; init; }
+
+    /// <summary>Whether the caller may write the key. It is set only in flat listings.</summary>
+    public bool? IsWritable { get; init; }
 
     public static KeySummary Of(in StoredKeyValue kv, bool isDelete = false) => new(
         Excerpt.OfKey(kv.Key), Excerpt.OfValue(kv.Value), kv.CreateRevision.Value, kv.ModRevision.Value, kv.Version,

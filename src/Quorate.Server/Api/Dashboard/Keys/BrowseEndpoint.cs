@@ -14,11 +14,11 @@ internal sealed class BrowseEndpoint(ServiceLayer services, TimeProvider time, R
 
     private readonly BrowseCalls _browse = services.Browse;
 
-    /// <summary>The keys and folders directly under <c>prefix</c>.</summary>
+    /// <summary>The keys and folders directly under <c>prefix</c> or, with <c>flat</c>, all of its keys.</summary>
     public Task ListAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> text)
     {
-        var query = Parse(text, "prefix", "cursor", "limit");
-        var page = PageOf(query);
+        var query = Parse(text, "prefix", "cursor", "limit", "flat");
+        var page = PageOf(query) with { IsFlat = query.Flag("flat") };
         return SendJsonAsync(http, query, options => _browse.ListAsync(page, options), BrowseJson.Write);
     }
 

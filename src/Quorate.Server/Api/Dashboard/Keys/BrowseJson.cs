@@ -108,6 +108,11 @@ internal static class BrowseJson
         json.WriteNumber("version", key.Version);
         json.WriteString("lease", key.Lease == 0 ? null : IdOf(key.Lease));
         json.WriteBoolean("deleted", key.IsDelete);
+        if (key.IsWritable is { } isWritable)
+        {
+            json.WriteBoolean("writable", isWritable);
+        }
+
         if (key.Stamp is { } stamp)
         {
             HistoryJson.WriteStamp(json, stamp);

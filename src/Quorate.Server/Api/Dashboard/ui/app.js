@@ -1,9 +1,10 @@
 import { onSignedOut } from './lib/api.js';
-import { onCluster, resetCluster } from './lib/cluster.js';
+import { currentCluster, onCluster, resetCluster } from './lib/cluster.js';
 import { dev } from './lib/dev.js';
 import { closeDialogs } from './lib/dialog.js';
 import './lib/samples.js';
 import { connection, onConnection, startStream, stopStream } from './lib/stream.js';
+import { hasUnsaved, resumeUnsaved } from './lib/unsaved.js';
 import { createFrame } from './shell/frame.js';
 import { createLogin } from './shell/login.js';
 import { startRouter } from './shell/router.js';
@@ -30,6 +31,7 @@ function showDashboard() {
     if (!isRouting) {
       isRouting = true;
       startRouter(frame, signal);
+      resumeUnsaved(currentCluster()?.user ?? null);
     }
   };
   onCluster(route, signal);
@@ -43,7 +45,8 @@ onSignedOut((reason) => {
   stopStream();
   restart();
   document.title = 'Sign in · Quorate';
-  document.body.replaceChildren(createLogin(reason, showDashboard));
+  const kept = hasUnsaved() ? ' Your unsaved changes are kept if you sign in as the same user.' : '';
+  document.body.replaceChildren(createLogin(reason && reason + kept, showDashboard));
   document.querySelector('input')?.focus();
 });
 

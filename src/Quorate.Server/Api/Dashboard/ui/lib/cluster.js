@@ -98,7 +98,7 @@ export function resetCluster() {
 /**
  * Calls the handler with the current state, if there is one, and then about once a second.
  * @param {(cluster: Cluster) => void} handler
- * @param {AbortSignal} signal
+ * @param {AbortSignal} [signal]
  */
 export function onCluster(handler, signal) {
   const notify = () => current && handler(current);

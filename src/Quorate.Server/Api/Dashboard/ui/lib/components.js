@@ -80,6 +80,10 @@ export function button(label, { kind, icon: name, iconOnly, small, ...attributes
     name && icon(name), !iconOnly && label);
 }
 
+/** @param {import('./dom.js').Attributes} [attributes] Those of an input for text that is not prose. */
+export const textInput = (attributes) =>
+  h('input', { class: 'mono', spellcheck: 'false', autocapitalize: 'none', autocomplete: 'off', ...attributes });
+
 let fieldCount = 0;
 
 /**

@@ -151,6 +151,12 @@ function update(target, source) {
     else target.setAttribute(name, value);
   }
 
+  // Once the user has changed an input, its attributes no longer set its state.
+  if (target instanceof HTMLInputElement && source instanceof HTMLInputElement) {
+    if (source.hasAttribute('value') && target.value !== source.value) target.value = source.value;
+    target.checked = source.checked;
+  }
+
   handlers.delete(target);
   handlers.get(source)?.forEach((handler, type) => listen(target, type, handler));
   patch(target, [...source.childNodes]);

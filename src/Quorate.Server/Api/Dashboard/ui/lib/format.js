@@ -42,10 +42,15 @@ export function formatTime(unixMs) {
   return clock.format(unixMs);
 }
 
-/** @param {number} unixMs As in `2026-03-01 14:03:09`, in the browser's time zone. */
+/**
+ * As in `2026-03-01 14:03:09.512+01:00`, in the browser's time zone. The milliseconds and the offset make it select the
+ * same state wherever it is pasted.
+ * @param {number} unixMs
+ */
 export function formatDateTime(unixMs) {
-  const local = new Date(unixMs - 60_000 * new Date(unixMs).getTimezoneOffset());
-  return local.toISOString().slice(0, 19).replace('T', ' ');
+  const offsetMs = -60_000 * new Date(unixMs).getTimezoneOffset();
+  const offset = (offsetMs < 0 ? '-' : '+') + new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
+  return new Date(unixMs + offsetMs).toISOString().slice(0, 23).replace('T', ' ') + (offsetMs === 0 ? 'Z' : offset);
 }
 
 /**

@@ -1,6 +1,7 @@
 import { svg } from './dom.js';
 
 const ring = 'M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0';
+const eye = 'M2.5 12c4.5-8.5 14.5-8.5 19 0-4.5 8.5-14.5 8.5-19 0M9.5 12a2.5 2.5 0 1 0 5 0 2.5 2.5 0 1 0-5 0';
 
 /** Outlines on a grid of 24 by 24. */
 const paths = {
@@ -17,9 +18,12 @@ const paths = {
   contrast: `${ring}M12 3v18M12 8l4-3.8M12 13l7.3-6.3M12 18l8.8-7.5`,
   copy: 'M9 9h11v11H9zM5 15H4V4h11v1',
   crown: 'M5 19h14M5 15.5 3.5 6.5l5 3.5L12 4.5l3.5 5.5 5-3.5-1.5 9z',
+  download: 'M12 4v11M7.5 10.5 12 15l4.5-4.5M4 16v4h16v-4',
   edit: 'M4 20l1-4.5L16.5 4 20 7.5 8.5 19zM14 6.5l3.5 3.5',
   error: `${ring}M9 9l6 6M15 9l-6 6`,
   external: 'M14 4h6v6M20 4l-9 9M18 14v6H4V6h6',
+  eye,
+  eyeOff: `${eye}M4 20 20 4`,
   file: 'M6 3h8l5 5v13H6zM14 3v5h5',
   folder: 'M3 5h6l2 3h10v11H3z',
   gauge: 'M5 19a9.5 9.5 0 1 1 14 0zM12 14l4-5',
@@ -40,6 +44,7 @@ const paths = {
   server: 'M4 4h16v6.5H4zM4 13.5h16V20H4zM7.5 7.25h.1M7.5 16.75h.1',
   trash: 'M4 7h16M9.5 7V4h5v3M6 7l1 13h10l1-13M10 11v5.5M14 11v5.5',
   undo: 'M9 4 4 9l5 5M4 9h10.5a5.5 5.5 0 0 1 0 11H10',
+  upload: 'M12 15V4M7.5 8.5 12 4l4.5 4.5M4 16v4h16v-4',
   user: 'M8 8a4 4 0 1 0 8 0 4 4 0 1 0-8 0M4.5 20.5a7.6 6 0 0 1 15 0',
 };
 

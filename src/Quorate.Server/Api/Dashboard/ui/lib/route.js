@@ -6,13 +6,15 @@ export function currentRoute() {
 
 /**
  * Encodes a query, omitting values that are null, undefined or false. Spaces become `%20`, because the API reads a
- * plus sign literally.
- * @param {Record<string, string | number | boolean | null | undefined>} [params]
+ * plus sign literally. A byte array is sent as it is, even if it is not UTF-8.
+ * @param {Record<string, string | number | boolean | Uint8Array | null | undefined>} [params]
  */
 export function queryOf(params = {}) {
   const pairs = Object.entries(params).filter(([, value]) => value != null && value !== false);
-  const query = new URLSearchParams(pairs.map(([name, value]) => [name, String(value)]));
-  return pairs.length > 0 ? `?${query.toString().replaceAll('+', '%20')}` : '';
+  const query = pairs.map(([name, value]) => (value instanceof Uint8Array
+    ? `${name}=${[...value].map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join('')}`
+    : new URLSearchParams({ [name]: String(value) })));
+  return pairs.length > 0 ? `?${query.join('&').replaceAll('+', '%20')}` : '';
 }
 
 /**

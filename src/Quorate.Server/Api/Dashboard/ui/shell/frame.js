@@ -2,11 +2,13 @@ import { signOut } from '../lib/api.js';
 import { currentCluster, onCluster } from '../lib/cluster.js';
 import { badge, button, notice } from '../lib/components.js';
 import { dev } from '../lib/dev.js';
+import { confirmDiscard } from '../lib/dialog.js';
 import { h, patch } from '../lib/dom.js';
 import { formatTime } from '../lib/format.js';
 import { assess } from '../lib/health.js';
 import { icon } from '../lib/icons.js';
 import { connection, onConnection } from '../lib/stream.js';
+import { discardUnsaved, hasUnsaved } from '../lib/unsaved.js';
 import { views } from '../views.js';
 import { isAvailable } from './router.js';
 import { themeButton } from './theme.js';
@@ -75,8 +77,14 @@ function topBar(cluster, isLost) {
       themeButton(),
       cluster?.user && [
         h('span', { class: 'topbar-user' }, icon('user'), h('span', { class: 'truncate' }, cluster.user)),
-        button('Sign out', { icon: 'logout', iconOnly: true, kind: 'ghost', onclick: () => signOut() })]),
+        button('Sign out', { icon: 'logout', iconOnly: true, kind: 'ghost', onclick: onSignOut })]),
   ];
+}
+
+async function onSignOut() {
+  if (hasUnsaved() && !await confirmDiscard()) return;
+  discardUnsaved();
+  signOut();
 }
 
 /** @param {import('../lib/cluster.js').Cluster | null} cluster */

@@ -3,9 +3,10 @@ import { currentCluster, onCluster } from '../../lib/cluster.js';
 import { badge, button, card, emptyState, field, pageHeader } from '../../lib/components.js';
 import { closeDialogs } from '../../lib/dialog.js';
 import { h, loadStyles, patch } from '../../lib/dom.js';
-import { formatNumber } from '../../lib/format.js';
+import { formatNumber, plural } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
 import { hrefOf } from '../../lib/route.js';
+import { toast } from '../../lib/toast.js';
 import { changeBadge } from '../keys/feed.js';
 import { Resource, throttled } from '../keys/live.js';
 import { authorText, keyLink, nameText, pager, placeholder, staleNotice, timeText } from '../keys/parts.js';
@@ -107,10 +108,11 @@ function createTimeline(filter, signal) {
       if (isReverting) return;
       isReverting = true;
       currentTarget.setAttribute('aria-busy', 'true');
-      const isWritten = await confirmRevert(target, signal);
+      const written = await confirmRevert(target, signal);
       currentTarget.removeAttribute('aria-busy');
       isReverting = false;
-      if (!isWritten) return;
+      if (!written) return;
+      toast(`Reverted ${plural(written.keys.length, 'key')} in revision ${formatNumber(written.revision)}.`);
       cursors.length = 0;
       await turnPage();
       element.querySelector('ol')?.querySelector('button')?.focus();
@@ -127,7 +129,8 @@ function createTimeline(filter, signal) {
         prefix && revertButton('Revert prefix to before this', { prefix, to: revision - 1 }),
         h('div', {}, pager('the changed keys', pages, data.cursor, () => changes.load()))),
       data.changes.length === 0 && pages.length === 0 && h('p', { class: 'muted' }, 'This revision was compacted.'),
-      diffList(data.changes, (change) => [badgeOf(change), keyLink(nameOf(change.key))],
+      diffList(data.changes,
+        (change) => h('div', { class: 'change-summary' }, badgeOf(change), keyLink(nameOf(change.key))),
         ({ before, after }) => !before && after?.version !== 1));
   }
 

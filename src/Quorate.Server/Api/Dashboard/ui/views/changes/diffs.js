@@ -17,18 +17,18 @@ export const nameOf = (key) => ({ key: key.slice(0, keyBytesMax), keySize: key.l
  * @param {(diff: KeyDiff) => boolean} [isCompacted] Whether the earlier state is unknown.
  */
 export const diffList = (diffs, heading, isCompacted) => h('ul', { class: 'key-diffs', 'aria-label': 'Changed keys' },
-  diffs.map((diff) => h('li', {}, h('div', { class: 'change-summary' }, heading(diff)),
+  diffs.map((diff) => h('li', {}, heading(diff),
     isCompacted?.(diff)
       ? [h('p', { class: 'hint' }, 'The previous version was compacted.'), diff.after && difference(diff)]
       : difference(diff))));
 
 /** @param {KeyDiff} diff */
-function difference({ before, after, valuesOmitted }) {
+function difference({ key, before, after, valuesOmitted }) {
   const sizes = [before, after].flatMap((state) => (state ? formatBytes(state.size) : []));
   return [
     valuesOmitted
       ? h('p', { class: 'muted' }, `The preview is too large to include this value (${sizes.join(' to ')}).`)
-      : diffView(before?.value ?? '', after?.value ?? ''),
+      : diffView(key, before?.value ?? '', after?.value ?? ''),
     after && (before?.lease ?? null) !== after.lease
       && h('p', { class: 'hint' }, `Lease: ${before?.lease ?? 'none'} → ${after.lease ?? 'none'}`)];
 }

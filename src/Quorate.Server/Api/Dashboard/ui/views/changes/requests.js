@@ -1,9 +1,9 @@
 // The history routes of the HTTP API.
-import { api } from '../../lib/api.js';
-import { decode, readPath } from '../keys/store.js';
+import { formatDateTime } from '../../lib/format.js';
+import { readPath } from '../keys/store.js';
 
 /** @typedef {{prefix?: string, author?: string, since?: string, until?: string}} Filter */
-/** @typedef {{value?: string, size: number, version: number, lease: string | null}} State */
+/** @typedef {{value?: string, size: number, version?: number, modRevision?: number, lease: string | null}} State */
 
 /**
  * @typedef {object} KeyDiff
@@ -21,7 +21,6 @@ import { decode, readPath } from '../keys/store.js';
  */
 
 /** @typedef {{prefix?: string, revision?: number, to?: number}} Target A revision to undo, or one to return to. */
-/** @typedef {{revision: number, preview: string, diffs: KeyDiff[], skipped: {key: string}[]}} Edit */
 
 export const keysPerPage = 10;
 const revisionsPerPage = 25;
@@ -54,22 +53,6 @@ export const readRevision = (revision, prefix, cursor, signal) =>
   readChanges({ prefix, since: revision, until: revision, limit: keysPerPage, cursor }, signal);
 
 /**
- * Plans a revert. `apply` writes it at most once, however often it is called, and only if the keys have not changed.
- * @param {Target} target
- * @param {AbortSignal} signal
- * @returns {Promise<Edit & {apply: () => Promise<Edit>}>}
- */
-export async function planRevert(target, signal) {
-  const query = { ...target, encoding: 'base64' };
-  const plan = decode(await api('revert', { method: 'POST', query: { ...query, dry_run: true }, signal }));
-
-  // Browsers have no randomUUID on plain HTTP.
-  const headers = { 'Idempotency-Key': crypto.getRandomValues(new Uint32Array(4)).join('-') };
-  const apply = () => api('revert', { method: 'POST', query: { ...query, preview: plan.preview }, headers });
-  return { ...plan, apply };
-}
-
-/**
  * The server examines a bounded part of the history per request, so this skips a few empty pages.
  * @param {import('../../lib/api.js').RequestOptions['query']} query
  * @param {AbortSignal} signal
@@ -83,13 +66,19 @@ async function readChanges(query, signal, requests = requestsPerPage) {
 }
 
 /**
- * Converts a revision or a local time, as the page shows them, for the API. Other text is left to the server.
+ * Converts a revision or a time, as the page shows them, for the API. Other text is left to the server.
  * @param {string | undefined} text
  * @param {number} ms The millisecond to use within a time's second.
  */
-function pointOf(text, ms) {
+export function pointOf(text, ms) {
   const point = text?.trim() ?? '';
-  const time = /^\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d)?$/.test(point) ? Date.parse(point.replace(' ', 'T')) : NaN;
-  if (!Number.isNaN(time)) return new Date(time + ms).toISOString();
-  return /^\d+(,\d{3})+$/.test(point) ? point.replaceAll(',', '') : point || null;
+  const [, date, clock, fraction, zone = ''] =
+    /^(\d{4}-\d\d-\d\d)?[ T]?(\d\d:\d\d(?::\d\d)?)?(\.\d+)? ?(Z|[+-]\d\d:\d\d)?$/.exec(point) ?? [];
+  if (!date && !clock) return point.replace(/^rev(ision)? /i, '').replace(/,(?=\d{3})/g, '') || null;
+
+  // Charts show only the time of day. Date.parse would read February 30 as a day in March.
+  const day = date ?? formatDateTime(Date.now()).slice(0, 10);
+  const time = Date.parse(`${day}T${clock ?? '00:00'}${fraction ?? ''}${zone}`);
+  const isValid = !Number.isNaN(time) && new Date(day).toISOString().startsWith(day);
+  return isValid ? new Date(time + (fraction ? 0 : ms)).toISOString() : point;
 }

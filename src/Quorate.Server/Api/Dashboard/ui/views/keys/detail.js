@@ -36,7 +36,7 @@ export function breadcrumbs(name) {
  */
 export function createDetail(key, onWritten, signal) {
   const [header, summary] = [h('div', { class: 'card-header' }), h('div')];
-  const viewer = createViewer();
+  const viewer = createViewer(key);
   const history = createHistory(key, (old) => state.data && after(restoreKey(key, state.data, old)), signal);
 
   /** @type {Resource<Key>} */

@@ -1,5 +1,5 @@
 // The dialogs that change a key. Each write is a compare-and-set against the version that the user was looking at.
-import { button, field, notice } from '../../lib/components.js';
+import { button, field, notice, textInput } from '../../lib/components.js';
 import { openDialog } from '../../lib/dialog.js';
 import { h, patch } from '../../lib/dom.js';
 import { formatNumber } from '../../lib/format.js';
@@ -22,10 +22,7 @@ const leaseHint = (base) => base?.lease && ' It keeps its lease.';
  */
 export async function createKey(prefix) {
   const hasEscapes = segments(prefix).some((part) => part.escaped);
-  const name = h('input', {
-    class: 'mono', required: true, spellcheck: 'false', autocapitalize: 'none', autocomplete: 'off',
-    value: hasEscapes ? toEscaped(prefix) : describe(prefix),
-  });
+  const name = textInput({ required: true, value: hasEscapes ? toEscaped(prefix) : describe(prefix) });
   const escapes = h('input', { type: 'checkbox', checked: hasEscapes });
   const ttl = h('input', { type: 'number', min: 1, max: 9_000_000_000, step: 1, placeholder: 'Never expires' });
   const editor = createEditor('');
@@ -38,6 +35,7 @@ export async function createKey(prefix) {
         field('Key', name), field('TTL in seconds', ttl), field('Read \\xNN in the key as a byte', escapes)),
       editor.element],
     base: null,
+    isDirty: () => editor.isDirty() || name.value !== name.defaultValue,
     write: () => ({ key: key(), value: editor.value(), ttl: Number(ttl.value) }),
   });
   name.setSelectionRange(name.value.length, name.value.length);
@@ -46,7 +44,7 @@ export async function createKey(prefix) {
 
 /** @param {string} key @param {Version} base @param {string} value */
 export function editKey(key, base, value) {
-  const editor = createEditor(value, true);
+  const editor = createEditor(value, key);
   return change({
     title: 'Edit key',
     confirm: 'Save',
@@ -55,6 +53,7 @@ export function editKey(key, base, value) {
         ` is saved only if it is still at revision ${formatNumber(base.modRevision)}.`, leaseHint(base))),
       editor.element],
     base,
+    isDirty: editor.isDirty,
     write: () => ({ key, value: editor.value() }),
   });
 }
@@ -81,7 +80,7 @@ export const restoreKey = (key, current, old) => change({
   content: [
     h('p', {}, nameText(key), h('span', { class: 'muted' }, ' gets this value as a new version.',
       leaseHint(current.version) || (old.version.lease && ' It will have no lease, so it will not expire.'))),
-    diffView(current.value, old.value)],
+    diffView(key, current.value, old.value)],
   base: current.version,
   write: () => ({ key, value: old.value }),
 });
@@ -119,7 +118,7 @@ function change({ base, write, content, ...options }) {
     patch(conflict, notice('warn', `Conflict: this key ${cause}`,
       h('p', {}, 'Nothing was written.',
         version && ` The key is now at revision ${revision}. Your change would make this difference:`),
-      version && diffView(theirs, value ?? ''),
+      version && diffView(key, theirs, value ?? ''),
       (version || value !== null) && h('div', {}, button(action, { small: true, onclick: replace }))));
     conflict.scrollIntoView();
     return false;

@@ -4,7 +4,8 @@ import { button, errorNotice, notice, segmented } from '../../lib/components.js'
 import { h, patch } from '../../lib/dom.js';
 import { formatBytes } from '../../lib/format.js';
 import { fromArray, fromHex, fromText, isText, toHex, toText } from './bytes.js';
-import { formatJson, jsonError } from './json.js';
+import { formatJson, jsonError, startsLikeJson } from './json.js';
+import { masked } from './secrets.js';
 import { formatOf, lineEndingOf } from './viewer.js';
 
 /** @typedef {import('./viewer.js').Format} Format */
@@ -18,15 +19,23 @@ const fileBytesMax = 64 << 20;
 /** @param {string} bytes */
 const survivesTextArea = (bytes) => isText(bytes) && lineEndingOf(bytes) !== null;
 
-/** @param {string} initial */
-export function createEditor(initial, autofocus = false) {
+/** @param {string | null} error */
+export const jsonStatus = (error) =>
+  h('p', { class: `json-status tone-${error ? 'danger' : 'ok'}` }, error ? `Invalid JSON: ${error}` : 'Valid JSON');
+
+/**
+ * @param {string} initial
+ * @param {string} [key] Omitted for a new key.
+ */
+export function createEditor(initial, key) {
   const area = h('textarea', {
     id: 'key-value', class: 'mono', rows: 12, spellcheck: 'false', autocapitalize: 'none', autocomplete: 'off',
-    autofocus, oninput: () => (isEdited = true),
+    autofocus: key !== undefined, 'aria-describedby': 'key-value-check', oninput,
   });
+  const check = h('div', { id: 'key-value-check', 'aria-live': 'polite' });
   const file = h('input', { type: 'file', hidden: true, onchange: () => attempt(loadFile) });
   const [toolbar, note, problem] = [h('div', { class: 'toolbar' }), h('div'), h('div', { role: 'alert' })];
-  let [loaded, isEdited, ending] = [initial, false, '\n'];
+  let [loaded, shown, isEdited, ending] = [initial, '', false, '\n'];
 
   /** @type {Format} */
   let format = 'Text';
@@ -34,6 +43,19 @@ export function createEditor(initial, autofocus = false) {
   function bytes() {
     if (!isEdited) return loaded;
     return format === 'Hex' ? fromHex(area.value) : fromText(area.value.replaceAll('\n', ending));
+  }
+
+  function oninput() {
+    isEdited = true;
+    checkJson();
+  }
+
+  // Text that starts like JSON is checked too, but can be saved anyway.
+  function checkJson() {
+    const isChecked = !area.hidden && (format === 'JSON' || (format === 'Text' && startsLikeJson(area.value)));
+    const error = isChecked ? jsonError(area.value) : null;
+    area.setAttribute('aria-invalid', String(error !== null));
+    patch(check, isChecked && jsonStatus(error));
   }
 
   function requireJson() {
@@ -51,6 +73,8 @@ export function createEditor(initial, autofocus = false) {
     [loaded, isEdited, format, ending] = [value, false, wanted, lineEndingOf(value) ?? '\n'];
     area.hidden = value.length * (format === 'Hex' ? 3 : 1) > editedCharsMax;
     area.value = area.hidden ? '' : format === 'Hex' ? toHex(value) : toText(value) ?? '';
+    shown = area.value;
+    checkJson();
     patch(toolbar,
       segmented('Edit as', /** @type {Format[]} */ (['Text', 'JSON', 'Hex']), format,
         (choice) => attempt(() => load(bytes(), choice))),
@@ -85,10 +109,12 @@ export function createEditor(initial, autofocus = false) {
     }
   }
 
+  const element = h('div', { class: 'field editor' },
+    h('label', { for: area.id }, 'Value'), toolbar, area, check, note, problem, file);
   load(initial);
   return {
-    element: h('div', { class: 'field editor' }, h('label', { for: area.id }, 'Value'), toolbar, area, note, problem,
-      file),
+    element: masked('editor', key ?? '', [initial], () => element),
+    isDirty: () => loaded !== initial || area.value !== shown,
 
     /** The bytes to save. It throws if the input is invalid. */
     value() {

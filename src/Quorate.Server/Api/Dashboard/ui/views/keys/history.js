@@ -5,7 +5,8 @@ import { formatNumber } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
 import { changeBadge } from './feed.js';
 import { Resource } from './live.js';
-import { authorText, pager, placeholder, preview, timeText } from './parts.js';
+import { authorText, pager, placeholder, timeText, unmaskedPreview } from './parts.js';
+import { dots, isSecret } from './secrets.js';
 import { readHistory, readValue } from './store.js';
 import { diffView } from './viewer.js';
 
@@ -60,7 +61,7 @@ export function createHistory(key, restore, signal) {
     const canRestore = !version.deleted && version.modRevision !== newest.versions[0]?.modRevision && newest.writable;
     return h('div', { class: 'stack history-details' },
       values.before === null && h('p', { class: 'hint' }, 'The previous version was compacted.'),
-      diffView(values.before ?? '', values.value),
+      diffView(key, values.before ?? '', values.value),
       canRestore && h('div', {}, button('Restore this version', {
         icon: 'history', small: true, disabled: newest.stale, onclick: () => restore({ version, value: values.value }),
       })));
@@ -73,7 +74,8 @@ export function createHistory(key, restore, signal) {
     return h('li', { 'data-key': version.modRevision },
       h('button', { class: 'history-row', 'aria-expanded': String(isOpen), onclick: () => toggle(version) },
         icon('chevronRight'), h('span', { class: 'history-revision' }, `Revision ${formatNumber(version.modRevision)}`),
-        changeBadge(version), version.deleted ? h('span') : preview(version),
+        changeBadge(version),
+        version.deleted ? h('span') : isSecret(key, [version.value]) ? dots() : unmaskedPreview(version),
         isCurrent ? badge('Current') : h('span'),
         h('span', { class: 'history-stamp hint' }, timeText(version), authorText(version))),
       isOpen && details(version));

@@ -1,7 +1,7 @@
 // Formats JSON without turning it into objects, which would round large numbers and drop duplicate names.
 import { toText } from './bytes.js';
 
-const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{[][ \t\r\n]*[}\]]|[{}[\],:]|[^ \t\r\n{}[\],:"]+/g;
+export const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{[][ \t\r\n]*[}\]]|[{}[\],:]|[^ \t\r\n{}[\],:"]+/g;
 const BYTES_MAX = 1 << 19;
 const DEPTH_MAX = 32;
 
@@ -24,6 +24,9 @@ export function jsonError(text) {
  */
 export const isJson = (bytes) =>
   bytes.length <= BYTES_MAX && /^(\xef\xbb\xbf)?\s*[{[]/.test(bytes) && jsonError(toText(bytes) ?? '') === null;
+
+/** @param {string} text It may be incomplete. */
+export const startsLikeJson = (text) => /^\s*(\{\s*"|\[\s*["{])/.test(text);
 
 /**
  * The tokens of valid JSON, with line breaks and indentation between them. Only whitespace changes.

@@ -1,15 +1,14 @@
-// The Keys view: the tree or the search results, and beside them the selected key or the changes under a folder.
+// The Keys view: the tree or the search results, and beside them the selected key or folder.
 import { onCluster } from '../../lib/cluster.js';
 import { button, pageHeader } from '../../lib/components.js';
 import { h, loadStyles, patch } from '../../lib/dom.js';
-import { formatNumber } from '../../lib/format.js';
-import { hrefOf } from '../../lib/route.js';
-import { toText } from './bytes.js';
-import { breadcrumbs, createDetail } from './detail.js';
+import { createDraftBar } from '../folder/draft-bar.js';
+import { createFolder } from '../folder/folder.js';
+import { createDetail } from './detail.js';
 import { createKey } from './dialogs.js';
 import { createFeed } from './feed.js';
 import { throttled } from './live.js';
-import { bytesOfLink, countText, facts, linkTo, staleNotice } from './parts.js';
+import { bytesOfLink, linkTo, staleNotice } from './parts.js';
 import { createSearch } from './search.js';
 import { createTree, foldersOf } from './tree.js';
 
@@ -20,7 +19,7 @@ export function mount({ root, params, signal, onParams }) {
   /** @type {import('./tree.js').Selection} While a key is selected, the prefix is that of the last selected folder. */
   let selection = { key: null, prefix: '' };
 
-  /** @type {ReturnType<typeof createDetail> | null} */
+  /** @type {ReturnType<typeof createDetail | typeof createFolder> | null} */
   let detail = null;
   let shown = new AbortController();
 
@@ -31,11 +30,11 @@ export function mount({ root, params, signal, onParams }) {
   const search = createSearch((isActive) => (tree.element.hidden = isActive), signal);
   const feed = createFeed(requestReload, signal);
   const create = button('New key', { kind: 'primary', icon: 'plus', onclick: onCreate });
-  const [warning, keySlot] = [h('div'), h('div')];
-  const folder = h('section', { class: 'card key-card', 'aria-label': 'Folder' });
+  const [warning, slot] = [h('div'), h('div', { class: 'key-selection', tabindex: -1 })];
+  const bar = createDraftBar(onWritten, signal);
   const panes = h('div', { class: 'key-panes' },
     h('div', { class: 'card key-browser' }, search.form, tree.element, search.results),
-    h('div', { class: 'stack' }, keySlot, folder, feed.element));
+    h('div', { class: 'stack' }, slot, bar.element, feed.element));
 
   function onWritten() {
     reload();
@@ -50,15 +49,10 @@ export function mount({ root, params, signal, onParams }) {
   }
 
   function render() {
-    const [all, page] = [tree.pageOf('')?.data, tree.pageOf(selection.prefix)?.data];
-    const prefix = toText(selection.prefix);
+    const all = tree.pageOf('')?.data;
     create.disabled = all?.stale === true;
     warning.hidden = !all?.stale;
     patch(warning, staleNotice(all));
-    patch(folder,
-      h('div', { class: 'card-header' }, breadcrumbs(selection.prefix),
-        prefix !== null && h('a', { class: 'button button-small', href: hrefOf('changes', { prefix }) }, 'Timeline')),
-      page && facts({ Keys: countText(page), 'Store revision': formatNumber(page.revision) }));
   }
 
   /** @param {URLSearchParams} query */
@@ -67,10 +61,10 @@ export function mount({ root, params, signal, onParams }) {
     selection = { key, prefix: key === null ? bytesOfLink('prefix', query) ?? '' : selection.prefix };
     shown.abort();
     shown = new AbortController();
-    detail = key === null ? null : createDetail(key, onWritten, AbortSignal.any([signal, shown.signal]));
-    keySlot.replaceChildren(...detail ? [detail.element] : []);
+    const own = AbortSignal.any([signal, shown.signal]);
+    detail = key === null ? createFolder(selection.prefix, bar, own) : createDetail(key, onWritten, own);
+    slot.replaceChildren(detail.element);
     panes.classList.toggle('has-key', key !== null);
-    folder.hidden = key !== null;
     feed.show(key === null ? selection.prefix : null);
     search.select(selection);
     tree.select(selection);
@@ -78,7 +72,12 @@ export function mount({ root, params, signal, onParams }) {
   }
 
   root.append(pageHeader('Keys', 'Browse, edit and watch the store.', create), warning, panes);
-  onParams(select);
+  onParams((query) => {
+    select(query);
+
+    // Otherwise every row of the tree would be a tab stop before the table.
+    if (selection.key === null) slot.focus({ preventScroll: true });
+  });
   select(params);
   onCluster(({ leader }) => {
     const page = tree.pageOf('');

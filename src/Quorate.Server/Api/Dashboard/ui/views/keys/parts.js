@@ -5,6 +5,7 @@ import { formatBytes, formatDateTime, formatDuration, formatNumber } from '../..
 import { icon } from '../../lib/icons.js';
 import { hrefOf } from '../../lib/route.js';
 import { fromBase64Url, fromText, isText, segments, toBase64Url, toText } from './bytes.js';
+import { masked } from './secrets.js';
 
 await loadStyles(import.meta.resolve('./parts.css'));
 
@@ -63,10 +64,17 @@ export const leaseLink = (id) =>
   h('a', { class: 'key-link mono', href: hrefOf('leases', { id }) }, id.padStart(16, '0'));
 
 /**
+ * The start of a value on one line, masked if it looks secret.
+ * @param {import('./store.js').Version} version
+ */
+export const preview = (version) =>
+  masked(`preview ${version.modRevision}`, version.key, [version.value], () => unmaskedPreview(version));
+
+/**
  * The start of a value on one line.
  * @param {Pick<import('./store.js').Version, 'value' | 'valueSize'>} version
  */
-export function preview({ value, valueSize }) {
+export function unmaskedPreview({ value, valueSize }) {
   const isCut = value.length < valueSize;
   const start = isCut ? value.replace(/[\xc2-\xf4][\x80-\xbf]*$/, '') : value;
   return valueSize > 0 && isText(start)
@@ -77,7 +85,7 @@ export function preview({ value, valueSize }) {
 /** @param {import('./store.js').Count} count */
 export const countText = ({ count, exact }) => formatNumber(count) + (exact ? '' : '+');
 
-/** @param {import('./store.js').Stamp} stamp */
+/** @param {{time: string | null}} stamp */
 export const timeText = ({ time }) => (time
   ? h('time', { class: 'stamp-time', datetime: time, title: time }, formatDateTime(Date.parse(time)))
   : h('span', { class: 'stamp-time muted' }, 'Unknown time'));
@@ -156,6 +164,13 @@ export const staleNotice = (reading) => reading?.stale && notice('warn', 'This m
  */
 export const placeholder = (error) =>
   h('div', { class: 'placeholder' }, error ? errorNotice(error) : h('p', { class: 'muted' }, 'Loading…'));
+
+/** @param {string} name @param {BlobPart[]} parts */
+export function download(name, parts) {
+  const href = URL.createObjectURL(new Blob(parts, { type: 'application/octet-stream' }));
+  h('a', { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}
 
 /** @param {Record<string, import('../../lib/dom.js').Child>} values By their labels. */
 export const facts = (values) => h('dl', { class: 'facts' },

@@ -5,7 +5,8 @@ import { formatBytes, plural } from '../../lib/format.js';
 import { hexDump, isText, toArray } from './bytes.js';
 import { diffLines } from './diff.js';
 import { formatJson, isJson } from './json.js';
-import { bytesText } from './parts.js';
+import { bytesText, download } from './parts.js';
+import { masked } from './secrets.js';
 
 /** @typedef {'Text' | 'JSON' | 'Hex'} Format */
 
@@ -25,18 +26,13 @@ export const formatOf = (bytes) => (isJson(bytes) ? 'JSON' : isText(bytes) ? 'Te
 export const lineEndingOf = (bytes) =>
   (!bytes.includes('\r') ? '\n' : /\r(?!\n)|(?<!\r)\n/.test(bytes) ? null : '\r\n');
 
-export function createViewer() {
+/** @param {string} key */
+export function createViewer(key) {
   const element = h('div', { class: 'viewer' });
   let [value, fileName, limit] = ['', '', shownBytes];
 
   /** @type {Format | null} The user's choice. */
   let chosen = null;
-
-  function download() {
-    const href = URL.createObjectURL(new Blob([toArray(value)], { type: 'application/octet-stream' }));
-    h('a', { href, download: fileName }).click();
-    setTimeout(() => URL.revokeObjectURL(href), 60_000);
-  }
 
   function render() {
     const detected = formatOf(value);
@@ -58,11 +54,12 @@ export function createViewer() {
       h('div', { class: 'toolbar' },
         segmented('Format', formats, format, onSelect),
         h('span', { class: 'hint' }, ending === null ? 'Mixed line endings' : ending === '\r\n' && 'CRLF line endings'),
-        button('Download', { small: true, kind: 'ghost', onclick: download })),
-      h('pre', { class: `code code-${format.toLowerCase()}`, tabindex: 0, role: 'group', 'aria-label': 'Value' },
+        button('Download', { small: true, kind: 'ghost', onclick: () => download(fileName, [toArray(value)]) })),
+      masked('viewer', key, [value], () => h('pre',
+        { class: `code code-${format.toLowerCase()}`, tabindex: 0, role: 'group', 'aria-label': 'Value' },
         value === '' ? h('span', { class: 'muted' }, 'The value is empty.')
           : format === 'Hex' ? hexDump(start, innerWidth > 720 ? 16 : 8).join('\n')
-            : format === 'JSON' ? highlight(start) : bytesText(start, `\t\n${ending ?? ''}`)),
+            : format === 'JSON' ? highlight(start) : bytesText(start, `\t\n${ending ?? ''}`))),
       source.length > limit && h('p', { class: 'row hint' }, `Showing the first ${formatBytes(limit)}.`,
         limit < shownBytesMax && button('Show more', { small: true, onclick: showMore })));
   }
@@ -105,11 +102,15 @@ function linesOf(values) {
 }
 
 /**
- * The difference between two values.
+ * The difference between two values of a key, masked if they look secret.
+ * @param {string} key
  * @param {string} before
  * @param {string} after
  */
-export function diffView(before, after) {
+export const diffView = (key, before, after) => masked('diff', key, [before, after], () => difference(before, after));
+
+/** @param {string} before @param {string} after */
+function difference(before, after) {
   const note = (/** @type {string} */ text) => h('p', { class: 'muted' }, text);
   if (before === after) return note(before === '' ? 'The value is empty.' : 'The values are identical.');
   if (before.length + after.length > diffBytesMax) return note('The values differ, but are too large to compare.');
