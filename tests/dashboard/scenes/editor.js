@@ -43,4 +43,13 @@ export default async function ({ page, cluster, capture }) {
   await click('Promote');
   await click('Restore');
   await show('restore', 'Or pick a date');
+  await click('Cancel');
+  await click('Sign out');
+  await click('Discard');
+  await signIn(page, 'root');
+  await storeOf(cluster).setPolicy({ prefix: 'shop/', keepHistorySeconds: 30 * 86_400, maxKeys: 100 });
+  await page.getByRole('link', { name: 'Usage' }).click();
+  await show('policies', 'Prefix limits');
+  await click('Edit the policy');
+  await show('policy', 'Max size');
 }

@@ -14,6 +14,7 @@ test('top clients cover the whole cluster, and only administrators see them', as
   await signIn(page, markup);
   await expect(page.getByText('Only administrators can see top clients')).toBeVisible();
   await expect(rows(page, 'Prefix limits')).toHaveText([/^busy/]);
+  await expect(page.getByRole('button', { name: 'policy' })).toHaveCount(0);
   await click(page, 'Sign out');
   await signIn(page, 'root');
 
@@ -51,11 +52,41 @@ test('usage is shown against the limits, and follows the store', async ({ page, 
   await storeOf(cluster, 'bob').grant();
 
   await expect(rows(page, 'Prefix limits').getByRole('cell')).toHaveText([
-    markup, '0 B (no limit)', '0 (no limit)', '0 B (no limit)', '30d',
-    'cache/', '40 B of 1 KiB', '4 of 5Near limit', /^384 B of /, 'until compaction']);
-  await expect(rows(page, 'User limits').getByRole('cell')).toHaveText(['bob', '0 (no limit)', '1 of 2', '100']);
+    markup, '0 B (no limit)', '0 (no limit)', '0 B (no limit)', '30d', '',
+    'cache/', '40 B of 1 KiB', '4 of 5Near limit', /^384 B of /, 'until compaction', '']);
+  await expect(rows(page, 'User limits').getByRole('cell')).toHaveText(['bob', '0 (no limit)', '1 of 2', '100', '']);
   await store.put('cache/5');
   await expect(rows(page, 'Prefix limits').last()).toContainText('5 of 5At limit');
   await expectAccessible(page);
   await expectFitsPhone(page);
+});
+
+test('an administrator adds, edits and deletes policies', async ({ page, cluster, store }) => {
+  async function save(opener, fields) {
+    if (opener) await click(page, opener);
+    for (const [name, text] of Object.entries(fields)) await page.getByRole('textbox', { name }).fill(text);
+    await click(page, 'Save');
+  }
+
+  await open(page, cluster.nodes[0], 'usage');
+  await save('Prefix policy', { Prefix: 'é~/', 'Keep history': '30', 'Max size': '1.5 MiB' });
+  await expect(page.getByRole('dialog')).toContainText('Keep history must be a value such as');
+  await save(null, { 'Keep history': '30d' });
+  await click(page, 'Edit the policy for é~/');
+  await expect(page.getByLabel('Max size')).toHaveValue('1536KiB');
+  await store.setPolicy({ prefix: 'é~/', maxKeys: 7 });
+  await save(null, { 'Max size': '' });
+  await save('User policy', { User: 'bob', 'Max leases': '1,000' });
+
+  await expect(rows(page, 'User limits')).toHaveCount(1);
+  expect(await cluster.http('GET', '/policies')).toMatchObject({
+    prefixes: [{ prefix: 'é~/', keepHistorySeconds: 30 * 86_400, maxBytes: 0, maxKeys: 7 }],
+    users: [{ user: 'bob', maxLeases: 1000 }],
+  });
+  for (const subject of ['é~/', 'bob']) {
+    await click(page, `Delete the policy for ${subject}`);
+    await click(page, 'Delete');
+  }
+
+  await expect(page.getByText('No policies')).toBeVisible();
 });

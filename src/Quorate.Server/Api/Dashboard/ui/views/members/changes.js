@@ -97,10 +97,10 @@ async function confirmChange({ after, content, ...options }) {
   await openDialog({
     ...options,
     content: [h('div', { class: 'stack', onchange: render }, content), preview],
-    async onConfirm() {
+    async onConfirm(closed) {
       isSending = true;
       try {
-        await options.onConfirm?.();
+        await options.onConfirm?.(closed);
       } finally {
         isSending = false;
       }
