@@ -293,11 +293,13 @@ test('import and export keep every byte, and share their formats with the comman
   const records = await exportFile(page, 'records');
   await writeFile(info.outputPath('i.json'), records);
   await cluster.cli('import', info.outputPath('i.json'), '--strip-prefix', 'i/', '--prefix', 'j/');
+  await store.put('j/lock', 'held', await store.grant());
   await cluster.cli('export', info.outputPath('j.json'), '--prefix', 'j/');
   await goToFolder(page, 'k/');
   await click(page, 'Import');
   await input(page, 'Prefix to remove').fill('j/');
   await importFile(page, await readFile(info.outputPath('j.json')));
+  await expect(dialog(page)).toContainText('k/lock: it had a lease');
   await submit(page, 'Import 5 changes');
 
   await store.remove('i/lock');

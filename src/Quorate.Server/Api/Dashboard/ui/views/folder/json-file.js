@@ -2,7 +2,7 @@
 import { describe, fromText, isText, toText } from '../keys/bytes.js';
 import { TOKEN } from '../keys/json.js';
 
-/** @typedef {{key: string, value: string}} Pair */
+/** @typedef {{key: string, value: string, hadLease?: boolean}} Pair */
 
 const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/.source;
 const COMMENT = new RegExp(`(${STRING})|//.*|/\\*[^]*?\\*/`, 'g');
@@ -57,7 +57,8 @@ const toStrictJson = (text) => [COMMENT, TRAILING_COMMA].reduce(
  * @param {string} text
  * @param {string} prefix
  * @param {string} stripped A prefix to remove from the keys in the file.
- * @returns {{values: Map<string, string>, ignored: number}} `ignored` counts nulls and empty collections.
+ * @returns {{values: Map<string, string>, leased: Set<string>, ignored: number}} `ignored` counts nulls and empty
+ *   collections.
  */
 export function readJson(text, prefix, stripped) {
   const json = toStrictJson(text);
@@ -68,15 +69,16 @@ export function readJson(text, prefix, stripped) {
 
   // Records have whole keys, so those that come from this folder already have its prefix.
   const from = stripped || (Array.isArray(parsed) && pairs.some(({ key }) => key.startsWith(prefix)) ? prefix : '');
-  const values = new Map();
-  for (const { key, value } of pairs) {
+  const [values, leased] = [new Map(), new Set()];
+  for (const { key, value, hadLease } of pairs) {
     if (!key.startsWith(from)) throw new Error(`The key "${describe(key)}" does not start with "${describe(from)}".`);
     const name = prefix + key.slice(from.length);
     if ((values.get(name) ?? value) !== value) throw new Error(`The key "${describe(key)}" has two different values.`);
     values.set(name, value);
+    if (hadLease) leased.add(name);
   }
 
-  return { values, ignored };
+  return { values, leased, ignored };
 }
 
 /** @param {string} text */
@@ -87,7 +89,7 @@ function bytesOf(text) {
 
 /** @param {any} record @param {number} at @returns {Pair} */
 function readRecord(record, at) {
-  const { key, value, encoding } = record ?? {};
+  const { key, value, encoding, lease } = record ?? {};
   if (typeof key !== 'string' || typeof value !== 'string' || !['text', 'base64'].includes(encoding)) {
     throw new Error(`Record ${at + 1} needs the strings "key" and "value", and an "encoding" of "text" or "base64". `
       + 'Use `quorate import` for other formats.');
@@ -95,7 +97,7 @@ function readRecord(record, at) {
 
   const decode = encoding === 'text' ? bytesOf : atob;
   try {
-    return { key: decode(key), value: decode(value) };
+    return { key: decode(key), value: decode(value), hadLease: Number(lease ?? 0) !== 0 };
   } catch {
     throw new Error(`Record ${at + 1} is not valid ${encoding}.`);
   }

@@ -75,7 +75,7 @@ export function importFolder(prefix) {
  * @param {boolean} prunes
  * @returns {import('../changes/plans.js').Plan}
  */
-function planImport({ values, ignored }, { revision, pairs }, prunes) {
+function planImport({ values, leased, ignored }, { revision, pairs }, prunes) {
   const stored = new Map(pairs.map((pair) => [pair.key, pair]));
   const keys = [...new Set([...values.keys(), ...stored.keys()])].sort();
   const versions = new Set(keys.map((key) => MEMBERSHIP_ROW.exec(key)?.[1].concat('version')));
@@ -86,6 +86,7 @@ function planImport({ values, ignored }, { revision, pairs }, prunes) {
     if (old?.value === value || (value === null && !prunes)) continue;
     const isMembership = MEMBERSHIP_ROW.test(key) || MEMBERSHIP_VERSION.test(key) || versions.has(key);
     if (old?.lease) skipped.push({ key, message: `it belongs to lease ${old.lease.padStart(16, '0')}` });
+    else if (leased.has(key)) skipped.push({ key, message: 'it had a lease when it was exported' });
     else if (isMembership) skipped.push({ key, message: 'it belongs to an Orleans membership table' });
     else steps.push(stepOf(key, old?.value ?? null, value));
   }
