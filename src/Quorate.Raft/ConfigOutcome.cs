@@ -5,4 +5,5 @@ namespace Quorate.Raft;
 /// <param name="Entry">
 /// The log entry of an accepted configuration. It takes effect immediately and is committed later.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ConfigOutcome(ConfigRefusal? Refused, EntryId Entry);

@@ -4,6 +4,7 @@ namespace Quorate.Raft;
 /// Why a configuration change was rejected. A rejected change never takes effect. The values are part of the peer
 /// protocol.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ConfigRefusal : byte
 {
     /// <summary>This member is not the leader.</summary>

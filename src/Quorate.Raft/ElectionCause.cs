@@ -1,6 +1,7 @@
 namespace Quorate.Raft;
 
 /// <summary>Why a member starts an election.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ElectionCause : byte
 {
     /// <summary>No leader was heard for an election timeout.</summary>

@@ -5,4 +5,5 @@ namespace Quorate.Raft;
 /// <param name="Kind">What the entry carries.</param>
 /// <param name="Proposal">The id of the proposal that created it.</param>
 /// <param name="Length">Bytes of the whole entry record, header and checksum included; for flow control.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct EntryHeader(EntryId Id, EntryKind Kind, ProposalId Proposal, int Length);

@@ -1,6 +1,7 @@
 namespace Quorate.Raft;
 
 /// <summary>What an entry carries. The numbers are part of the log format.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum EntryKind : byte
 {
     /// <summary>An empty entry, the first of each term (thesis 3.6.2, 6.4).</summary>

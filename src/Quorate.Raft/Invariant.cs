@@ -5,6 +5,7 @@ namespace Quorate.Raft;
 /// <summary>
 /// Assertions that are enabled in release builds too: stopping costs availability, but continuing could lose data.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Invariant
 {
     /// <summary>Throws when an invariant does not hold.</summary>

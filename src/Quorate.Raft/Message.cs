@@ -5,6 +5,7 @@ namespace Quorate.Raft;
 /// Messages may be lost, delayed, duplicated and reordered. The node handles snapshot chunks and the handshake, so they
 /// are not listed here. The nested records are the only cases.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Message
 {
     private Message(NodeId from, NodeId to, Term term)

@@ -7,6 +7,7 @@ namespace Quorate.Raft;
 /// <param name="Member">The member that took the request.</param>
 /// <param name="BootNonce">A nonzero random number chosen at each startup of that member.</param>
 /// <param name="Sequence">Grows by one for each proposal of that process, from 1.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ProposalId(NodeId Member, ulong BootNonce, ulong Sequence)
 {
     /// <summary>The id of log entries whose result no request is waiting for.</summary>

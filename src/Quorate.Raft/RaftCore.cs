@@ -4,6 +4,7 @@ namespace Quorate.Raft;
 /// One member of one Raft group: synchronous, deterministic, without clock, thread, I/O or randomness of its own. Feed
 /// it inputs, then call <see cref="TakeReady"/> for the actions to perform; see README.md for the order.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class RaftCore
 {
     private readonly RaftOptions _options;

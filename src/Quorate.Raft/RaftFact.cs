@@ -4,6 +4,7 @@ namespace Quorate.Raft;
 /// An event in the core, reported through <see cref="Ready.Facts"/>. The node logs, counts and displays events, and
 /// golden tests print them, one short line each. The nested records are the only cases.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record RaftFact
 {
     private RaftFact()

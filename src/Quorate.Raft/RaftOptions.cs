@@ -1,6 +1,7 @@
 namespace Quorate.Raft;
 
 /// <summary>The settings of one core. Times are in ticks, whose length the node defines.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RaftOptions
 {
     /// <summary>This member.</summary>

@@ -1,6 +1,7 @@
 namespace Quorate.Raft;
 
 /// <summary>The durable state, recovered from disk, that a core starts with.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RaftStart
 {
     /// <summary>Term and vote.</summary>

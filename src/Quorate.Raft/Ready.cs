@@ -13,6 +13,7 @@ namespace Quorate.Raft;
 /// <item><see cref="Committed"/> is durable here and committed: apply it, then respond to clients.</item>
 /// </list>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Ready
 {
     /// <summary>
@@ -119,6 +120,7 @@ public sealed class Ready
 /// <param name="KeepSuffix">
 /// Whether the log contains the snapshot's last entry, so that the entries after it are kept.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogWrite(
     WriteId Id, HardState HardState, bool HardStateChanged, EntryRange Entries, SnapshotMetadata? Install,
     bool KeepSuffix);
@@ -132,6 +134,7 @@ public sealed record LogWrite(
 /// <param name="Last">The last entry; equal to <paramref name="Previous"/> for an empty append. If our log no
 /// longer holds exactly this entry when the range is resolved, the append is dropped.</param>
 /// <param name="Commit">min(commit index, <paramref name="Last"/>).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AppendToSend(NodeId To, Term Term, EntryId Previous, EntryId Last, LogIndex Commit)
 {
     /// <summary>The entries to send.</summary>
@@ -139,16 +142,19 @@ public readonly record struct AppendToSend(NodeId To, Term Term, EntryId Previou
 }
 
 /// <summary>The id of a read, chosen by the node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadId(ulong Value);
 
 /// <summary>The result of a read index request: a confirmed index or a rejection.</summary>
 /// <param name="Id">The read.</param>
 /// <param name="Index">Answer when this index is applied; meaningless if rejected.</param>
 /// <param name="Refused">Null when confirmed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadAnswer(ReadId Id, LogIndex Index, RefusalReason? Refused);
 
 /// <summary>A snapshot to stream to a peer that has accepted the offer.</summary>
 /// <param name="To">The peer.</param>
 /// <param name="Term">Our term.</param>
 /// <param name="Last">The snapshot that was offered: the last entry it includes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotToSend(NodeId To, Term Term, EntryId Last);

@@ -12,6 +12,7 @@ namespace Quorate.Raft;
 /// <param name="ForwardTo">
 /// For <see cref="RaftCore.Propose"/> on a follower: the leader to forward the proposals to.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StepOutcome(
     int Skipped, LogIndex First, int Count, Term Term, RefusalReason? Refused, NodeId ForwardTo)
 {

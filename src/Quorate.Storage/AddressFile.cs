@@ -8,6 +8,7 @@ namespace Quorate.Storage;
 /// The file <c>addresses.json</c>, with new peer addresses that an operator recorded while the node was stopped. The
 /// node tries them in addition to the known addresses; nothing else depends on the file. See docs/format/directory.md.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AddressFile
 {
     /// <summary>The file's name in a data directory.</summary>
@@ -84,4 +85,5 @@ public static class AddressFile
 /// <summary>One member's address, as recorded by an operator.</summary>
 /// <param name="Member">Its name.</param>
 /// <param name="PeerUrls">The URLs of its peer listener.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberAddress(string Member, IReadOnlyList<string> PeerUrls);

@@ -7,6 +7,7 @@ namespace Quorate.Storage;
 /// The file <c>client-port</c>, which remembers the loopback port that a node chose because no client URL was
 /// configured. Without the file, the node chooses again. See docs/format/directory.md.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ClientPortFile
 {
     /// <summary>The file's name in a data directory.</summary>

@@ -3,6 +3,7 @@ using System.Numerics;
 namespace Quorate.Storage;
 
 /// <summary>CRC-32C (Castagnoli).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Crc32C
 {
     /// <summary>The state before the first byte.</summary>

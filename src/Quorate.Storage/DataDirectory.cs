@@ -11,6 +11,7 @@ namespace Quorate.Storage;
 /// are durable. That one replacement creates the directory or changes its identity. Files of any other identity are
 /// ignored.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class DataDirectory : IDisposable
 {
     private readonly IFileSystem _files;

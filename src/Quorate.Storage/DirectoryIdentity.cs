@@ -9,6 +9,7 @@ namespace Quorate.Storage;
 /// A random id that is never reused. A member that returns with a different one has lost its log and its votes.
 /// </param>
 /// <param name="Name">The member's name.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DirectoryIdentity(UInt128 Cluster, NodeId Member, UInt128 Directory, string Name)
 {
     /// <summary>The member's original name if a cluster has renamed it; otherwise empty.</summary>
@@ -64,4 +65,5 @@ public sealed record DirectoryIdentity(UInt128 Cluster, NodeId Member, UInt128 D
 }
 
 /// <summary>The directory id that a peer presented on first contact.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerNote(NodeId Member, UInt128 Directory);

@@ -6,6 +6,7 @@ namespace Quorate.Storage;
 /// The initial contents of a data directory that gets a new identity: the first WAL frame and, optionally, a snapshot
 /// that precedes it. Every new WAL gets at least one frame, so finding none later means that the log was lost.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DirectoryStart
 {
     /// <summary>Settings of the log.</summary>

@@ -11,6 +11,7 @@ namespace Quorate.Storage;
 /// Numbers are little endian, and u64 unless marked. The checksum covers all preceding bytes. The leader encodes each
 /// entry once, and every node stores, sends and applies those same bytes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EntryRecord
 {
     /// <summary>Where the payload begins.</summary>

@@ -12,6 +12,7 @@ namespace Quorate.Storage;
 /// write and apply batch that use them are acknowledged, and they are outside the cache window. There are no per-entry
 /// reference counts.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogArena
 {
     private readonly LogArenaOptions _options;

@@ -1,6 +1,7 @@
 namespace Quorate.Storage;
 
 /// <summary>Settings of the <c>LogArena</c>, which holds recent log records in chunks of memory.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogArenaOptions
 {
     /// <summary>The chunk size in bytes. A record that exceeds it gets a larger chunk. Default 1 MiB.</summary>

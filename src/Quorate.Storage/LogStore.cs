@@ -6,6 +6,7 @@ namespace Quorate.Storage;
 /// Reads one Raft group's durable log entries from the WAL segments. Reads block, and may run on any thread while the
 /// WAL is being written. Entries that are not durable yet exist only in the <see cref="LogArena"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogStore
 {
     // Records at most this far apart can be fetched with one disk read. This allows for a WAL frame header and padding

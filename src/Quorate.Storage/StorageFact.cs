@@ -3,6 +3,7 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>A storage event. This assembly has no logger, so the node logs and counts the events.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record StorageFact
 {
     private StorageFact()

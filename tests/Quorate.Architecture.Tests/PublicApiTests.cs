@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Quorate.Architecture.Tests;
 
 /// <summary>
@@ -15,6 +17,18 @@ public sealed class PublicApiTests
         Assert.Contains(
             Repository.Lines($"src/{library}/PublicAPI.Shipped.txt"),
             line => line.StartsWith($"{library}.", StringComparison.Ordinal));
+
+    // These assemblies are implementation details of Quorate.Server. Their public types stay for compatibility.
+    [Theory]
+    [InlineData("Quorate.Raft", 38)]
+    [InlineData("Quorate.Storage", 44)]
+    [InlineData("Quorate.Mvcc", 87)]
+    [InlineData("Quorate.Node", 86)]
+    public void Bundled_library_has_no_new_public_type(string library, int types) => Assert.Equal(
+        types,
+        Repository.Lines($"src/{library}/PublicAPI.Shipped.txt")
+            .Concat(Repository.Lines($"src/{library}/PublicAPI.Unshipped.txt"))
+            .Count(static line => Regex.IsMatch(line, @"^Quorate\.\w+\.\w+(<\w+>)?$")));
 
     // The analyzer allows removing a public member if it is listed as *REMOVED*, so this test forbids that marker.
     [Theory]

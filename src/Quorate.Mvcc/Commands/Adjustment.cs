@@ -5,4 +5,5 @@ namespace Quorate.Mvcc;
 /// </summary>
 /// <param name="Key">The counter.</param>
 /// <param name="Delta">What to add.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Adjustment(ReadOnlyMemory<byte> Key, long Delta);

@@ -55,6 +55,7 @@ public sealed record TxnCommand(
 /// Commits an optimistic transaction. If nothing that it read has changed and its conditions hold, its removes, puts
 /// and adjustments are applied in that order, in one revision.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommitCommand : Command
 {
     /// <summary>
@@ -124,10 +125,12 @@ public sealed record ClaimCommand(
 /// </summary>
 /// <param name="TransactionId">The transaction.</param>
 /// <param name="GrantedAt">Releases only the claim granted at this log index; 0 releases all.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReleaseCommand(ulong TransactionId, ulong GrantedAt = 0) : Command;
 
 /// <summary>Removes old request ids from the table that deduplicates retries.</summary>
 /// <param name="UpTo">The log index of the last request to forget.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ForgetCommand(ulong UpTo) : Command;
 
 /// <summary>Discards the history below a revision; the revision itself stays readable.</summary>
@@ -135,12 +138,14 @@ public sealed record ForgetCommand(ulong UpTo) : Command;
 /// The revision, or null for the current one at apply. 0 discards nothing, and is accepted only as the first
 /// compaction.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CompactCommand(long? Revision = null) : Command;
 
 /// <summary>Publishes a member's name and client URLs.</summary>
 /// <param name="MemberId">The member.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="ClientUrls">Where clients reach it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberPublishCommand(
     ulong MemberId,
     string Name,
@@ -148,19 +153,23 @@ public sealed record MemberPublishCommand(
 
 /// <summary>Raises the cluster's feature level, which every member must already support.</summary>
 /// <param name="Level">The new level. It is ignored unless it is higher than the current one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FeatureLevelCommand(uint Level) : Command;
 
 /// <summary>Enables or cancels a downgrade, which members then show in their status.</summary>
 /// <param name="IsEnabled">Whether a downgrade is enabled from now on.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DowngradeCommand(bool IsEnabled) : Command;
 
 /// <summary>Grants a lease. An existing lease with that id is left unchanged.</summary>
 /// <param name="Id">Its id; not 0.</param>
 /// <param name="TimeToLive">How long it lives without being renewed, in seconds; at least 1.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseGrantCommand(long Id, long TimeToLive) : Command;
 
 /// <summary>Restarts a lease's time to live.</summary>
 /// <param name="Id">The lease.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseRenewCommand(long Id) : Command;
 
 /// <summary>Revokes a lease and deletes all keys attached to it, in one revision.</summary>
@@ -168,6 +177,7 @@ public sealed record LeaseRenewCommand(long Id) : Command;
 /// <param name="RenewedAt">
 /// Revokes only if the lease was last renewed at this log index; 0 revokes unconditionally.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseRevokeCommand(long Id, ulong RenewedAt = 0) : Command;
 
 /// <summary>Raises or disarms an alarm. Puts are rejected while a NOSPACE alarm is active.</summary>
@@ -177,4 +187,5 @@ public sealed record LeaseRevokeCommand(long Id, ulong RenewedAt = 0) : Command;
 /// True if the cluster issued this command itself, because a condition that it monitors began or ended. Such a command
 /// affects only alarms that were also raised automatically.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AlarmCommand(Alarm Alarm, bool IsRaised, bool ClearsItself = false) : Command;

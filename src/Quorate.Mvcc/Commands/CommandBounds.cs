@@ -9,6 +9,7 @@ namespace Quorate.Mvcc;
 /// The maximum number of compares in a transaction, and of operations in each of its branches. A nested transaction
 /// gets only the part of this limit that its parent has not used.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommandBounds(int BytesMax, int TxnOperationsMax)
 {
     /// <summary>The defaults, which are etcd's.</summary>

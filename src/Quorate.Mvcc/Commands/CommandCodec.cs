@@ -7,6 +7,7 @@ namespace Quorate.Mvcc;
 /// Encodes and decodes commands; see docs/format/commands.md.
 /// <code>| version 2 | kind | head flags | stamp, principal, request id ... | body ... |  little endian</code>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CommandCodec
 {
     /// <summary>The encoded length of a command.</summary>

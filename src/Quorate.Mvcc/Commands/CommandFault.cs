@@ -1,6 +1,7 @@
 namespace Quorate.Mvcc;
 
 /// <summary>Why a command must not be proposed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CommandFaultCode : byte
 {
     /// <summary>A key is empty.</summary>
@@ -47,4 +48,5 @@ public enum CommandFaultCode : byte
 /// <summary>A command that must not be proposed, and why.</summary>
 /// <param name="Code">The machine-readable reason.</param>
 /// <param name="Message">The error message, which is etcd's where etcd has one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommandFault(CommandFaultCode Code, string Message);

@@ -13,6 +13,7 @@ namespace Quorate.Mvcc;
 /// </param>
 /// <param name="Session">The client's session; 0 for none.</param>
 /// <param name="Request">The request's number within the session. Unused without a session.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct CommandHead(
     string? Principal = null, ulong AuthRevision = 0, ulong Session = 0, ulong Request = 0)
 {

@@ -4,6 +4,7 @@ namespace Quorate.Mvcc;
 /// The limits of a command, unless <see cref="CommandBounds"/> overrides them. They are checked before proposing, never
 /// at apply.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CommandLimits
 {
     /// <summary>The maximum size of a command, including its header: 1.5 MiB.</summary>

@@ -5,6 +5,7 @@ namespace Quorate.Mvcc;
 /// <summary>
 /// Validates a command before it is proposed, so that apply never gets an invalid one. It needs no state.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class CommandValidator
 {
     private static readonly CommandFault KeyMissing = new(

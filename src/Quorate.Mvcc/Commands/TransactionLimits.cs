@@ -1,6 +1,7 @@
 namespace Quorate.Mvcc;
 
 /// <summary>The limits on commits, compaction pins, key reservations and request ids.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TransactionLimits
 {
     /// <summary>

@@ -4,6 +4,7 @@ namespace Quorate.Mvcc;
 /// Builds a state machine from a snapshot's bytes, fed in pieces of any size; see docs/format/state.md. It cannot be
 /// used after an exception.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateLoader : IDisposable
 {
     private readonly StateMachine _state;

@@ -5,6 +5,7 @@ namespace Quorate.Mvcc;
 /// or write are copied to a temporary state machine, and the entries are applied there. All other keys are read from
 /// the read view, which must stay open.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed unsafe class TailView : IDisposable
 {
     private const int CopiedBytesMax = 16 << 20;

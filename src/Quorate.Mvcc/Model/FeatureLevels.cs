@@ -4,6 +4,7 @@ namespace Quorate.Mvcc;
 /// Feature levels define what the log and snapshots may contain. A level is added with new command kinds or tables. The
 /// cluster's level is replicated: it rises through the log once every member supports the next one, and never falls.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FeatureLevels
 {
     /// <summary>

@@ -1,6 +1,7 @@
 namespace Quorate.Mvcc;
 
 /// <summary>Interprets etcd's (key, range end) notation for key ranges in reads, deletes and compares.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class KeyRange
 {
     private static readonly byte[] FromKeyEnd = [0];

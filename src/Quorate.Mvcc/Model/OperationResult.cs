@@ -10,6 +10,7 @@ public abstract class OperationResult
 
 /// <summary>The result of a put.</summary>
 /// <param name="prevKvs">The previous key-value, if it was requested and the key existed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PutOperationResult(IReadOnlyList<KeyValue> prevKvs) : OperationResult
 {
     /// <summary>The previous key-value, if it was requested and the key existed.</summary>
@@ -19,6 +20,7 @@ public sealed class PutOperationResult(IReadOnlyList<KeyValue> prevKvs) : Operat
 /// <summary>The result of a delete.</summary>
 /// <param name="deleted">The number of deleted keys.</param>
 /// <param name="prevKvs">The deleted key-values, if they were requested.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DeleteRangeOperationResult(long deleted, IReadOnlyList<KeyValue> prevKvs) : OperationResult
 {
     /// <summary>The number of deleted keys.</summary>
@@ -30,6 +32,7 @@ public sealed class DeleteRangeOperationResult(long deleted, IReadOnlyList<KeyVa
 
 /// <summary>The result of a range read.</summary>
 /// <param name="range">The keys that were read.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RangeOperationResult(RangeResult range) : OperationResult
 {
     /// <summary>The keys that were read.</summary>

@@ -5,6 +5,7 @@ namespace Quorate.Mvcc;
 /// its own. Adding a table to <see cref="ReplicatedTables.All"/> includes it in snapshots and in the hash on every
 /// node.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ReplicatedTable
 {
     /// <summary>The table's name in snapshots, in ASCII.</summary>

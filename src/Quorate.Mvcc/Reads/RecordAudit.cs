@@ -8,6 +8,7 @@ namespace Quorate.Mvcc;
 /// <remarks>
 /// The audit holds no read view between steps, so a slow audit does not prevent memory from being freed.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RecordAudit
 {
     private readonly Stack<ulong> _stops = new();

@@ -5,6 +5,7 @@ namespace Quorate.Mvcc;
 /// snapshot. The bytes may arrive in chunks of any size. The inspector keeps only the row being parsed and small tables
 /// such as leases, never the store's keys. It cannot be used after it has thrown.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateInspector
 {
     private readonly StateReader _reader;

@@ -1,6 +1,7 @@
 namespace Quorate.Mvcc;
 
 /// <summary>The error messages for clients. etcd's clients match on them, so they must not change.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ErrorTexts
 {
     /// <summary>The message for an exceeded quota.</summary>

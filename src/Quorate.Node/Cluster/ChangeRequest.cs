@@ -7,6 +7,7 @@ namespace Quorate.Node;
 /// <param name="Change">What to change.</param>
 /// <param name="Force">Accepts the change even if too few of the remaining voters are connected.</param>
 /// <param name="TimeoutMs">How long the change may wait in the queue.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeRequest(ProposalId Proposal, MemberChange Change, bool Force, uint TimeoutMs);
 
 /// <summary>
@@ -17,6 +18,7 @@ public sealed record ChangeRequest(ProposalId Proposal, MemberChange Change, boo
 /// <param name="Refused">The reason for a rejection.</param>
 /// <param name="Member">The affected member.</param>
 /// <param name="Words">The error message, including what to do next.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeAnswer(
     ProposalId Proposal, ChangeVerdict Verdict, ChangeRefusal? Refused, NodeId Member, string Words)
 {
@@ -27,6 +29,7 @@ public sealed record ChangeAnswer(
 /// <summary>
 /// The leader's decision on a membership change. The values are part of the format; see docs/format/peer.md.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ChangeVerdict : byte
 {
     /// <summary>The change was appended to the leader's log.</summary>

@@ -7,6 +7,7 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>Derives cluster and member ids from the initial member list.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MemberList
 {
     /// <summary>

@@ -16,6 +16,7 @@ namespace Quorate.Node;
 /// </code>
 /// Sorted by member id, so that equal rosters have the same encoding.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Roster
 {
     private const byte FormatVersion = 2;

@@ -4,6 +4,7 @@ namespace Quorate.Node;
 /// Runs a node in production, with one thread for each of its loops and one for ticks. If a loop fails, the node stops
 /// and the process should exit with the error from <see cref="Failed"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HostRunner : IAsyncDisposable
 {
     private const int WatchReaders = 4;

@@ -7,6 +7,7 @@ namespace Quorate.Node;
 /// Gives access to whichever member the process currently runs. When a node joins a cluster, a new member replaces the
 /// old one in the same process, and callers that are waiting continue with the new member.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IHostedMember
 {
     /// <summary>The member's status as of the last tick. During a restart, the last known status.</summary>

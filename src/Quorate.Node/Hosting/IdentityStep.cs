@@ -8,6 +8,7 @@ namespace Quorate.Node;
 /// one durable update of the data directory, made while the member is stopped. The nested records are the only
 /// subtypes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record IdentityStep
 {
     private IdentityStep()

@@ -14,6 +14,7 @@ namespace Quorate.Node;
 /// each request for a change completes exactly once; a failed node makes no more changes. A failed change stops the
 /// node, and leaves either the old or the new directory intact for the next startup.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class NodeHost : IHostedMember, IDisposable
 {
     private readonly MemberOptions _options;

@@ -4,6 +4,7 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>The outcome of a request, together with the callback (waiter) that must receive it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICompletion
 {
     /// <inheritdoc cref="IWaiter.IsBrief"/>
@@ -14,6 +15,7 @@ public interface ICompletion
 }
 
 /// <summary>A proposal's waiter and its outcome.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ProposalCompletion(IProposalWaiter Waiter, ProposeOutcome Outcome) : ICompletion
 {
     /// <inheritdoc/>
@@ -50,6 +52,7 @@ public readonly record struct ProposalCompletion(IProposalWaiter Waiter, Propose
 }
 
 /// <summary>A read's waiter and its outcome.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadCompletion(IReadWaiter Waiter, ReadOutcome Outcome) : ICompletion
 {
     /// <inheritdoc/>
@@ -63,6 +66,7 @@ public readonly record struct ReadCompletion(IReadWaiter Waiter, ReadOutcome Out
 /// Completes an infrequent request that has its own outcome type: a membership change, leadership transfer, election or
 /// identity change.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AnswerCompletion(Action Answer) : ICompletion
 {
     /// <inheritdoc/>
@@ -90,6 +94,7 @@ public interface ICompletionDispatcher
 }
 
 /// <summary>Completes waiters on the calling thread, in order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InlineCompletions : ICompletionDispatcher
 {
     /// <inheritdoc/>

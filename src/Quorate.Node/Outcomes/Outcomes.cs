@@ -70,6 +70,7 @@ public readonly struct ProposeOutcome
 public readonly record struct ReadOutcome(bool Confirmed, RefusalReason? Refused, LogIndex Index);
 
 /// <summary>Waits for a proposal or a read.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IWaiter
 {
     /// <summary>

@@ -9,6 +9,7 @@ namespace Quorate.Node;
 /// quick callbacks, those run on the calling thread instead, once it has handled its current socket read or fsync; see
 /// <see cref="Burst"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
 {
     private const int ItemSizeMin = 8;

@@ -9,6 +9,7 @@ namespace Quorate.Node;
 /// <param name="Kind">The kind of the frame.</param>
 /// <param name="Group">The group it was for.</param>
 /// <param name="Why">Whether the kind or the group is unknown.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FrameRefusal(byte Kind, GroupId Group, FrameRefused Why)
 {
     /// <summary>Describes the rejected frame, for example as <c>a frame of kind 99, UnknownKind</c>.</summary>

@@ -8,6 +8,7 @@ namespace Quorate.Node;
 /// are buffered until <see cref="FlushTurn"/>. The <c>…Now</c> and snapshot methods may be called on any thread. A send
 /// returns false if the link is down or its buffer is full; the message is then discarded and counted as dropped.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GroupLink
 {
     private readonly PeerHub _hub;

@@ -6,6 +6,7 @@ namespace Quorate.Node;
 /// Receives one Raft group's messages from <c>PeerHub</c>, which manages the peer connections. Called on transport
 /// threads.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IGroupSink
 {
     /// <summary>

@@ -7,6 +7,7 @@ namespace Quorate.Node;
 /// changes, invitations to join a cluster, and probe results. Called on transport threads. One hub never makes
 /// concurrent calls to <c>LinkUp</c> and <c>LinkDown</c>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerSink
 {
     /// <summary>

@@ -7,6 +7,7 @@ namespace Quorate.Node;
 /// <code>| version u8 | kind u8 | 0 u16 | group u32 | from u64 | to u64 | term u64 | rest ... |</code>
 /// Entry records are sent in log format. Decoding never throws, whatever the input.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class PeerCodec
 {
     private const int ProposalIdBytes = 3 * sizeof(ulong);

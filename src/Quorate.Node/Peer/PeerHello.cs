@@ -18,6 +18,7 @@ namespace Quorate.Node;
 /// <param name="ElectionMs">Its shortest election timeout.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="PeerUrls">Its advertised peer URLs.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerHello(
     ushort ProtocolMin, ushort ProtocolMax, uint FeatureLevel, UInt128 ClusterId, NodeId Member, UInt128 DirectoryId,
     NodeId Expected, bool Damaged, uint HeartbeatMs, uint ElectionMs, string Name, IReadOnlyList<string> PeerUrls)

@@ -13,6 +13,7 @@ namespace Quorate.Node;
 /// It measures time only by <see cref="Tick"/>, and is deterministic on a single thread. It never holds its lock while
 /// calling the sink or the transport, except to send, which never calls back.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class PeerHub
 {
     private readonly Lock _gate = new();

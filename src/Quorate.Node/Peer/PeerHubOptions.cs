@@ -5,6 +5,7 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>This member's identity for handshakes, and the limits and timeouts (in ticks) of peer links.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerHubOptions
 {
     internal const int UsualHandshakeTicks = 300, UsualSilenceTicks = 200;

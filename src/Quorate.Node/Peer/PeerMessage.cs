@@ -8,4 +8,5 @@ namespace Quorate.Node;
 /// The entry records of an append, or the payloads of forwarded proposals, in order. Empty for other messages. Each is
 /// a slice of the decoded frame body.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerMessage(Message Message, IReadOnlyList<ReadOnlyMemory<byte>> Slices);

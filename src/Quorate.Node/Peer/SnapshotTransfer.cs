@@ -3,6 +3,7 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>Identifies a snapshot transfer by the leader's term and the snapshot's last entry.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TransferId(Term LeaderTerm, EntryId Last)
 {
     /// <summary>For example, <c>40@3/t5</c>.</summary>
@@ -15,6 +16,7 @@ public readonly record struct TransferId(Term LeaderTerm, EntryId Last)
 /// <param name="total">The length of the whole snapshot.</param>
 /// <param name="metadata">The snapshot's metadata in the first chunk; otherwise null.</param>
 /// <param name="data">The bytes, at most <see cref="DataBytesMax"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct SnapshotChunk(
     TransferId transfer, ulong offset, ulong total, SnapshotMetadata? metadata, ReadOnlySpan<byte> data)
 {
@@ -41,6 +43,7 @@ public readonly ref struct SnapshotChunk(
 }
 
 /// <summary>The state of a snapshot transfer, as reported by its receiver.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SnapshotAckStatus : byte
 {
     /// <summary>All bytes before the offset have arrived, and the sender should continue.</summary>
@@ -57,4 +60,5 @@ public enum SnapshotAckStatus : byte
 /// <param name="Transfer">The transfer's id.</param>
 /// <param name="Offset">All bytes before it have arrived.</param>
 /// <param name="Status">What to do next.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotAck(TransferId Transfer, ulong Offset, SnapshotAckStatus Status);

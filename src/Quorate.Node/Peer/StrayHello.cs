@@ -5,6 +5,7 @@ namespace Quorate.Node;
 /// <summary>
 /// Lets a client listener recognize a member that dialed it by mistake, and reject it in the peer protocol.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StrayHello
 {
     /// <summary>Checks whether a connection starts with a peer Hello.</summary>

@@ -8,6 +8,7 @@ namespace Quorate.Node;
 /// Creates a member's data directory for a new cluster from a backup. Members restored from the same state with the
 /// same member list form one cluster, without having to communicate.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BackupRestore
 {
     /// <summary>Creates the directory. It becomes a valid data directory only once all of it is durable.</summary>

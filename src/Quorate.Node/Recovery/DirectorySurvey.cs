@@ -5,6 +5,7 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>An immutable summary of a data directory, as startup would find it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectorySurvey
 {
     private const int StepBytes = 1024 * 1024;

@@ -9,6 +9,7 @@ namespace Quorate.Node;
 /// and gets a new cluster id and a configuration with only itself. The change is atomic, and the old files are
 /// retained.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class QuorumRecovery
 {
     /// <summary>Executes a recovery plan.</summary>
@@ -80,4 +81,5 @@ public static class QuorumRecovery
 /// <param name="Identity">The identity of the new member's data directory.</param>
 /// <param name="Revision">The revision of its store.</param>
 /// <param name="Keys">The number of keys in its store.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecoveredCluster(DirectoryIdentity Identity, Revision Revision, long Keys);

@@ -9,6 +9,7 @@ namespace Quorate.Node;
 /// directories that do, its log is the most up to date, by term and then index. Being up to date alone is not enough: a
 /// leader of a later term may have written uncommitted entries where another log holds committed ones (thesis 3.6.2).
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RecoveryPlan
 {
     private readonly IReadOnlyList<DirectorySurvey> _all;

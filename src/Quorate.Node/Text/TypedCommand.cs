@@ -1,6 +1,7 @@
 namespace Quorate.Node;
 
 /// <summary>Builds the command lines that messages suggest. They can be copied and run as they are.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TypedCommand
 {
     private const string NoUrl = "URL";

@@ -11,6 +11,7 @@ namespace Quorate.Node;
 /// <remarks>
 /// Only short work may start in a burst, because its thread may serve all sockets. A burst never spans an await.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct Burst : IDisposable
 {
     [ThreadStatic]

@@ -3,6 +3,7 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>The thread that performs a process's WAL writes and fsyncs, one write at a time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogThread : ILogDisk, IDisposable
 {
     private readonly AutoResetEvent _signal = new(initialState: false);

@@ -3,6 +3,7 @@ using System.Runtime.ExceptionServices;
 namespace Quorate.Node;
 
 /// <summary>Does two long pieces of work on two threads.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SideBySide
 {
     /// <summary>Runs both actions and waits for both. If both fail, it throws the first one's exception.</summary>

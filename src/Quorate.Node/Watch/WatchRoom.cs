@@ -5,6 +5,7 @@ namespace Quorate.Node;
 /// drained to half of its limit. Watchers then resume with batches rather than with single events.
 /// </summary>
 /// <param name="max">How much may be buffered before events are rejected. The last batch may exceed it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WatchRoom(long max)
 {
     private readonly Lock _gate = new();

@@ -8,6 +8,7 @@ namespace Quorate.Storage;
 /// Reads the top-level buckets of a bbolt file, a node at a time. Nothing in the file is trusted: whatever breaks the
 /// format is an <see cref="InvalidDataException"/>, also while entries are enumerated.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BoltReader
 {
     private const int PageBytesMin = 1 << 10;

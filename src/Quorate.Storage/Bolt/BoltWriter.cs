@@ -9,6 +9,7 @@ namespace Quorate.Storage;
 /// number of the tree's root, which is written last. The entries are therefore read twice: once to compute the page
 /// numbers, and once to fill the pages.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BoltWriter
 {
     /// <summary>The size of the pages that are written.</summary>

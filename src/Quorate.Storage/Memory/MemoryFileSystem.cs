@@ -4,6 +4,7 @@ namespace Quorate.Storage;
 /// The file system of an in-memory node. Its files last only as long as this object, so there is nothing to sync.
 /// Thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryFileSystem : IFileSystem
 {
     private readonly Lock _gate = new();

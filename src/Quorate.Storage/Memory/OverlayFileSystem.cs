@@ -4,6 +4,7 @@ namespace Quorate.Storage;
 /// Overlays another file system and keeps all changes in memory. WAL recovery writes while it reads, but a directory
 /// that is only being inspected must not change. Locks go to the underlying file system. Not thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OverlayFileSystem(IFileSystem below) : IFileSystem
 {
     private const int CopyBytes = 1024 * 1024;

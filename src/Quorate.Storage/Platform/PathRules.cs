@@ -3,6 +3,7 @@ using System.Text;
 namespace Quorate.Storage;
 
 /// <summary>The operating system families that have different rules for file names.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SystemKind
 {
     /// <summary>Linux and other Unixes.</summary>
@@ -18,6 +19,7 @@ public enum SystemKind
 /// <summary>
 /// The rules for file names, as pure functions, so that every system's rules can be tested on any system.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PathRules
 {
     private const int NameBytesMax = 255;

@@ -1,6 +1,7 @@
 namespace Quorate.Storage;
 
 /// <summary>The operating system's file system.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RealFileSystem : IFileSystem, ILinkingFileSystem, IVolumeFileSystem
 {
     private readonly Action<string> _syncDirectory;

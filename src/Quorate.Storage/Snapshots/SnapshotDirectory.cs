@@ -11,6 +11,7 @@ namespace Quorate.Storage;
 /// A damaged file is not used again. It is renamed only once the node is known to work without it, because a read error
 /// may be transient and the file may be the last copy.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotDirectory
 {
     private readonly IFileSystem _files;

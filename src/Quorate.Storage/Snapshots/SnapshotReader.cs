@@ -6,6 +6,7 @@ namespace Quorate.Storage;
 /// Reads the content of one snapshot file; the checksum of each block is verified before it is given out. For one
 /// thread at a time.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotReader : IDisposable
 {
     private readonly IFile _file;

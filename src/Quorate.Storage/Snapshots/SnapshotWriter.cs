@@ -3,6 +3,7 @@ using Quorate.Raft;
 namespace Quorate.Storage;
 
 /// <summary>Writes one snapshot file. If it is disposed before <see cref="Complete()"/>, the file is deleted.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotWriter : IDisposable
 {
     // The file is synced each time it grows by this much. One large sync at the end would delay the WAL's syncs.

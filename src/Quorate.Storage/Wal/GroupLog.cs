@@ -6,6 +6,7 @@ namespace Quorate.Storage;
 /// The log of one Raft group: its entries, term and vote, in the segments that all groups of the process share. Made
 /// by <see cref="Wal.OpenGroup"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GroupLog
 {
     private readonly PartPlan _plan;

@@ -7,6 +7,7 @@ namespace Quorate.Storage;
 /// thread builds frames (<see cref="TryFrame"/>, <see cref="Written"/>, <see cref="TrySeal"/>). One thread at a time,
 /// possibly another, runs the background work. Any thread may read a group's <see cref="GroupLog.Store"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Wal : IDisposable
 {
     private readonly StateSlots _slots;

@@ -9,6 +9,7 @@ namespace Quorate.Storage;
 /// <see cref="Clear"/>.
 /// </summary>
 /// <param name="group">The group that the writes belong to.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WalBatch(GroupId group)
 {
     private readonly List<EntryHeader> _headers = [];

@@ -1,6 +1,7 @@
 namespace Quorate.Storage;
 
 /// <summary>Settings of the log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WalOptions
 {
     /// <summary>The minimum segment size when frames are aligned to pages.</summary>

@@ -6,6 +6,7 @@ namespace Quorate.Storage;
 /// The state that recovery found in one Raft group's log. It is durable, unless a full disk has postponed recovery's
 /// own writes; see <c>PendingSync</c>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WalRecovered
 {
     /// <summary>Term and vote.</summary>

@@ -1,6 +1,7 @@
 namespace Quorate.Mvcc;
 
 /// <summary>What a command may add to the size of the state.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreCost
 {
     // The size that a lease counts toward the quota, as in etcd.

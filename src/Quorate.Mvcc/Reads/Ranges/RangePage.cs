@@ -4,6 +4,7 @@ namespace Quorate.Mvcc;
 /// A copy of the first key-values in a range. A page is limited by a key count and to about 1 MiB, but the first
 /// key-value is included whatever its size.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RangePage : IRangeSink
 {
     private const int BytesMax = 1 << 20;
