@@ -15,7 +15,7 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
 {
     private readonly EndpointPool _endpoints;
     private readonly LeaderFinder _leader;
-    private readonly LeaseKeeper _keeper;
+    private readonly LeaseRenewer _renewer;
     private readonly Candidates _candidates;
     private readonly WatchStream _stream;
     private readonly WatchStream _keyStream;
@@ -70,9 +70,9 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
     {
         var endpoints = _endpoints = new EndpointPool(options, calls);
         _leader = new LeaderFinder(endpoints, options);
-        _keeper = new LeaseKeeper(endpoints, options);
+        _renewer = new LeaseRenewer(endpoints, options);
         var caller = new Caller(endpoints, _leader, options);
-        var leases = new LeaseClient(caller, _keeper, options);
+        var leases = new LeaseClient(caller, _renewer, options);
         _stream = new WatchStream(caller, options, Caller.LeaderNeeded);
         _keyStream = new WatchStream(caller, options, KeyWatches.UntilSnapshot);
         var kv = new KvClient(caller, leases);
@@ -191,7 +191,7 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
 
         await CloseAsync(_candidates).ConfigureAwait(false);
         _endpoints.OnClosing();
-        await CloseAsync(_stream, _keyStream, _keeper, _leader).ConfigureAwait(false);
+        await CloseAsync(_stream, _keyStream, _renewer, _leader).ConfigureAwait(false);
         _endpoints.Dispose();
     }
 

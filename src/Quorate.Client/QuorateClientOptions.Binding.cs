@@ -59,7 +59,7 @@ public sealed partial record QuorateClientOptions
 
     /// <summary>Lets a configuration binder set <see cref="WatchAnswersMax"/>. Do not use it in code.</summary>
     [ConfigurationKeyName(nameof(WatchAnswersMax)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]
-    public int BoundWatchAnswersMax { get => _watchAnswersMax; set => _watchAnswersMax = value; }
+    public int BoundWatchAnswersMax { get => _watchResponsesMax; set => _watchResponsesMax = value; }
 
     /// <summary>Lets a configuration binder set <see cref="KeyWatchesMax"/>. Do not use it in code.</summary>
     [ConfigurationKeyName(nameof(KeyWatchesMax)), EditorBrowsable(EditorBrowsableState.Never), JsonIgnore]

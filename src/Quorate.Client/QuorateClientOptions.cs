@@ -16,7 +16,7 @@ public sealed partial record QuorateClientOptions
     private bool _needsLeader;
     private TimeSpan _silenceMax = TimeSpan.FromSeconds(5);
     private bool _preferLeader = true;
-    private int _watchAnswersMax = 64;
+    private int _watchResponsesMax = 64;
     private int _keyWatchesMax = 10_000;
     private TimeSpan _keyWatchLifetime = TimeSpan.FromDays(30);
 
@@ -106,10 +106,10 @@ public sealed partial record QuorateClientOptions
     /// after the buffered ones have been read.
     /// </summary>
     /// <value>The default is 64.</value>
-    public int MaxBufferedWatchResponses { get => _watchAnswersMax; set => _watchAnswersMax = value; }
+    public int MaxBufferedWatchResponses { get => _watchResponsesMax; set => _watchResponsesMax = value; }
 
     /// <summary>Gets the same setting as <see cref="MaxBufferedWatchResponses"/>.</summary>
-    public int WatchAnswersMax { get => _watchAnswersMax; init => _watchAnswersMax = value; }
+    public int WatchAnswersMax { get => _watchResponsesMax; init => _watchResponsesMax = value; }
 
     /// <summary>
     /// Gets the maximum number of pending key watches. Exceeding it completes the oldest one with

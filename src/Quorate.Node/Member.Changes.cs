@@ -74,7 +74,7 @@ public sealed partial class Member
 
     /// <summary>The awaitable form of <see cref="TransferLeadership"/>.</summary>
     public Task<TransferRefusal?> TransferLeadershipAsync(NodeId target, TimeSpan timeout) =>
-        AnswerAsync(told => TransferLeadership(target, told), timeout);
+        RespondAsync(callback => TransferLeadership(target, callback), timeout);
 
     /// <summary>
     /// Starts an election now; see <see cref="RaftCore.ForceElection"/>. The callback gets null on success.
@@ -89,15 +89,15 @@ public sealed partial class Member
     }
 
     /// <summary>The awaitable form of <see cref="ForceElection"/>.</summary>
-    public Task<TransferRefusal?> ForceElectionAsync(TimeSpan timeout) => AnswerAsync(ForceElection, timeout);
+    public Task<TransferRefusal?> ForceElectionAsync(TimeSpan timeout) => RespondAsync(ForceElection, timeout);
 
-    private static async Task<TransferRefusal?> AnswerAsync(Action<Action<TransferRefusal?>> ask, TimeSpan timeout)
+    private static async Task<TransferRefusal?> RespondAsync(Action<Action<TransferRefusal?>> ask, TimeSpan timeout)
     {
-        var answer = new TaskCompletionSource<TransferRefusal?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        ask(refused => answer.TrySetResult(refused));
+        var response = new TaskCompletionSource<TransferRefusal?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        ask(rejected => response.TrySetResult(rejected));
         try
         {
-            return await answer.Task.WaitAsync(timeout);
+            return await response.Task.WaitAsync(timeout);
         }
         catch (TimeoutException)
         {

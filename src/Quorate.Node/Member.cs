@@ -26,10 +26,10 @@ public sealed partial class Member : IDisposable
     {
         var notes = new PeerNotes(start.Directory.Peers);
         var state = new StateInUse(start.First.Machine);
-        var standing = new MembershipState(notes, state);
+        var membership = new MembershipState(notes, state);
         _options = options;
-        _process = new MemberProcess(options, seams, start.Directory, start.Wal, notes, standing);
-        _group = new RaftGroup(GroupId.First, _process, start.First, state, standing);
+        _process = new MemberProcess(options, seams, start.Directory, start.Wal, notes, membership);
+        _group = new RaftGroup(GroupId.First, _process, start.First, state, membership);
         _committedAtStart = _group.Status.Raft.Commit;
         _appliedAtStart = _group.Status.Raft.Applied;
         _catchUp = new CatchUpTracker(state, Raft, start.First.LastHeld, start.First.LastAuthChange)
@@ -150,7 +150,7 @@ public sealed partial class Member : IDisposable
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(seams);
         var member = new Member(options, seams, NodeStarter.Open(options, seams));
-        member.SayWhatStarts();
+        member.LogStartup();
         member._process.Hub.Listen(member._group.Receiver);
         return member;
     }
@@ -258,7 +258,7 @@ public sealed partial class Member : IDisposable
                 : [.. view.Alarms.Alarms.Union([new Alarm(Self.Value, AlarmKind.Corrupt)])],
             Corruption = Corruption,
             IsCorrupt = Corruption is not null || view.Alarms.StopsWrites,
-            IsShortOfRoom = _group.IsShortOfRoom,
+            IsShortOfRoom = _group.IsShortOfSpace,
             Memory = _group.HealthMonitor.Memory.Status,
             Disk = _group.HealthMonitor.Disk.Usage,
             Connected = _process.Hub.FindConnected(),
@@ -325,7 +325,7 @@ public sealed partial class Member : IDisposable
     internal bool PumpBriefApply() => _group.Apply.PumpBrief();
 
     /// <summary>Logs the storage events that occurred just before this member started.</summary>
-    internal void Tell(IReadOnlyList<StorageFact> facts) => _process.Facts.Tell(facts);
+    internal void LogStorageEvents(IReadOnlyList<StorageFact> facts) => _process.Facts.Log(facts);
 
     internal void OnSignals(HostSignals signals)
     {
@@ -339,7 +339,7 @@ public sealed partial class Member : IDisposable
 
     private RefusalReason WhyNotTaken => _group.Inbox.IsClosed ? RefusalReason.ShuttingDown : RefusalReason.Overloaded;
 
-    private void SayWhatStarts()
+    private void LogStartup()
     {
         var (identity, logger) = (_process.Identity, _process.Logger);
         if (identity.ClusterId == UInt128.Zero)

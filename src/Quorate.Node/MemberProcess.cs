@@ -18,10 +18,10 @@ internal sealed class MemberProcess : IDisposable
     /// <param name="directory">The data directory. This object takes ownership.</param>
     /// <param name="wal">The directory's WAL. This object takes ownership.</param>
     /// <param name="notes">The known directory ids of the peers.</param>
-    /// <param name="standing">The membership state to report in handshakes.</param>
+    /// <param name="membership">The membership state to report in handshakes.</param>
     public MemberProcess(
         MemberOptions options, MemberSeams seams, DataDirectory directory, Wal wal, PeerNotes notes,
-        MembershipState standing)
+        MembershipState membership)
     {
         _directory = directory;
         _wal = wal;
@@ -41,9 +41,9 @@ internal sealed class MemberProcess : IDisposable
         Log.SegmentWanted = Background.Prepare;
         ClusterClock = new ClusterClock(Identity.Self, seams.Clock ?? seams.Stopwatch, Logger);
         Hub = new PeerHub(
-            HubOptions(standing), seams.Transport, seams.Random, Logger, new PeerMetrics(seams.Meters));
-        Facts.Tell(directory.TakeFacts());
-        Facts.Tell(wal.RecoveryFacts);
+            HubOptions(membership), seams.Transport, seams.Random, Logger, new PeerMetrics(seams.Meters));
+        Facts.Log(directory.TakeFacts());
+        Facts.Log(wal.RecoveryFacts);
     }
 
     public MemberOptions Options { get; }
@@ -115,7 +115,7 @@ internal sealed class MemberProcess : IDisposable
         return new MemberIdentity(stored.Member, stored.Cluster, stored.Directory, stored.Name, random.Next() | 1);
     }
 
-    private PeerHubOptions HubOptions(MembershipState standing) => new()
+    private PeerHubOptions HubOptions(MembershipState membership) => new()
     {
         Self = Identity.Self,
         Name = Identity.Name,
@@ -133,12 +133,12 @@ internal sealed class MemberProcess : IDisposable
         Stopwatch = Seams.Stopwatch,
         ClusterClock = ClusterClock,
         BootstrapToken = _directory.Identity.Token,
-        Members = () => standing.Roster.Members,
-        KnownDirectory = standing.DirectoryOf,
-        State = () => standing.State,
+        Members = () => membership.Roster.Members,
+        KnownDirectory = membership.DirectoryOf,
+        State = () => membership.State,
         FeatureLevel = Seams.State.FeatureLevel,
         FeatureLevelMax = (uint?)Options.FeatureLevelMax,
-        LevelInForce = () => standing.FeatureLevel,
+        LevelInForce = () => membership.FeatureLevel,
         HeartbeatInterval = Options.HeartbeatInterval,
         ElectionTimeout = Options.ElectionTimeout,
         RedialTicksMax = Options.ElectionTicks,

@@ -25,9 +25,9 @@ internal sealed class RaftGroup : IDisposable
     /// <param name="process">What all groups of the process share.</param>
     /// <param name="start">The group's data, as recovered from disk.</param>
     /// <param name="state">The group's state machine.</param>
-    /// <param name="standing">Where the group publishes this node's membership state.</param>
+    /// <param name="membership">Where the group publishes this node's membership state.</param>
     public RaftGroup(
-        GroupId id, MemberProcess process, RecoveredGroup start, StateInUse state, MembershipState standing)
+        GroupId id, MemberProcess process, RecoveredGroup start, StateInUse state, MembershipState membership)
     {
         // Create the Raft core, and the context that all components share.
         var (options, hub) = (process.Options, process.Hub);
@@ -42,7 +42,7 @@ internal sealed class RaftGroup : IDisposable
         State = state;
         Core = core;
         Status = new StatusPublisher(core.Status());
-        MembershipState = standing;
+        MembershipState = membership;
         Bootstrap = BootstrapBarrier.Of(_context, core.Config.Config, start, process.Notes);
 
         // Attach the group to the peer connections, WAL and background loop that the whole process shares.
@@ -97,10 +97,10 @@ internal sealed class RaftGroup : IDisposable
         // bootstrapping a cluster of several voters: the address may change before the node first contacts them.
         var cameBack = core.Last.Index > LogIndex.Zero
             && (!start.IsFirstStart || core.Config.Config.Voters.Length > 1);
-        var queue = new ChangeQueue(_context, view, waiters.Proposals, hub, link, standing, process.Seams.Random);
-        var reconciler = new MemberReconciler(_context, view, queue, hub, process.Notes, standing, cameBack);
+        var queue = new ChangeQueue(_context, view, waiters.Proposals, hub, link, membership, process.Seams.Random);
+        var reconciler = new MemberReconciler(_context, view, queue, hub, process.Notes, membership, cameBack);
         var entries = new EntryRecords(_context, view);
-        Membership = new Membership(_context, view, standing, Status, Bootstrap, link, queue, reconciler);
+        Membership = new Membership(_context, view, membership, Status, Bootstrap, link, queue, reconciler);
         var spaceMonitor = new SpaceMonitor(options, process.QuotaBytes);
         var own = new InternalProposals(
             _context, view, state, process.AllowedLevel, hub.AllowedLevelOf, Leases, time, process.ClusterClock,
@@ -130,7 +130,7 @@ internal sealed class RaftGroup : IDisposable
         _loop = new NodeLoop(
             _context, core, entries, requests, Membership, own, _ready, new DeferredAppends(_context, Apply), Log, link,
             background, HealthMonitor);
-        process.Facts.Tell(start.Checkpoints.Snapshots.TakeFacts());
+        process.Facts.Log(start.Checkpoints.Snapshots.TakeFacts());
     }
 
     /// <summary>The node loop's input queues.</summary>
@@ -165,7 +165,7 @@ internal sealed class RaftGroup : IDisposable
     public HealthMonitor HealthMonitor { get; }
 
     /// <inheritdoc cref="DiskSpace.IsShort"/>
-    public bool IsShortOfRoom => _space.IsShort;
+    public bool IsShortOfSpace => _space.IsShort;
 
     /// <summary>Repairs the group's damaged values.</summary>
     public ValueRepairer Repairer { get; }

@@ -7,7 +7,7 @@ namespace Quorate.Raft;
 internal static class ConfigChanger
 {
     /// <summary>Returns why a change is invalid regardless of the members' progress, or null if it is valid.</summary>
-    public static ConfigRefusal? Judge(ClusterConfig current, ClusterConfig target)
+    public static ConfigRefusal? Validate(ClusterConfig current, ClusterConfig target)
     {
         Invariant.Holds(!target.IsJoint, "a change names the configuration it ends in");
         if (current.IsJoint)

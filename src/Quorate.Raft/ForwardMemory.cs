@@ -19,19 +19,19 @@ internal sealed class ForwardMemory
     /// <summary>
     /// Returns how many proposals at the start of an ascending batch are duplicates, and marks the rest as seen.
     /// </summary>
-    public int CountJudgedAndNote(IReadOnlyList<ProposalHeader> batch)
+    public int CountSeenAndRecord(IReadOnlyList<ProposalHeader> batch)
     {
         var at = FindOrAdd(batch[0].Id);
         var boot = _boots[at];
-        var judged = 0;
-        while (judged < batch.Count && batch[judged].Id.Sequence <= boot.Highest)
+        var seen = 0;
+        while (seen < batch.Count && batch[seen].Id.Sequence <= boot.Highest)
         {
-            judged++;
+            seen++;
         }
 
         var highest = Math.Max(boot.Highest, batch[batch.Count - 1].Id.Sequence);
         _boots[at] = boot with { Highest = highest, UsedAt = ++_uses };
-        return judged;
+        return seen;
     }
 
     private int FindOrAdd(ProposalId id)

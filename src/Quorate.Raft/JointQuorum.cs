@@ -20,7 +20,7 @@ internal static class JointQuorum
     /// <summary>
     /// Combines the results of both voter sets: a vote is won if both grant it, and lost if either rejects it.
     /// </summary>
-    public static VoteResult Judge(VoteResult incoming, VoteResult outgoing)
+    public static VoteResult Combine(VoteResult incoming, VoteResult outgoing)
     {
         if (incoming == VoteResult.Lost || outgoing == VoteResult.Lost)
         {

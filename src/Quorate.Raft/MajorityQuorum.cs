@@ -37,7 +37,7 @@ internal static class MajorityQuorum
     }
 
     /// <summary>Computes the result of a vote from the counts so far.</summary>
-    public static VoteResult Judge(int yes, int no, int voters)
+    public static VoteResult Tally(int yes, int no, int voters)
     {
         if (voters == 0 || yes >= Size(voters))
         {

@@ -34,7 +34,7 @@ internal sealed class Progress(
 
     /// <summary>
     /// The last tick at which the peer was found to keep up, meaning that it finished a catch-up round (see
-    /// <c>JudgeRound</c>) in less than an election timeout; 0 if it never has.
+    /// <c>CheckCatchUpRound</c>) in less than an election timeout; 0 if it never has.
     /// </summary>
     public ulong CaughtUpAt { get; private set; }
 
@@ -90,7 +90,7 @@ internal sealed class Progress(
     public ulong EchoedRound { get; set; }
 
     /// <summary>The last commit index sent to the peer.</summary>
-    public LogIndex CommitTold { get; set; }
+    public LogIndex CommitSent { get; set; }
 
     /// <summary>
     /// The tick at which the leader began waiting for this peer's next acknowledgement. Used to detect stalled
@@ -138,7 +138,7 @@ internal sealed class Progress(
     /// reach the commit index that the leader had when the round began. Once it has, the next round starts. The peer
     /// keeps up if a round takes less than an election timeout.
     /// </summary>
-    public void JudgeRound(LogIndex commit, ulong tick, ulong electionTicks)
+    public void CheckCatchUpRound(LogIndex commit, ulong tick, ulong electionTicks)
     {
         if (Match < _roundEnd)
         {

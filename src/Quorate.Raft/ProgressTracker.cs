@@ -95,7 +95,7 @@ internal sealed class ProgressTracker
     /// Returns the progress of a response's sender. Returns null if the sender is unknown, or has lost entries that it
     /// had acknowledged.
     /// </summary>
-    public Progress? FindAnswering(NodeId id) => Find(id) is { WentBack: false } peer ? peer : null;
+    public Progress? FindTrusted(NodeId id) => Find(id) is { WentBack: false } peer ? peer : null;
 
     public Progress? Find(NodeId id)
     {
@@ -129,7 +129,7 @@ internal sealed class ProgressTracker
     /// </summary>
     public bool IsQuorumWith(NodeId peer)
     {
-        return FindAnswering(peer) is not null && AreMajorityOf(_config.Voters)
+        return FindTrusted(peer) is not null && AreMajorityOf(_config.Voters)
             && (_config.OutgoingVoters.IsEmpty || AreMajorityOf(_config.OutgoingVoters));
 
         bool AreMajorityOf(ReadOnlySpan<NodeId> voters) => voters.Count(_self) + voters.Count(peer) > voters.Length / 2;

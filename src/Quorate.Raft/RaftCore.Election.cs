@@ -18,7 +18,7 @@ public sealed partial class RaftCore
         _haste = ElectionCause.LeaderGone;
         _gone = leader;
         RestartTimer();
-        Tell(new RaftFact.LeaderReportedGone(leader, term));
+        Report(new RaftFact.LeaderReportedGone(leader, term));
     }
 
     // Starts the first election timer. If HastensFirstElection is set, the timeout is short, and a sole voter does not
@@ -81,13 +81,13 @@ public sealed partial class RaftCore
     /// </summary>
     public void ToldRemoved()
     {
-        if (_isToldRemoved)
+        if (_isReportedRemoved)
         {
             return;
         }
 
-        _isToldRemoved = true;
-        Tell(new RaftFact.RemovalTold());
+        _isReportedRemoved = true;
+        Report(new RaftFact.RemovalTold());
         if (_role is RoleState.PreCandidate or RoleState.Candidate)
         {
             BecomeFollower(_hard.Term, NodeId.None, "it was removed");
@@ -96,7 +96,7 @@ public sealed partial class RaftCore
 
     // Learners, unconfigured nodes and removed members never campaign. A member that has lost its log waits until a
     // leader has restored it.
-    private bool MayRun => IsVoter && !_isToldRemoved && HasItsLog;
+    private bool MayRun => IsVoter && !_isReportedRemoved && HasItsLog;
 
     private bool HasItsLog => _log.Last >= _lastHeld;
 
@@ -118,22 +118,22 @@ public sealed partial class RaftCore
         {
             StartPreVote(_haste ?? ElectionCause.Silence);
         }
-        else if (!_isTimeoutTold)
+        else if (!_isTimeoutReported)
         {
-            _isTimeoutTold = true;
-            Tell(new RaftFact.CampaignPostponed(_hard));
+            _isTimeoutReported = true;
+            Report(new RaftFact.CampaignPostponed(_hard));
         }
     }
 
     private void StartPreVote(ElectionCause because)
     {
         EndReads(RefusalReason.NoLeader);
-        _isTimeoutTold = false;
+        _isTimeoutReported = false;
         _leaderHeardAt = 0;
         var asked = _hard.Term.Next;
         var candidate = new RoleState.PreCandidate();
         _role = candidate;
-        Tell(new RaftFact.PreVoteStarted(asked, because));
+        Report(new RaftFact.PreVoteStarted(asked, because));
         RestartTimer();
         candidate.Votes.TryRecord(_self, granted: true);
         foreach (var voter in _log.Config.AllVoters())
@@ -144,19 +144,19 @@ public sealed partial class RaftCore
             }
         }
 
-        JudgePreVote(candidate);
+        CountPreVotes(candidate);
     }
 
-    private void JudgePreVote(RoleState.PreCandidate candidate)
+    private void CountPreVotes(RoleState.PreCandidate candidate)
     {
-        switch (candidate.Votes.Judge(_log.Config))
+        switch (candidate.Votes.Tally(_log.Config))
         {
             case VoteResult.Won:
-                Tell(new RaftFact.PreVoteWon(_hard.Term.Next));
+                Report(new RaftFact.PreVoteWon(_hard.Term.Next));
                 Campaign(transfer: false);
                 break;
             case VoteResult.Lost:
-                Tell(new RaftFact.ElectionLost(_hard.Term.Next, RaftRole.PreCandidate));
+                Report(new RaftFact.ElectionLost(_hard.Term.Next, RaftRole.PreCandidate));
                 BecomeFollower(_hard.Term, NodeId.None, "a quorum would not elect it");
                 break;
         }
@@ -173,8 +173,8 @@ public sealed partial class RaftCore
         _leaderHeardAt = 0;
         var candidate = new RoleState.Candidate();
         _role = candidate;
-        Tell(new RaftFact.TermChanged(from, _hard.Term));
-        Tell(new RaftFact.Campaigned(_hard.Term, transfer));
+        Report(new RaftFact.TermChanged(from, _hard.Term));
+        Report(new RaftFact.Campaigned(_hard.Term, transfer));
         foreach (var voter in _log.Config.AllVoters())
         {
             if (voter != _self)
@@ -193,23 +193,23 @@ public sealed partial class RaftCore
         candidate.IsReleased = true;
         _timer.Restart();
         candidate.Votes.TryRecord(_self, granted: true);
-        JudgeElection(candidate);
+        CountVotes(candidate);
     }
 
-    private void JudgeElection(RoleState.Candidate candidate)
+    private void CountVotes(RoleState.Candidate candidate)
     {
         if (!candidate.IsReleased)
         {
             return;
         }
 
-        switch (candidate.Votes.Judge(_log.Config, _gone))
+        switch (candidate.Votes.Tally(_log.Config, _gone))
         {
             case VoteResult.Won:
                 BecomeLeader();
                 break;
             case VoteResult.Lost:
-                Tell(new RaftFact.ElectionLost(_hard.Term, RaftRole.Candidate));
+                Report(new RaftFact.ElectionLost(_hard.Term, RaftRole.Candidate));
                 _lostElectionTicks = (int)Math.Min(_tick - _termSince, (ulong)_options.ElectionTicks / 2);
                 BecomeFollower(_hard.Term, NodeId.None, "a quorum refused its vote");
                 break;
@@ -218,16 +218,16 @@ public sealed partial class RaftCore
 
     private void OnPreVoteRequest(Message.PreVoteRequest request)
     {
-        var (granted, because) = JudgeVote(request.From, request.Term, request.Last);
-        Tell(new RaftFact.PreVoteCast(request.From, request.Term, granted, because));
+        var (granted, because) = DecideVote(request.From, request.Term, request.Last);
+        Report(new RaftFact.PreVoteCast(request.From, request.Term, granted, because));
         SendHeld(new Message.PreVoteResponse(
             _self, request.From, granted ? request.Term : _hard.Term, granted));
     }
 
     private void OnVoteRequest(Message.VoteRequest request)
     {
-        var (granted, because) = JudgeVote(request.From, request.Term, request.Last);
-        Tell(new RaftFact.VoteCast(request.From, request.Term, granted, because));
+        var (granted, because) = DecideVote(request.From, request.Term, request.Last);
+        Report(new RaftFact.VoteCast(request.From, request.Term, granted, because));
         if (granted)
         {
             if (_role is RoleState.PreCandidate)
@@ -243,7 +243,7 @@ public sealed partial class RaftCore
     }
 
     // Thesis 3.6.1: a vote goes only to a log at least as up to date as ours; thesis 3.4: one vote in each term.
-    private (bool Granted, string Because) JudgeVote(NodeId candidate, Term term, EntryId last)
+    private (bool Granted, string Because) DecideVote(NodeId candidate, Term term, EntryId last)
     {
         if (term == _hard.Term && _hard.Vote != candidate)
         {
@@ -273,7 +273,7 @@ public sealed partial class RaftCore
         if (_role is RoleState.PreCandidate candidate
             && candidate.Votes.TryRecord(response.From, response.Granted))
         {
-            JudgePreVote(candidate);
+            CountPreVotes(candidate);
         }
     }
 
@@ -282,7 +282,7 @@ public sealed partial class RaftCore
         if (_role is RoleState.Candidate candidate
             && candidate.Votes.TryRecord(response.From, response.Granted))
         {
-            JudgeElection(candidate);
+            CountVotes(candidate);
         }
     }
 

@@ -14,7 +14,7 @@ public sealed partial class RaftCore
         var follower = (RoleState.Follower)_role;
         if (!IsPreviousHeld(request.Previous))
         {
-            RefuseAppend(request);
+            RejectAppend(request);
             return StepOutcome.None;
         }
 
@@ -29,7 +29,7 @@ public sealed partial class RaftCore
         // entries are in every later leader's log (thesis 3.6.3).
         var end = request.Previous.Index + request.Entries.Count;
         follower.Matched = LogIndex.Max(follower.Matched, LogIndex.Max(end, _commit));
-        follower.IsAnswerDue = true;
+        follower.IsResponseDue = true;
         AdvanceCommit(LogIndex.Min(request.Commit, end));
         return taken > 0
             ? new StepOutcome(held, request.Entries[held].Id.Index, taken, Term.Zero, null, NodeId.None)
@@ -146,7 +146,7 @@ public sealed partial class RaftCore
     {
         Invariant.Holds(first > _commit, "only what is not committed is truncated");
         Invariant.Holds(_role is RoleState.Follower, "a leader never truncates its log (thesis 3.6.1)");
-        Tell(new RaftFact.LogTruncated(first, _log.LastIndex));
+        Report(new RaftFact.LogTruncated(first, _log.LastIndex));
         var config = _log.Config;
         _next.Noop = _next.Noop?.Index >= first ? null : _next.Noop;
         _log.TruncateFrom(first);
@@ -154,7 +154,7 @@ public sealed partial class RaftCore
         _appendedFrom = _appendedFrom >= first ? LogIndex.Zero : _appendedFrom;
         if (!ReferenceEquals(config, _log.Config))
         {
-            Tell(new RaftFact.ConfigInForce(_log.Configs[^1].Index, _log.Config));
+            Report(new RaftFact.ConfigInForce(_log.Configs[^1].Index, _log.Config));
         }
     }
 
@@ -167,15 +167,15 @@ public sealed partial class RaftCore
     private void PutInForce(ConfigEntry config)
     {
         _log.AddConfig(config);
-        Tell(new RaftFact.ConfigInForce(config.Index, config.Config));
+        Report(new RaftFact.ConfigInForce(config.Index, config.Config));
     }
 
-    private void RefuseAppend(Message.AppendRequest request)
+    private void RejectAppend(Message.AppendRequest request)
     {
         // Give the leader a hint (thesis 3.5): our last entry whose term is at most that of request.Previous. No later
         // entry can match, because terms never decrease along a log.
         _log.TryLastOfTermAtMost(request.Previous.Term, request.Previous.Index, out var conflict);
-        Tell(new RaftFact.AppendRefused(request.From, request.Previous, conflict));
+        Report(new RaftFact.AppendRefused(request.From, request.Previous, conflict));
         SendHeld(new Message.AppendResponse(
             _self, request.From, _hard.Term, Accepted: false, request.Previous.Index, conflict));
     }

@@ -54,9 +54,9 @@ public sealed partial class RaftCore
     /// </summary>
     public void PeerWentBack(NodeId peer)
     {
-        if (_role is RoleState.Leader leader && leader.Peers.FindAnswering(peer) is { } progress)
+        if (_role is RoleState.Leader leader && leader.Peers.FindTrusted(peer) is { } progress)
         {
-            Tell(new RaftFact.PeerWentBack(peer, progress.Match));
+            Report(new RaftFact.PeerWentBack(peer, progress.Match));
             leader.Peers.ForgetAcknowledged(peer, _log.LastIndex, _commit, _tick);
         }
     }
@@ -86,7 +86,7 @@ public sealed partial class RaftCore
         // appends a no-op, whose commit also commits all earlier entries.
         AppendToLog(new EntryHeader(noop, EntryKind.Noop, ProposalId.None, _options.NoopBytes));
         _next.Noop = noop;
-        Tell(new RaftFact.ElectionWon(_hard.Term, noop));
+        Report(new RaftFact.ElectionWon(_hard.Term, noop));
     }
 
     private void TickLeader(RoleState.Leader leader)
@@ -134,7 +134,7 @@ public sealed partial class RaftCore
         if (leader.GaveWayAt == 0 && leader.Peers.MostAdvancedVoter() is { } voter)
         {
             leader.GaveWayAt = _tick;
-            Tell(new RaftFact.GaveWay(voter.Id, _writes.Acknowledged.Next));
+            Report(new RaftFact.GaveWay(voter.Id, _writes.Acknowledged.Next));
             SendNow(new Message.TimeoutNow(_self, voter.Id, _hard.Term));
         }
         else if (_tick - leader.GaveWayAt >= (ulong)(_options.HeartbeatTicks * GiveWayBeats))
@@ -145,7 +145,7 @@ public sealed partial class RaftCore
 
     private void OnAppendResponse(Message.AppendResponse response)
     {
-        if (_role is not RoleState.Leader leader || leader.Peers.FindAnswering(response.From) is not { } peer)
+        if (_role is not RoleState.Leader leader || leader.Peers.FindTrusted(response.From) is not { } peer)
         {
             return;
         }
@@ -163,7 +163,7 @@ public sealed partial class RaftCore
         }
         else
         {
-            OnRefused(peer, response);
+            OnRejected(peer, response);
         }
     }
 
@@ -175,7 +175,7 @@ public sealed partial class RaftCore
             leader.HasNewAcknowledgements = true;
         }
 
-        peer.JudgeRound(_commit, _tick, (ulong)_options.ElectionTicks);
+        peer.CheckCatchUpRound(_commit, _tick, (ulong)_options.ElectionTicks);
         var isBack = peer.State switch
         {
             // The follower accepted a probing append, so its log matches ours up to the acknowledged index. This holds
@@ -190,11 +190,11 @@ public sealed partial class RaftCore
         if (isBack)
         {
             peer.BecomeReplicate();
-            Tell(new RaftFact.ReplicateStarted(peer.Id, peer.Next));
+            Report(new RaftFact.ReplicateStarted(peer.Id, peer.Next));
         }
     }
 
-    private void OnRefused(Progress peer, Message.AppendResponse response)
+    private void OnRejected(Progress peer, Message.AppendResponse response)
     {
         // Ignore a rejection for an index that the follower has already acknowledged. While probing, also ignore one
         // that does not respond to the latest probe.
@@ -207,13 +207,13 @@ public sealed partial class RaftCore
 
         if (!isStale)
         {
-            StartProbe(peer, NextAfterRefusal(response), $"{response.Index} differs, it has {response.Conflict}");
+            StartProbe(peer, NextAfterRejection(response), $"{response.Index} differs, it has {response.Conflict}");
         }
     }
 
     // Returns the next index to send after a rejection. Searches our log backward from the follower's conflict hint,
     // skipping entries with a higher term than the hint's, which cannot match; see docs/raft/probing.md.
-    private LogIndex NextAfterRefusal(Message.AppendResponse response)
+    private LogIndex NextAfterRejection(Message.AppendResponse response)
     {
         var upTo = LogIndex.Min(response.Conflict.Index, response.Index);
         if (!_log.TryLastOfTermAtMost(response.Conflict.Term, upTo, out var meeting))
@@ -228,12 +228,12 @@ public sealed partial class RaftCore
     private void StartProbe(Progress peer, LogIndex next, string because)
     {
         peer.BecomeProbe(next);
-        Tell(new RaftFact.ProbeStarted(peer.Id, peer.Next, because));
+        Report(new RaftFact.ProbeStarted(peer.Id, peer.Next, because));
     }
 
     private void OnHeartbeatResponse(Message.HeartbeatResponse response)
     {
-        if (_role is not RoleState.Leader leader || leader.Peers.FindAnswering(response.From) is not { } peer)
+        if (_role is not RoleState.Leader leader || leader.Peers.FindTrusted(response.From) is not { } peer)
         {
             return;
         }
@@ -246,7 +246,7 @@ public sealed partial class RaftCore
 
         Hear(peer);
         peer.LearntCommit(response.Commit);
-        peer.JudgeRound(_commit, _tick, (ulong)_options.ElectionTicks);
+        peer.CheckCatchUpRound(_commit, _tick, (ulong)_options.ElectionTicks);
         if (response.ReadRound > peer.EchoedRound)
         {
             peer.EchoedRound = response.ReadRound;

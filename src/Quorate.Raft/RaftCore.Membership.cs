@@ -24,17 +24,17 @@ public sealed partial class RaftCore
         ArgumentNullException.ThrowIfNull(target);
         if (_role is not RoleState.Leader leader)
         {
-            return Refuse(ConfigRefusal.NotLeader);
+            return Reject(ConfigRefusal.NotLeader);
         }
 
-        var refused = WhyNoChangeNow(leader)
-            ?? ConfigChanger.Judge(_log.Config, target)
-            ?? JudgeMembers(leader, target, force);
-        return refused is { } why
-            ? Refuse(why)
+        var rejected = WhyNoChangeNow(leader)
+            ?? ConfigChanger.Validate(_log.Config, target)
+            ?? ValidateMembers(leader, target, force);
+        return rejected is { } why
+            ? Reject(why)
             : new ConfigOutcome(null, AppendConfig(leader, proposal, ConfigChanger.Enter(_log.Config, target)));
 
-        static ConfigOutcome Refuse(ConfigRefusal why) => new(why, EntryId.Zero);
+        static ConfigOutcome Reject(ConfigRefusal why) => new(why, EntryId.Zero);
     }
 
     /// <summary>
@@ -42,7 +42,7 @@ public sealed partial class RaftCore
     /// which the caller drops silently. This relies on each member sending its changes in sequence order.
     /// </summary>
     public bool TryJudgeForward(ProposalId proposal) =>
-        _forwardedChanges.CountJudgedAndNote([new ProposalHeader(proposal, EntryKind.ConfigChange, 0)]) == 0;
+        _forwardedChanges.CountSeenAndRecord([new ProposalHeader(proposal, EntryKind.ConfigChange, 0)]) == 0;
 
     private ConfigRefusal? WhyNoChangeNow(RoleState.Leader leader)
     {
@@ -68,7 +68,7 @@ public sealed partial class RaftCore
         };
     }
 
-    private ConfigRefusal? JudgeMembers(RoleState.Leader leader, ClusterConfig target, bool force)
+    private ConfigRefusal? ValidateMembers(RoleState.Leader leader, ClusterConfig target, bool force)
     {
         var connected = 0;
         foreach (var voter in target.Voters)
@@ -133,7 +133,7 @@ public sealed partial class RaftCore
     {
         if (leader.Peers.MostAdvancedVoter() is { } heir)
         {
-            Tell(new RaftFact.TransferStarted(heir.Id, heir.Match, _log.LastIndex));
+            Report(new RaftFact.TransferStarted(heir.Id, heir.Match, _log.LastIndex));
             SendNow(new Message.TimeoutNow(_self, heir.Id, _hard.Term));
         }
 

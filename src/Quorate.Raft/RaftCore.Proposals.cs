@@ -35,7 +35,7 @@ public sealed partial class RaftCore
     public void RefuseForwards(Message.ForwardedProposals request)
     {
         ArgumentNullException.ThrowIfNull(request);
-        JudgeForwards(request, RefusalReason.Overloaded);
+        HandleForwards(request, RefusalReason.Overloaded);
     }
 
     private RefusalReason WhyNoLeader =>
@@ -76,7 +76,7 @@ public sealed partial class RaftCore
         return new StepOutcome(skipped, first, proposals.Count - skipped, term, null, NodeId.None);
     }
 
-    private StepOutcome JudgeForwards(Message.ForwardedProposals request, RefusalReason? refused)
+    private StepOutcome HandleForwards(Message.ForwardedProposals request, RefusalReason? rejected)
     {
         var proposals = request.Proposals;
         if (FindFault(request) is { } fault)
@@ -85,36 +85,36 @@ public sealed partial class RaftCore
             return StepOutcome.None;
         }
 
-        var judged = proposals.Count == 0 ? 0 : _forwards.CountJudgedAndNote(proposals);
-        if (judged > 0)
+        var seen = proposals.Count == 0 ? 0 : _forwards.CountSeenAndRecord(proposals);
+        if (seen > 0)
         {
-            Tell(new RaftFact.ProposalsDropped(request.From, judged));
+            Report(new RaftFact.ProposalsDropped(request.From, seen));
         }
 
-        if (judged == proposals.Count)
+        if (seen == proposals.Count)
         {
             return StepOutcome.None;
         }
 
-        var why = _role is RoleState.Leader leader ? refused ?? WhyNotNow(leader, proposals) : RefusalReason.NotLeader;
+        var why = _role is RoleState.Leader leader ? rejected ?? WhyNotNow(leader, proposals) : RefusalReason.NotLeader;
         if (why is null)
         {
-            return AppendProposals(proposals, skipped: judged);
+            return AppendProposals(proposals, skipped: seen);
         }
 
-        RefuseForwards(request, judged, why.Value);
+        RejectForwards(request, seen, why.Value);
         return StepOutcome.None;
     }
 
-    private void RefuseForwards(Message.ForwardedProposals request, int skipped, RefusalReason why)
+    private void RejectForwards(Message.ForwardedProposals request, int skipped, RefusalReason why)
     {
-        var refused = new ProposalId[request.Proposals.Count - skipped];
-        for (var i = 0; i < refused.Length; i++)
+        var rejected = new ProposalId[request.Proposals.Count - skipped];
+        for (var i = 0; i < rejected.Length; i++)
         {
-            refused[i] = request.Proposals[skipped + i].Id;
+            rejected[i] = request.Proposals[skipped + i].Id;
         }
 
-        SendNow(new Message.ProposalsRefused(_self, request.From, _hard.Term, refused, why));
+        SendNow(new Message.ProposalsRefused(_self, request.From, _hard.Term, rejected, why));
     }
 
     private static string? FindFault(Message.ForwardedProposals request)

@@ -8,7 +8,7 @@ public sealed partial class RaftCore
     /// <summary>Asks for a confirmed commit index; the answer comes in <see cref="Ready.Reads"/>.</summary>
     public void ReadIndex(ReadId id)
     {
-        RefusalReason? refused = _role switch
+        RefusalReason? rejected = _role switch
         {
             RoleState.Leader leader =>
                 leader.Reads.TryAdd(new WaitingRead(id, NodeId.None, 0)) ? null : RefusalReason.Overloaded,
@@ -17,7 +17,7 @@ public sealed partial class RaftCore
             _ => WhyNoLeader,
         };
 
-        if (refused is { } why)
+        if (rejected is { } why)
         {
             _next.ReadList.Add(new ReadAnswer(id, LogIndex.Zero, why));
         }
@@ -52,15 +52,15 @@ public sealed partial class RaftCore
         var read = new WaitingRead(default, request.From, request.Number);
         if (_role is not RoleState.Leader leader)
         {
-            AnswerRead(read, LogIndex.Zero, RefusalReason.NotLeader);
+            RespondToRead(read, LogIndex.Zero, RefusalReason.NotLeader);
         }
         else if (IsItsOwnEcho(leader, request))
         {
-            AnswerRead(read, _commit, refused: null);
+            RespondToRead(read, _commit, rejected: null);
         }
         else if (!leader.Reads.TryAdd(read))
         {
-            AnswerRead(read, LogIndex.Zero, RefusalReason.Overloaded);
+            RespondToRead(read, LogIndex.Zero, RefusalReason.Overloaded);
         }
     }
 
@@ -82,7 +82,7 @@ public sealed partial class RaftCore
 
         while (follower.Reads.TryEndRound(response.Number, out var round))
         {
-            AnswerRound(follower.Reads, round, response.Index, response.Refused);
+            RespondToRound(follower.Reads, round, response.Index, response.Refused);
         }
     }
 
@@ -109,28 +109,28 @@ public sealed partial class RaftCore
         var confirmed = reads.IsRoundOut ? leader.Peers.Agreed(Measure.EchoedRound, own: reads.Round) : 0;
         while (reads.TryEndRound(confirmed, out var round))
         {
-            Tell(new RaftFact.ReadRoundConfirmed(round.Number, round.Commit, round.Reads));
-            AnswerRound(reads, round, round.Commit, refused: null);
+            Report(new RaftFact.ReadRoundConfirmed(round.Number, round.Commit, round.Reads));
+            RespondToRound(reads, round, round.Commit, rejected: null);
         }
     }
 
-    private void AnswerRound(ReadQueue reads, ReadRound round, LogIndex index, RefusalReason? refused)
+    private void RespondToRound(ReadQueue reads, ReadRound round, LogIndex index, RefusalReason? rejected)
     {
         for (var i = 0; i < round.Reads; i++)
         {
-            AnswerRead(reads.Take(), index, refused);
+            RespondToRead(reads.Take(), index, rejected);
         }
     }
 
-    private void AnswerRead(WaitingRead read, LogIndex index, RefusalReason? refused)
+    private void RespondToRead(WaitingRead read, LogIndex index, RefusalReason? rejected)
     {
         if (read.Asker == NodeId.None)
         {
-            _next.ReadList.Add(new ReadAnswer(read.Local, index, refused));
+            _next.ReadList.Add(new ReadAnswer(read.Local, index, rejected));
         }
         else
         {
-            SendNow(new Message.ReadIndexResponse(_self, read.Asker, _hard.Term, read.Number, index, refused));
+            SendNow(new Message.ReadIndexResponse(_self, read.Asker, _hard.Term, read.Number, index, rejected));
         }
     }
 
@@ -154,7 +154,7 @@ public sealed partial class RaftCore
         var reads = (_role as RoleState.Leader)?.Reads ?? (_role as RoleState.Follower)?.Reads;
         foreach (var read in reads?.Abandon() ?? [])
         {
-            AnswerRead(read, LogIndex.Zero, read.Asker == NodeId.None ? why : RefusalReason.NotLeader);
+            RespondToRead(read, LogIndex.Zero, read.Asker == NodeId.None ? why : RefusalReason.NotLeader);
         }
     }
 }

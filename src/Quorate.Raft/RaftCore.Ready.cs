@@ -5,7 +5,7 @@ public sealed partial class RaftCore
 {
     /// <summary>Whether <see cref="TakeReady"/> would return anything.</summary>
     public bool HasReady =>
-        !_next.IsEmpty || _commitTold != _commit || _appendedFrom != LogIndex.Zero
+        !_next.IsEmpty || _commitReported != _commit || _appendedFrom != LogIndex.Zero
         || _install is not null || _hard != _writes.HandedHardState
         || !EntriesToWrite().IsEmpty || !EntriesToApply().IsEmpty
         || (_held.Count > 0 && EntriesToWrite().Last >= _log.LastIndex)
@@ -26,10 +26,10 @@ public sealed partial class RaftCore
         }
 
         HandOutWrite();
-        AnswerAppends();
+        AcknowledgeAppends();
         ReleaseHeld();
         HandOutCommitted();
-        TellWhatMoved();
+        ReportProgress();
         (_taken, _next) = (_next, _taken);
         _next.Clear();
         return _taken;
@@ -40,7 +40,8 @@ public sealed partial class RaftCore
         RoleState.Leader leader => HasLeaderWork(leader),
         RoleState.Follower follower =>
             follower.Following != NodeId.None
-            && (CanAskLeader(follower) || follower.IsAnswerDue || AnswerableIndex(follower) > follower.Answered),
+            && (CanAskLeader(follower) || follower.IsResponseDue
+                || AcknowledgeableIndex(follower) > follower.Acknowledged),
         _ => false,
     };
 
@@ -50,10 +51,10 @@ public sealed partial class RaftCore
     {
         var first = FirstToWrite;
         var last = _role is RoleState.Leader leader && _held.Count == 0 ? LastToWrite(leader) : _log.LastIndex;
-        var room = _options.UnpersistedBytesMax - _writes.Bytes;
-        return first > last || room <= 0
+        var space = _options.UnpersistedBytesMax - _writes.Bytes;
+        return first > last || space <= 0
             ? EntryRange.Empty
-            : new EntryRange(first, _log.LastWithin(first, room, last));
+            : new EntryRange(first, _log.LastWithin(first, space, last));
     }
 
     // Returns the last index that the leader should write to its disk now. Entries not yet sent to a voter can wait,
@@ -97,31 +98,32 @@ public sealed partial class RaftCore
     /// The highest index that is known to match the leader's log and has been submitted to the disk. The follower may
     /// acknowledge it once it is durable.
     /// </summary>
-    private LogIndex AnswerableIndex(RoleState.Follower follower) => LogIndex.Min(follower.Matched, _writes.Handed);
+    private LogIndex AcknowledgeableIndex(RoleState.Follower follower) =>
+        LogIndex.Min(follower.Matched, _writes.Handed);
 
     // Sends one response for all appends accepted since the last Ready. It covers only the entries already submitted to
     // the disk. A later call acknowledges the others once they are submitted too.
-    private void AnswerAppends()
+    private void AcknowledgeAppends()
     {
         if (_role is not RoleState.Follower follower || follower.Following == NodeId.None)
         {
             return;
         }
 
-        var index = AnswerableIndex(follower);
-        var isNew = index > follower.Answered;
-        if (!isNew && !follower.IsAnswerDue)
+        var index = AcknowledgeableIndex(follower);
+        var isNew = index > follower.Acknowledged;
+        if (!isNew && !follower.IsResponseDue)
         {
             return;
         }
 
         // The leader may repeat an append while our response is still waiting for an fsync. Do not queue that response
         // twice.
-        follower.IsAnswerDue = false;
-        if (isNew || follower.AnsweredWith <= _writes.Acknowledged)
+        follower.IsResponseDue = false;
+        if (isNew || follower.AcknowledgedAfter <= _writes.Acknowledged)
         {
-            follower.Answered = index;
-            follower.AnsweredWith = _writes.IsIdle ? WriteId.None : _writes.Newest;
+            follower.Acknowledged = index;
+            follower.AcknowledgedAfter = _writes.IsIdle ? WriteId.None : _writes.Newest;
             AddHeld(new Message.AppendResponse(
                 _self, follower.Following, _hard.Term, Accepted: true, index, EntryId.Zero));
         }
@@ -178,18 +180,18 @@ public sealed partial class RaftCore
         }
     }
 
-    private void TellWhatMoved()
+    private void ReportProgress()
     {
         if (_appendedFrom != LogIndex.Zero)
         {
-            Tell(new RaftFact.EntriesAppended(new EntryRange(_appendedFrom, _log.LastIndex), _log.Last.Term));
+            Report(new RaftFact.EntriesAppended(new EntryRange(_appendedFrom, _log.LastIndex), _log.Last.Term));
             _appendedFrom = LogIndex.Zero;
         }
 
-        if (_commitTold != _commit)
+        if (_commitReported != _commit)
         {
-            Tell(new RaftFact.CommitAdvanced(_commitTold, _commit));
-            _commitTold = _commit;
+            Report(new RaftFact.CommitAdvanced(_commitReported, _commit));
+            _commitReported = _commit;
         }
     }
 }

@@ -36,7 +36,7 @@ public sealed partial class RaftCore
             return true;
         }
 
-        if (leader.Transfer is { IsTold: false } transfer && leader.Peers.Find(transfer.Target) is { } target
+        if (leader.Transfer is { IsTimeoutNowSent: false } transfer && leader.Peers.Find(transfer.Target) is { } target
             && target.Match >= _log.LastIndex)
         {
             return true;
@@ -44,7 +44,7 @@ public sealed partial class RaftCore
 
         foreach (var peer in leader.Peers.Peers)
         {
-            if (CanSend(peer) || peer.IsOfferDue || peer.IsNudgeDue || CommitToTell(peer) > peer.CommitTold)
+            if (CanSend(peer) || peer.IsOfferDue || peer.IsNudgeDue || CommitToSend(peer) > peer.CommitSent)
             {
                 return true;
             }
@@ -55,8 +55,8 @@ public sealed partial class RaftCore
 
     private void SendHeartbeat(RoleState.Leader leader, Progress peer)
     {
-        var commit = CommitToTell(peer);
-        peer.CommitTold = peer.IsFar ? LogIndex.Max(peer.CommitTold, commit) : commit;
+        var commit = CommitToSend(peer);
+        peer.CommitSent = peer.IsFar ? LogIndex.Max(peer.CommitSent, commit) : commit;
         SendNow(new Message.HeartbeatRequest(
             _self, peer.Id, _hard.Term, commit, leader.Reads.Round, peer.Next.Previous));
     }
@@ -133,7 +133,7 @@ public sealed partial class RaftCore
     // have to wait a round trip for the peer's acknowledgement. An append need not, because the peer checks its log.
     private bool IsCommitAheadOfMatch(Progress peer) =>
         peer is { IsFar: true, State: ProgressState.Replicate } && peer.Next > _log.Before.Index
-        && LogIndex.Min(_commit, peer.Next.Previous) > LogIndex.Max(peer.CommitTold, peer.Match);
+        && LogIndex.Min(_commit, peer.Next.Previous) > LogIndex.Max(peer.CommitSent, peer.Match);
 
     /// <summary>Sends an empty append, which carries the commit index and prompts a new acknowledgement.</summary>
     private void SendEmptyAppend(Progress peer)
@@ -153,20 +153,20 @@ public sealed partial class RaftCore
     private void Send(Progress peer, EntryId previous, LogIndex last)
     {
         var commit = LogIndex.Min(_commit, last);
-        peer.CommitTold = LogIndex.Max(peer.CommitTold, commit);
+        peer.CommitSent = LogIndex.Max(peer.CommitSent, commit);
         _next.AppendList.Add(new AppendToSend(peer.Id, _hard.Term, previous, _log.IdAt(last), commit));
     }
 
     // The commit index to send to a follower. It is capped at the follower's match index, because the follower's later
     // entries may be from another leader.
-    private LogIndex CommitToTell(Progress peer) => LogIndex.Min(_commit, peer.Match);
+    private LogIndex CommitToSend(Progress peer) => LogIndex.Min(_commit, peer.Match);
 
     private void SendCommitNews(Progress peer)
     {
-        var commit = CommitToTell(peer);
-        if (commit > peer.CommitTold)
+        var commit = CommitToSend(peer);
+        if (commit > peer.CommitSent)
         {
-            peer.CommitTold = commit;
+            peer.CommitSent = commit;
             SendNow(new Message.CommitNews(_self, peer.Id, _hard.Term, commit));
         }
     }

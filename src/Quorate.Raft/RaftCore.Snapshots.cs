@@ -13,7 +13,7 @@ public sealed partial class RaftCore
         ArgumentNullException.ThrowIfNull(metadata);
         if (metadata.Last.Index <= _commit)
         {
-            Tell(new RaftFact.SnapshotIgnored(metadata.Last, _commit));
+            Report(new RaftFact.SnapshotIgnored(metadata.Last, _commit));
             return;
         }
 
@@ -38,7 +38,7 @@ public sealed partial class RaftCore
             // The peer stays in the Snapshot state until it acknowledges the snapshot. If the transfer failed, or that
             // acknowledgement is lost, the snapshot is offered again with the next heartbeat.
             peer.IsStreaming = false;
-            Tell(new RaftFact.SnapshotTransferEnded(to, last, succeeded));
+            Report(new RaftFact.SnapshotTransferEnded(to, last, succeeded));
         }
     }
 
@@ -98,7 +98,7 @@ public sealed partial class RaftCore
             // Our log contains the snapshot's last entry, so the entries after it stay in the in-memory log. The log on
             // disk keeps its later entries only if the snapshot's last entry was already submitted for writing.
             // Otherwise, those on disk may be stale entries that have since been replaced in memory.
-            Tell(new RaftFact.SnapshotInstalled(last, KeptSuffix: true));
+            Report(new RaftFact.SnapshotInstalled(last, KeptSuffix: true));
             _log.TrimPrefix(last.Index, last.Index);
         }
         else
@@ -116,7 +116,7 @@ public sealed partial class RaftCore
             // The snapshot's entries were committed in this term or earlier, so the current leader has them too (thesis
             // 3.6.3). Our log therefore matches the leader's up to the end of the snapshot.
             follower.Matched = LogIndex.Max(follower.Matched, last.Index);
-            follower.IsAnswerDue = true;
+            follower.IsResponseDue = true;
         }
     }
 
@@ -129,14 +129,14 @@ public sealed partial class RaftCore
             BecomeFollower(_hard.Term, NodeId.None, $"our log lacks {snapshot.Last}");
         }
 
-        Tell(new RaftFact.SnapshotInstalled(snapshot.Last, KeptSuffix: false));
+        Report(new RaftFact.SnapshotInstalled(snapshot.Last, KeptSuffix: false));
         _next.Noop = null;
         _writes.TruncateFrom(snapshot.Last.Index);
         var config = _log.Config;
         _log.RestartBehind(snapshot);
         if (!config.Equals(snapshot.Config))
         {
-            Tell(new RaftFact.ConfigInForce(snapshot.ConfigIndex, snapshot.Config));
+            Report(new RaftFact.ConfigInForce(snapshot.ConfigIndex, snapshot.Config));
         }
     }
 
@@ -146,7 +146,7 @@ public sealed partial class RaftCore
         var isWanted = last.Index > _commit && !_log.Matches(last) && last.Term <= request.Term;
         if (!isWanted)
         {
-            Tell(new RaftFact.SnapshotRefused(request.From, last, _commit));
+            Report(new RaftFact.SnapshotRefused(request.From, last, _commit));
         }
 
         SendHeld(new Message.SnapshotResponse(_self, request.From, _hard.Term, last, isWanted));
@@ -155,7 +155,7 @@ public sealed partial class RaftCore
     private void OnSnapshotResponse(Message.SnapshotResponse response)
     {
         if (_role is not RoleState.Leader leader
-            || leader.Peers.FindAnswering(response.From) is not { } peer)
+            || leader.Peers.FindTrusted(response.From) is not { } peer)
         {
             return;
         }
@@ -188,7 +188,7 @@ public sealed partial class RaftCore
     {
         Invariant.Holds(_snapshot is not null, "a log that was trimmed has a snapshot");
         peer.BecomeSnapshot(_snapshot.Last);
-        Tell(new RaftFact.SnapshotOffered(peer.Id, _snapshot.Last));
+        Report(new RaftFact.SnapshotOffered(peer.Id, _snapshot.Last));
     }
 
     private void SendOffer(Progress peer)

@@ -27,7 +27,7 @@ public sealed partial class RaftCore
             case Message.AppendRequest request:
                 return OnAppendRequest(request);
             case Message.ForwardedProposals request:
-                return JudgeForwards(request, refused: null);
+                return HandleForwards(request, rejected: null);
             case Message.AppendResponse response:
                 OnAppendResponse(response);
                 break;
@@ -46,8 +46,8 @@ public sealed partial class RaftCore
             case Message.ReadIndexResponse response:
                 OnReadIndexResponse(response);
                 break;
-            case Message.ProposalsRefused refused:
-                _next.RefusedList.Add(refused);
+            case Message.ProposalsRefused rejected:
+                _next.RejectedList.Add(rejected);
                 break;
             case Message.PreVoteRequest request:
                 OnPreVoteRequest(request);
@@ -108,7 +108,7 @@ public sealed partial class RaftCore
         {
             if (!transfer && IsLeaderHeard)
             {
-                Tell(new RaftFact.VoteRequestIgnored(request.From, request.Term, LeaderId));
+                Report(new RaftFact.VoteRequestIgnored(request.From, request.Term, LeaderId));
                 return false;
             }
 
@@ -128,7 +128,7 @@ public sealed partial class RaftCore
 
         if (request.Term > _hard.Term && IsLeaderHeard)
         {
-            Tell(new RaftFact.VoteRequestIgnored(request.From, request.Term, LeaderId));
+            Report(new RaftFact.VoteRequestIgnored(request.From, request.Term, LeaderId));
             return false;
         }
 
@@ -139,7 +139,7 @@ public sealed partial class RaftCore
     {
         if (message.Term < _hard.Term)
         {
-            AnswerLowerTerm(message);
+            RespondToLowerTerm(message);
             return false;
         }
 
@@ -150,7 +150,7 @@ public sealed partial class RaftCore
         else if (_role is RoleState.Follower follower && follower.Following == NodeId.None)
         {
             follower.Following = message.From;
-            Tell(new RaftFact.LeaderFollowed(message.From, _hard.Term));
+            Report(new RaftFact.LeaderFollowed(message.From, _hard.Term));
         }
 
         if (LeaderId != message.From)
@@ -164,7 +164,7 @@ public sealed partial class RaftCore
     }
 
     // Responds with our term, so that a stale leader steps down.
-    private void AnswerLowerTerm(Message message)
+    private void RespondToLowerTerm(Message message)
     {
         switch (message)
         {
@@ -205,7 +205,7 @@ public sealed partial class RaftCore
     {
         _leaderHeardAt = _tick;
         _contactAt = _tick;
-        _isTimeoutTold = false;
+        _isTimeoutReported = false;
         _haste = null;
         _lostElectionTicks = 0;
         _gone = NodeId.None;
@@ -224,7 +224,7 @@ public sealed partial class RaftCore
 
         if (_role is not RoleState.Follower)
         {
-            Tell(new RaftFact.SteppedDown(_role.Role, term, because));
+            Report(new RaftFact.SteppedDown(_role.Role, term, because));
             RestartTimer();
         }
 
@@ -233,7 +233,7 @@ public sealed partial class RaftCore
         _role = new RoleState.Follower(leader, _options.PendingReadsMax);
         if (leader != NodeId.None)
         {
-            Tell(new RaftFact.LeaderFollowed(leader, term));
+            Report(new RaftFact.LeaderFollowed(leader, term));
         }
     }
 
@@ -241,12 +241,12 @@ public sealed partial class RaftCore
     {
         if (term > _hard.Term)
         {
-            Tell(new RaftFact.TermChanged(_hard.Term, term));
+            Report(new RaftFact.TermChanged(_hard.Term, term));
             _hard = new HardState(term, NodeId.None);
             _termSince = _tick;
         }
     }
 
     private void Reject(Message message, string because) =>
-        Tell(new RaftFact.MessageRejected(message.From, message.GetType().Name, because));
+        Report(new RaftFact.MessageRejected(message.From, message.GetType().Name, because));
 }

@@ -33,7 +33,7 @@ public sealed partial class RaftCore
         }
 
         leader.Transfer = new LeadershipTransfer(peer.Id, _tick);
-        Tell(new RaftFact.TransferStarted(peer.Id, peer.Match, _log.LastIndex));
+        Report(new RaftFact.TransferStarted(peer.Id, peer.Match, _log.LastIndex));
         return null;
     }
 
@@ -95,14 +95,14 @@ public sealed partial class RaftCore
     private void AdvanceTransfer(RoleState.Leader leader)
     {
         if (leader.Transfer is not { } transfer
-            || (transfer.IsTold && !leader.IsBeatDue)
+            || (transfer.IsTimeoutNowSent && !leader.IsBeatDue)
             || leader.Peers.Find(transfer.Target) is not { } peer
             || peer.Match < _log.LastIndex)
         {
             return;
         }
 
-        transfer.IsTold = true;
+        transfer.IsTimeoutNowSent = true;
         SendNow(new Message.TimeoutNow(_self, transfer.Target, _hard.Term));
     }
 
@@ -116,7 +116,7 @@ public sealed partial class RaftCore
 
     private void EndTransfer(RoleState.Leader leader, string because)
     {
-        Tell(new RaftFact.TransferAbandoned(leader.Transfer!.Target, because));
+        Report(new RaftFact.TransferAbandoned(leader.Transfer!.Target, because));
         leader.Transfer = null;
     }
 }

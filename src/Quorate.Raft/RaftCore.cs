@@ -31,7 +31,7 @@ public sealed partial class RaftCore
     private ulong _leaderHeardAt;
     private ulong _contactAt;
     private ulong _termSince = 1;
-    private bool _isTimeoutTold;
+    private bool _isTimeoutReported;
 
     // The reason for using a shortened election timeout: this member has just started, or the leader's process has
     // exited. Null if the normal timeout applies.
@@ -42,13 +42,13 @@ public sealed partial class RaftCore
 
     // The former leader whose process was reported gone. Elections do not wait for its vote.
     private NodeId _gone;
-    private bool _isToldRemoved;
+    private bool _isReportedRemoved;
     private ulong _readNumber;
 
     // These fields let each Ready report all newly appended entries as one event, and all newly committed entries as
     // another.
     private LogIndex _appendedFrom;
-    private LogIndex _commitTold;
+    private LogIndex _commitReported;
 
     private Ready _next = new();
     private Ready _taken = new();
@@ -80,7 +80,7 @@ public sealed partial class RaftCore
             _writes.AwaitSync(pending);
         }
 
-        _applied = _handedToApply = _commitTold = start.Applied;
+        _applied = _handedToApply = _commitReported = start.Applied;
         _commit = LogIndex.Max(start.Applied, LogIndex.Min(start.Commit, _log.LastIndex));
         _readNumber = random.Next() & ~(ulong)uint.MaxValue;
         _role = new RoleState.Follower(NodeId.None, options.PendingReadsMax);
@@ -207,7 +207,7 @@ public sealed partial class RaftCore
         }
     }
 
-    private void Tell(RaftFact fact) => _next.FactList.Add(fact);
+    private void Report(RaftFact fact) => _next.FactList.Add(fact);
 
     private void SendNow(Message message) => _next.MessageList.Add(message);
 

@@ -61,7 +61,7 @@ public sealed class Ready
     public IReadOnlyList<SnapshotToSend> Snapshots => SnapshotList;
 
     /// <summary>Our forwarded proposals that the leader has rejected. They will never take effect.</summary>
-    public IReadOnlyList<Message.ProposalsRefused> Refused => RefusedList;
+    public IReadOnlyList<Message.ProposalsRefused> Refused => RejectedList;
 
     /// <summary>
     /// The events since the previous <c>Ready</c>, in order. The node logs and counts them, because the core does not.
@@ -72,7 +72,7 @@ public sealed class Ready
     public bool IsEmpty =>
         Noop is null && Write is null && Install is null && Committed.IsEmpty
         && MessageList.Count == 0 && AppendList.Count == 0
-        && HeldList.Count == 0 && ReadList.Count == 0 && SnapshotList.Count == 0 && RefusedList.Count == 0
+        && HeldList.Count == 0 && ReadList.Count == 0 && SnapshotList.Count == 0 && RejectedList.Count == 0
         && FactList.Count == 0;
 
     internal void Clear()
@@ -87,7 +87,7 @@ public sealed class Ready
         HeldList.Clear();
         ReadList.Clear();
         SnapshotList.Clear();
-        RefusedList.Clear();
+        RejectedList.Clear();
         FactList.Clear();
     }
 
@@ -101,7 +101,7 @@ public sealed class Ready
 
     internal List<SnapshotToSend> SnapshotList { get; } = [];
 
-    internal List<Message.ProposalsRefused> RefusedList { get; } = [];
+    internal List<Message.ProposalsRefused> RejectedList { get; } = [];
 
     internal List<RaftFact> FactList { get; } = [];
 }

@@ -21,13 +21,13 @@ internal abstract class RoleState
         public LogIndex Matched { get; set; }
 
         /// <summary>Whether an append was accepted since the last Ready and still needs a response.</summary>
-        public bool IsAnswerDue { get; set; }
+        public bool IsResponseDue { get; set; }
 
         /// <summary>The log index that this follower acknowledged in its latest append response.</summary>
-        public LogIndex Answered { get; set; }
+        public LogIndex Acknowledged { get; set; }
 
         /// <summary>The log write that must be durable before the latest append response is sent.</summary>
-        public WriteId AnsweredWith { get; set; }
+        public WriteId AcknowledgedAfter { get; set; }
 
         public ReadQueue Reads { get; } = new(readsMax);
     }
@@ -105,5 +105,5 @@ internal sealed class LeadershipTransfer(NodeId target, ulong tick)
     public ulong StartedAt { get; } = tick;
 
     /// <summary>Whether the target has our whole log and was told to campaign.</summary>
-    public bool IsTold { get; set; }
+    public bool IsTimeoutNowSent { get; set; }
 }

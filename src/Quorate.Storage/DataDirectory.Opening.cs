@@ -69,7 +69,7 @@ public sealed partial class DataDirectory
         // Check before locking, so that no lock file is created among unrelated files.
         if (!start.AllowsOtherFiles)
         {
-            RefuseForeign(files, path);
+            RejectForeign(files, path);
         }
 
         return Locked(files, path, directoryLock =>
@@ -110,7 +110,7 @@ public sealed partial class DataDirectory
 
         Inventory.Finished();
         Inventory.Clean(_content.Life);
-        Inventory.TellUnknown();
+        Inventory.ReportUnknown();
         _isWritable = true;
     }
 
@@ -131,14 +131,14 @@ public sealed partial class DataDirectory
     private void Initialize(DirectoryStart start)
     {
         _volumes.CheckNew(start.WalDirectory);
-        RefuseLeftovers(_files, Path);
+        RejectLeftovers(_files, Path);
         Inventory.Begin();
         Inventory.Remove(_content.Life);
         _volumes.PrepareFirst(start.WalDirectory);
         start.Make(_files, Path, _content.Life, Identity.Log);
         AtomicFile.Write(_files, Path, IdentityFile.Name, _content.ToBytes());
         Inventory.Finished();
-        Inventory.TellUnknown();
+        Inventory.ReportUnknown();
         _isWritable = true;
     }
 
@@ -161,7 +161,7 @@ public sealed partial class DataDirectory
         }
     }
 
-    private static void RefuseForeign(IFileSystem files, string path)
+    private static void RejectForeign(IFileSystem files, string path)
     {
         if (!Exists(files, path) && new DirectoryInventory(files, path, new FactList()).FindForeign() is { } name)
         {
@@ -175,7 +175,7 @@ public sealed partial class DataDirectory
         }
     }
 
-    private static void RefuseLeftovers(IFileSystem files, string path)
+    private static void RejectLeftovers(IFileSystem files, string path)
     {
         if (Exists(files, path))
         {

@@ -53,7 +53,7 @@ internal sealed class DirectoryInventory(IFileSystem files, string path, FactLis
     }
 
     /// <summary>Reports unknown files.</summary>
-    public void TellUnknown()
+    public void ReportUnknown()
     {
         foreach (var name in files.List(path).Where(name => !IsKnown(name)))
         {

@@ -54,10 +54,10 @@ internal sealed record IdentityFile(DirectoryIdentity Identity, DirectoryLife Li
             return copy;
         }
 
-        var room = (copy.Length + PageBytes - 1) / PageBytes * PageBytes;
-        var bytes = new byte[2 * room];
+        var space = (copy.Length + PageBytes - 1) / PageBytes * PageBytes;
+        var bytes = new byte[2 * space];
         copy.CopyTo(bytes, 0);
-        copy.CopyTo(bytes, room);
+        copy.CopyTo(bytes, space);
         return bytes;
     }
 

@@ -41,7 +41,7 @@ public sealed class PortOwnerTests
     [Fact]
     public void An_address_of_another_machine_is_not_reported_as_a_port_in_use()
     {
-        var fault = PortOwner.Judge(IPAddress.Parse("192.0.2.1"), 1);
+        var fault = PortOwner.Diagnose(IPAddress.Parse("192.0.2.1"), 1);
 
         Assert.StartsWith("cannot listen on 192.0.2.1:1", fault?.Why);
         Assert.Equal("choose an address of this machine", fault?.Remedy);

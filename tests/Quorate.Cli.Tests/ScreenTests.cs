@@ -74,7 +74,7 @@ public sealed class ScreenTests
             output.WriteLine(line);
         }
 
-        front.Say(new ScreenLine("ready: n1 leads in term 2", LineStyle.Good));
+        front.PrintLine(new ScreenLine("ready: n1 leads in term 2", LineStyle.Good));
         output.WriteLine(DevText.Ended(plan, "./quorate"));
 
         ScreenFile.Demand("dev-piped", ("a pipe", output.ToString()));

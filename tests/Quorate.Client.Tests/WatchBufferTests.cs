@@ -8,7 +8,7 @@ namespace Quorate.Client.Tests;
 [Collection("real nodes")]
 public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
 {
-    private readonly Watcher _watcher = new("key", new WatchOptions { MaxBufferedBytes = 25_000 }, answersMax: 1);
+    private readonly Watcher _watcher = new("key", new WatchOptions { MaxBufferedBytes = 25_000 }, responsesMax: 1);
 
     [Fact]
     public void Limit_in_bytes_pauses_within_a_fragmented_response_but_not_within_a_revision()
@@ -73,7 +73,7 @@ public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
 
     private IEnumerable<long> Read()
     {
-        Assert.True(_watcher.Answers.TryRead(out var response));
+        Assert.True(_watcher.Responses.TryRead(out var response));
         _watcher.OnRead(response);
         return response.Events.Select(static change => change.Revision);
     }

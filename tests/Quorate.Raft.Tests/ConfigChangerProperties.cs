@@ -18,7 +18,7 @@ public class ConfigChangerProperties
                 : target.Voters.ToArray().Any(id => !current.Contains(id)) ? ConfigRefusal.NotALearner
                 : target.Learners.ToArray().Any(current.IsVoter) ? ConfigRefusal.StillAVoter
                 : (ConfigRefusal?)null;
-            return ConfigChanger.Judge(current, target) == expected;
+            return ConfigChanger.Validate(current, target) == expected;
         }).QuickCheckThrowOnFailure();
 
     [Fact]
@@ -27,7 +27,7 @@ public class ConfigChangerProperties
         {
             var joint = new ClusterConfig(Chosen(voters | 1), Chosen(outgoing | 2));
             var target = new ClusterConfig(Chosen(next | 1));
-            return ConfigChanger.Judge(joint, target) == ConfigRefusal.ChangeUnderWay;
+            return ConfigChanger.Validate(joint, target) == ConfigRefusal.ChangeUnderWay;
         }).QuickCheckThrowOnFailure();
 
     [Fact]
@@ -35,7 +35,7 @@ public class ConfigChangerProperties
         Prop.ForAll<ushort, ushort>((now, next) =>
         {
             var (current, target) = Make(now, next);
-            if (ConfigChanger.Judge(current, target) is not null)
+            if (ConfigChanger.Validate(current, target) is not null)
             {
                 return true;
             }
@@ -52,7 +52,7 @@ public class ConfigChangerProperties
         Prop.ForAll<ushort, ushort, ushort>((now, next, answers) =>
         {
             var (current, target) = Make(now, next);
-            if (ConfigChanger.Judge(current, target) is not null)
+            if (ConfigChanger.Validate(current, target) is not null)
             {
                 return true;
             }
@@ -74,7 +74,7 @@ public class ConfigChangerProperties
             tally.TryRecord(id, (yes >> (int)(id.Value - 1) & 1) == 1);
         }
 
-        return tally.Judge(config) == VoteResult.Won;
+        return tally.Tally(config) == VoteResult.Won;
     }
 
     // Builds two configurations from random bit masks. The target's voters come mostly from the current members, so

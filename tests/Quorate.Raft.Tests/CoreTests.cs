@@ -167,16 +167,16 @@ public class CoreTests
     public void Full_proposal_deduplication_table_forgets_the_least_recently_seen_sender()
     {
         var memory = new ForwardMemory();
-        Assert.Equal(0, memory.CountJudgedAndNote([Proposal(boot: 1, sequence: 5)]));
-        Assert.Equal(1, memory.CountJudgedAndNote([Proposal(boot: 1, sequence: 4), Proposal(boot: 1, sequence: 6)]));
+        Assert.Equal(0, memory.CountSeenAndRecord([Proposal(boot: 1, sequence: 5)]));
+        Assert.Equal(1, memory.CountSeenAndRecord([Proposal(boot: 1, sequence: 4), Proposal(boot: 1, sequence: 6)]));
 
         for (ulong boot = 2; boot <= ForwardMemory.BootsMax + 1; boot++)
         {
-            Assert.Equal(0, memory.CountJudgedAndNote([Proposal(boot, sequence: 1)]));
+            Assert.Equal(0, memory.CountSeenAndRecord([Proposal(boot, sequence: 1)]));
         }
 
-        Assert.Equal(1, memory.CountJudgedAndNote([Proposal(ForwardMemory.BootsMax + 1, sequence: 1)]));
-        Assert.Equal(0, memory.CountJudgedAndNote([Proposal(boot: 1, sequence: 6)]));
+        Assert.Equal(1, memory.CountSeenAndRecord([Proposal(ForwardMemory.BootsMax + 1, sequence: 1)]));
+        Assert.Equal(0, memory.CountSeenAndRecord([Proposal(boot: 1, sequence: 6)]));
     }
 
     [Fact]

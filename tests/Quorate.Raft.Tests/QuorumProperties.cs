@@ -52,7 +52,7 @@ public class QuorumProperties
             var expected = answers.Length == 0 || yes > answers.Length / 2 ? VoteResult.Won
                 : yes + open > answers.Length / 2 ? VoteResult.Pending
                 : VoteResult.Lost;
-            return MajorityQuorum.Judge(yes, no, answers.Length) == expected;
+            return MajorityQuorum.Tally(yes, no, answers.Length) == expected;
         }).QuickCheckThrowOnFailure();
 
     [Fact]
@@ -90,7 +90,7 @@ public class QuorumProperties
         Assert.True(tally.TryRecord(new NodeId(4), granted: true));
         Assert.True(tally.TryRecord(new NodeId(9), granted: true));
 
-        Assert.Equal(VoteResult.Pending, tally.Judge(config));
+        Assert.Equal(VoteResult.Pending, tally.Tally(config));
     }
 
     private static ulong SortedTwin(ulong[] values) =>
@@ -109,6 +109,6 @@ public class QuorumProperties
             tally.TryRecord(id, Says(id, bits));
         }
 
-        return tally.Judge(config) == VoteResult.Won;
+        return tally.Tally(config) == VoteResult.Won;
     }
 }

@@ -11,10 +11,10 @@ internal static class PortOwner
     private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
 
     /// <summary>Why the port cannot be bound, as a clause; null if it is free.</summary>
-    public static string? WhyTaken(IPAddress address, int port) => Judge(address, port)?.Why;
+    public static string? WhyTaken(IPAddress address, int port) => Diagnose(address, port)?.Why;
 
     /// <summary>Returns why the port cannot be bound and what the user can do about it; null if it is free.</summary>
-    public static (string Why, string Remedy)? Judge(IPAddress address, int port)
+    public static (string Why, string Remedy)? Diagnose(IPAddress address, int port)
     {
         try
         {

@@ -20,8 +20,8 @@ internal static class ProgramName
 
     /// <summary>The name by which this process was invoked, unless that is <c>etcd</c>, which only serves.</summary>
     public static string OfThisProcess() =>
-        Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } told
-            ? ShellLine.Quoted(told)
+        Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } reported
+            ? ShellLine.Quoted(reported)
             : new[] { TypedFile(), Environment.ProcessPath }.FirstOrDefault(file => !IsNamedEtcd(file)) is { } file
                 ? Of(file, AppContext.BaseDirectory, Environment.CurrentDirectory)
                 : Usual;

@@ -22,11 +22,11 @@ internal static class TablePrinter
         var width = context.OutputIsTerminal && !isWide ? context.WindowSize().Columns : int.MaxValue;
 
         // Omit empty columns, to leave space for the others.
-        var told = Enumerable.Range(0, columns.Count)
+        var reported = Enumerable.Range(0, columns.Count)
             .Where(i => isWide || columns[i].Rank == 0 || rows.Any(row => row.Cells[i].Length > 0))
             .ToArray();
-        var cells = rows.Select(row => told.Select(i => Cell(row.Cells[i])).ToArray()).ToArray();
-        var lines = TableText.Lay([.. told.Select(i => columns[i])], cells, width);
+        var cells = rows.Select(row => reported.Select(i => Cell(row.Cells[i])).ToArray()).ToArray();
+        var lines = TableText.Lay([.. reported.Select(i => columns[i])], cells, width);
         if (withTitles)
         {
             Write(context, new ScreenLine(lines[0], LineStyle.Bold));

@@ -35,7 +35,7 @@ internal static class ChildCommand
             process.StandardInput.Close();
         }
 
-        await using var telling = stop.Register(() => TellToStop(process));
+        await using var stopping = stop.Register(() => RequestStop(process));
         await process.WaitForExitAsync(CancellationToken.None);
         return process.ExitCode;
     }
@@ -53,7 +53,7 @@ internal static class ChildCommand
     }
 
     // The child may have exited already, for example because Ctrl-C reached it too.
-    private static void TellToStop(Process process)
+    private static void RequestStop(Process process)
     {
         if (process.HasExited)
         {

@@ -87,7 +87,7 @@ internal static class DevCommand
             var loop = new DevLoop(plan, nodes, events, front, dashboard);
             foreach (var line in environment.Describe(nodes.Length))
             {
-                front.Say(new ScreenLine(line));
+                front.PrintLine(new ScreenLine(line));
             }
 
             loop.Run();

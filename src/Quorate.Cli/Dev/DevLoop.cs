@@ -31,7 +31,7 @@ internal sealed class DevLoop(
 
             NoteLeader();
             dashboard.Publish(nodes);
-            front.Show(Picture());
+            front.Show(TakeSnapshot());
         }
 
         StopAll();
@@ -49,13 +49,13 @@ internal sealed class DevLoop(
 
                 break;
             case DevEvent.Line line:
-                SayLine(line);
+                PrintLine(line);
                 break;
             case DevEvent.Exited exited:
                 NoteExit(exited);
                 break;
             case DevEvent.Control control:
-                front.Say(new ScreenLine($"dashboard> {control.Verb} {control.Node}", LineStyle.Bold));
+                front.PrintLine(new ScreenLine($"dashboard> {control.Verb} {control.Node}", LineStyle.Bold));
                 control.Result.SetResult(Apply(control.Verb, Find(control.Node)!));
                 break;
             case DevEvent.Stop:
@@ -64,15 +64,15 @@ internal sealed class DevLoop(
         }
     }
 
-    private void SayLine(DevEvent.Line line)
+    private void PrintLine(DevEvent.Line line)
     {
         _lastLines[line.Node] = line.Text;
-        front.Say(new ScreenLine($"{line.Node} | {DevWords.WithoutDate(line.Text)}", LineStyle.Dim));
+        front.PrintLine(new ScreenLine($"{line.Node} | {DevWords.WithoutDate(line.Text)}", LineStyle.Dim));
     }
 
     private void Obey(string line)
     {
-        front.Say(new ScreenLine($"> {line}", LineStyle.Bold));
+        front.PrintLine(new ScreenLine($"> {line}", LineStyle.Bold));
         var words = line.ToLowerInvariant().Split(' ', StringSplitOptions.RemoveEmptyEntries);
         switch (words)
         {
@@ -80,13 +80,14 @@ internal sealed class DevLoop(
                 _stop = true;
                 break;
             case ["status"]:
-                SayStatus();
+                PrintStatus();
                 break;
             case [var verb, var name] when DevControls.Verbs.Contains(verb) && Find(name) is { } node:
                 Apply(verb, node);
                 break;
             default:
-                front.Say(new ScreenLine(DevWords.Explain(words, nodes.Select(node => node.Plan.Name)), LineStyle.Bad));
+                front.PrintLine(
+                    new ScreenLine(DevWords.Explain(words, nodes.Select(node => node.Plan.Name)), LineStyle.Bad));
                 break;
         }
     }
@@ -105,15 +106,15 @@ internal sealed class DevLoop(
         }
 
         dashboard.Publish(nodes);
-        front.Say(new ScreenLine(result.Message));
+        front.PrintLine(new ScreenLine(result.Message));
         return result;
     }
 
-    private void SayStatus()
+    private void PrintStatus()
     {
-        foreach (var row in Picture().Rows)
+        foreach (var row in TakeSnapshot().Rows)
         {
-            front.Say(new ScreenLine(
+            front.PrintLine(new ScreenLine(
                 $"{row.Name} {row.Role} pid={row.Pid?.ToString() ?? "-"} term={row.Term} commit={row.Commit}"
                 + $" applied={row.Applied} lag={row.Lag} log={Find(row.Name)?.Plan.LogFile}"));
         }
@@ -130,7 +131,7 @@ internal sealed class DevLoop(
         if (!_stop || exited.ExitCode != ExitCodes.Ok)
         {
             var line = $"{name} (pid {exited.Pid}) exited with code {exited.ExitCode}";
-            front.Say(new ScreenLine(line, LineStyle.Bad));
+            front.PrintLine(new ScreenLine(line, LineStyle.Bad));
         }
 
         if (!_stop && !exited.Node.WasKilled)
@@ -152,7 +153,7 @@ internal sealed class DevLoop(
         var (name, status) = FindLeader();
         if (status is not null && name != _leader)
         {
-            front.Say(new ScreenLine($"ready: {name} leads in term {status.Term}", LineStyle.Good));
+            front.PrintLine(new ScreenLine($"ready: {name} leads in term {status.Term}", LineStyle.Good));
             _leader = name;
         }
     }
@@ -163,18 +164,18 @@ internal sealed class DevLoop(
         .OrderByDescending(node => node.Status?.Term)
         .FirstOrDefault(node => node.Status?.Role == "leader");
 
-    private DevPicture Picture()
+    private DevSnapshot TakeSnapshot()
     {
         var (name, status) = FindLeader();
         var state = status is null ? "no leader" : $"{name} leads in term {status.Term}";
-        return new DevPicture(
+        return new DevSnapshot(
             $"quorate dev: {state}, data in {plan.Directory}", [.. nodes.Select(node => DevRow.Of(node, nodes))]);
     }
 
     private void StopAll()
     {
-        front.Say(new ScreenLine("stopping"));
-        front.Show(Picture());
+        front.PrintLine(new ScreenLine("stopping"));
+        front.Show(TakeSnapshot());
         foreach (var node in nodes)
         {
             node.BeginStop();
@@ -201,14 +202,14 @@ internal sealed class DevLoop(
                     NoteExit(exited);
                     break;
                 case DevEvent.Line line:
-                    SayLine(line);
+                    PrintLine(line);
                     break;
                 case DevEvent.Stop:
                 case DevEvent.Key { Pressed: { Key: ConsoleKey.C, Modifiers: ConsoleModifiers.Control } }:
                     return;
             }
 
-            front.Show(Picture());
+            front.Show(TakeSnapshot());
         }
     }
 }

@@ -36,11 +36,11 @@ internal static class DevScreen
 
         // If the window has too few lines, drop the messages first, then the last lines of the header. The input line
         // always stays.
-        var room = Math.Max(0, height - foot.Length);
-        var above = head.Take(room).ToList();
-        var left = room - above.Count;
+        var space = Math.Max(0, height - foot.Length);
+        var above = head.Take(space).ToList();
+        var left = space - above.Count;
         above.AddRange(view.Messages.TakeLast(left).SelectMany(line => Wrap(line, width)).TakeLast(left));
-        above.AddRange(Enumerable.Repeat(new ScreenLine(""), room - above.Count));
+        above.AddRange(Enumerable.Repeat(new ScreenLine(""), space - above.Count));
         ScreenLine[] all = [.. above, .. foot];
         ScreenLine[] visible =
         [
@@ -79,7 +79,7 @@ internal static class DevScreen
 
     private static LineStyle StyleOf(DevRow row) => row switch
     {
-        { Pid: null } or { Role: DevRow.NoAnswer or DevRow.Paused } => LineStyle.Bad,
+        { Pid: null } or { Role: DevRow.NoResponse or DevRow.Paused } => LineStyle.Bad,
         _ when row.Role.EndsWith(DevRow.IsolatedSuffix, StringComparison.Ordinal) => LineStyle.Bad,
         { Role: "leader" } => LineStyle.Good,
         _ => LineStyle.Plain,

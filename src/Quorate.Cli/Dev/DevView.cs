@@ -6,7 +6,7 @@ namespace Quorate.Cli.Dev;
 internal sealed record DevRow(
     string Name, string Clients, int? Pid, string Role, string Term, string Commit, string Applied, string Lag)
 {
-    public const string NoAnswer = "unreachable";
+    public const string NoResponse = "unreachable";
     public const string Paused = "paused";
     public const string IsolatedSuffix = ",isolated";
     private const string Unknown = "-";
@@ -29,7 +29,7 @@ internal sealed record DevRow(
     private static string Absence(DevNode node) => node switch
     {
         { Process.Paused: true } => Paused,
-        { Pid: not null } => NoAnswer,
+        { Pid: not null } => NoResponse,
         { LastExitCode: { } code } => $"exited ({code})",
         _ => "not started",
     };

@@ -6,14 +6,14 @@ namespace Quorate.Cli.Dev;
 internal interface IDevFront : IDisposable
 {
     /// <summary>Prints a message.</summary>
-    void Say(ScreenLine line);
+    void PrintLine(ScreenLine line);
 
     /// <summary>Displays the cluster's current state.</summary>
-    void Show(DevPicture picture);
+    void Show(DevSnapshot snapshot);
 
     /// <summary>Handles a key press. Returns the line if the key completed one, and otherwise null.</summary>
     string? Press(ConsoleKeyInfo key);
 }
 
 /// <summary>The cluster's current state, for display.</summary>
-internal sealed record DevPicture(string Title, IReadOnlyList<DevRow> Rows);
+internal sealed record DevSnapshot(string Title, IReadOnlyList<DevRow> Rows);

@@ -24,14 +24,14 @@ internal sealed class TerminalFront : IDevFront
             end: () => events.Post(new DevEvent.Stop()));
     }
 
-    public void Say(ScreenLine line)
+    public void PrintLine(ScreenLine line)
     {
         _messages.Add(line);
         _messages.RemoveRange(0, Math.Max(0, _messages.Count - MessagesMax));
     }
 
-    public void Show(DevPicture picture) => _painter.Paint(
-        new DevView(picture.Title, picture.Rows, _linesToTry, _messages, _editor.Text, _editor.Cursor)
+    public void Show(DevSnapshot snapshot) => _painter.Paint(
+        new DevView(snapshot.Title, snapshot.Rows, _linesToTry, _messages, _editor.Text, _editor.Cursor)
         {
             DashboardUrl = _dashboardUrl,
         });

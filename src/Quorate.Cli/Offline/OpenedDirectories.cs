@@ -42,7 +42,7 @@ internal sealed class OpenedDirectories : IDisposable
 
     /// <summary>Inspects all directories, and checks that the first is the right one to recover from.</summary>
     /// <exception cref="RecoveryRefusedException">The first directory is not the right one.</exception>
-    public RecoveryPlan Judge() =>
+    public RecoveryPlan PlanRecovery() =>
         RecoveryPlan.Judge(DirectorySurvey.Read(Own, verifiesSegments: false), [.. _all.Skip(1).Select(ReadOther)]);
 
     public void Dispose() => _all.ForEach(directory => directory.Dispose());

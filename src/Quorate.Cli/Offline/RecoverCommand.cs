@@ -33,7 +33,7 @@ internal static class RecoverCommand
             using var directories = OpenedDirectories.Open(
                 OfflineCommand.FullPath(parsed.GetRequiredValue(path), context),
                 [.. parsed.GetRequiredValue(survey).Select(other => OfflineCommand.FullPath(other, context))]);
-            var plan = directories.Judge();
+            var plan = directories.PlanRecovery();
             using var state = DamagedSurvivor.Load(plan);
             if (!parsed.GetValue(json))
             {

@@ -78,7 +78,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             if (server.Stopped.Exception is { } failed)
             {
                 // The node has failed, so its disk or state cannot be trusted. Exit without a graceful shutdown.
-                return Refuse(failed.InnerException ?? failed, loggers);
+                return Reject(failed.InnerException ?? failed, loggers);
             }
 
             await server.StopAsync(guest is null ? AskerOf(signals, parentGone) : signals.First ?? "the shell");
@@ -91,7 +91,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         }
         catch (Exception e) when (IsExpected(e))
         {
-            return Refuse(e, loggers);
+            return Reject(e, loggers);
         }
     }
 
@@ -107,7 +107,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             _settings.Node.Observer = Supervisor.Observer;
         }
 
-        SayWhatStarts(logger);
+        LogStartup(logger);
         DropUnusedTls(_settings.Node, logger);
         var server = await QuorateServer.StartAsync(
             _settings.ToServerOptions(), _settings.ToMemberOptions(), loggers, meters: null, cancellationToken);
@@ -121,7 +121,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         return server;
     }
 
-    private void SayWhatStarts(ILogger logger)
+    private void LogStartup(ILogger logger)
     {
         logger.Starts(
             CliVersion.Line,
@@ -198,7 +198,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
         e is CommandException or MemberStartException or StorageException or IOException or ArgumentException
             or UnauthorizedAccessException or InvariantViolationException;
 
-    private int Refuse(Exception fault, QueuedLoggers loggers)
+    private int Reject(Exception fault, QueuedLoggers loggers)
     {
         var message = $"quorate {Command}: {LogText.OneLine(StartFault.Explain(fault, _settings))}";
         loggers.Flush();

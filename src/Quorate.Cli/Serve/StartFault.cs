@@ -51,7 +51,7 @@ internal static class StartFault
     private static IEnumerable<string> TakenPorts(string whom, IReadOnlyList<string> urls) => urls
         .SelectMany(EndPointsOf)
         .Where(endPoint => endPoint.Port != 0)
-        .Select(endPoint => PortOwner.Judge(endPoint.Address, endPoint.Port))
+        .Select(endPoint => PortOwner.Diagnose(endPoint.Address, endPoint.Port))
         .OfType<(string Why, string Remedy)>()
         .Select(fault => $"{fault.Why} (needed for {whom}): {fault.Remedy}")
         .Distinct();

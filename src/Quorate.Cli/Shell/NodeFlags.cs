@@ -44,7 +44,7 @@ internal sealed class NodeFlags
             command.Options.Add(option);
         }
 
-        command.Validators.Add(Judge);
+        command.Validators.Add(Validate);
     }
 
     /// <summary>Whether Permazen's key/value mode is wanted.</summary>
@@ -75,9 +75,9 @@ internal sealed class NodeFlags
         return option is Option<bool> isOn ? $"{result.GetValue(isOn)}" : result.GetValue((Option<string?>)option);
     }
 
-    private void Judge(CommandResult result)
+    private void Validate(CommandResult result)
     {
-        if (Find(result, PermazenSpelling.SessionMode) is { } mode && PermazenSpelling.JudgeMode(mode) is { } fault)
+        if (Find(result, PermazenSpelling.SessionMode) is { } mode && PermazenSpelling.ValidateMode(mode) is { } fault)
         {
             result.AddError(fault);
         }

@@ -23,7 +23,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
 
     // A null item signals that the prompt has changed.
     private readonly Channel<ConsoleKeyInfo?> _keys = Channel.CreateUnbounded<ConsoleKeyInfo?>();
-    private readonly SemaphoreSlim _room = new(KeysMax);
+    private readonly SemaphoreSlim _space = new(KeysMax);
     private readonly Lock _gate = new();
     private HistoryFile? _history;
     private string? _last;
@@ -87,7 +87,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
         {
             if (_keys.Reader.TryRead(out var next) && next is { } key)
             {
-                _room.Release();
+                _space.Release();
                 result = hidden.Press(key);
             }
         }
@@ -113,7 +113,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
     public void Dispose()
     {
         EndCommands();
-        _room.Dispose();
+        _space.Dispose();
     }
 
     private async Task<string?> EditAsync(CancellationToken cancellationToken)
@@ -133,7 +133,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
                 continue;
             }
 
-            _room.Release();
+            _space.Release();
             switch (_editor.Press(key))
             {
                 case EditResult.Editing when key is { Key: ConsoleKey.L, Modifiers: ConsoleModifiers.Control }:
@@ -178,7 +178,7 @@ internal sealed class PromptLines : IReplLines, IDisposable
             }
         }
 
-        _room.Wait();
+        _space.Wait();
         _keys.Writer.TryWrite(key);
     }
 

@@ -21,7 +21,7 @@ internal static class ReplAdvice
         return words is null ? CommandError.Of(fault) : CommandError.Of(fault) with { Message = words };
     }
 
-    private static string? For(string? refusal) => refusal switch
+    private static string? For(string? rejection) => rejection switch
     {
         "no_leader" or "not_leader" or "not_ready" =>
             "check `raft-status`, and try again when a majority is running",

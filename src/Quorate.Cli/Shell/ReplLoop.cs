@@ -236,7 +236,7 @@ internal sealed class ReplLoop(ReplSession session, ReplCommands commands)
         if (wasTiming && session.IsTiming)
         {
             var taken = _context.Time.GetElapsedTime(started).TotalMilliseconds;
-            session.Say(FormattableString.Invariant($"Time: {taken:0.000} ms"), LineStyle.Dim);
+            session.PrintLine(FormattableString.Invariant($"Time: {taken:0.000} ms"), LineStyle.Dim);
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed class ReplNotices(CliContext context, Action<TextWriter, string>
     }
 
     /// <summary>Prints lines to standard output once no command is running. The token cancels that wait.</summary>
-    public Task SayAsync(IEnumerable<ScreenLine> lines, CancellationToken cancellationToken) => WriteAsync(
+    public Task PrintAsync(IEnumerable<ScreenLine> lines, CancellationToken cancellationToken) => WriteAsync(
         context.Out,
         () => string.Concat(lines.Select(line => $"{line.Painted(context.HasColor)}\n")),
         cancellationToken);

@@ -47,7 +47,7 @@ internal sealed class ReplSession : IAsyncDisposable
     public TextWriter Out => Call.Context.Out;
 
     /// <summary>Prints a line in a style.</summary>
-    public void Say(string text, LineStyle style) =>
+    public void PrintLine(string text, LineStyle style) =>
         Out.WriteLine(new ScreenLine(text, style).Painted(Call.Context.HasColor));
 
     /// <summary>Throws unless the shell may change keys or members now.</summary>

@@ -23,16 +23,16 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
         var watch = new Watch(_last + 1, keys, isOnce);
         var options = new WatchOptions { StartRevision = revision, TellCreated = true, TellProgress = true };
         var stop = watch.Stop.Token;
-        var answers = call.StreamAsync(client => client.Watch.WatchAsync(keys, options, stop), stop)
+        var responses = call.StreamAsync(client => client.Watch.WatchAsync(keys, options, stop), stop)
             .GetAsyncEnumerator(stop);
         await using (cancellationToken.Register(watch.Stop.Cancel))
         {
-            await answers.MoveNextAsync();
+            await responses.MoveNextAsync();
         }
 
-        var first = revision > 0 ? revision : answers.Current.Header.Revision + 1;
+        var first = revision > 0 ? revision : responses.Current.Header.Revision + 1;
         watch.Reached = first - 1;
-        watch.Printing = PrintAsync(watch, answers);
+        watch.Printing = PrintAsync(watch, responses);
         _all.RemoveAll(other => other.Printing.IsCompleted);
         _all.Add(watch);
         return (++_last, first);
@@ -80,15 +80,15 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
         }
     }
 
-    private async Task PrintAsync(Watch watch, IAsyncEnumerator<WatchAnswer> answers)
+    private async Task PrintAsync(Watch watch, IAsyncEnumerator<WatchAnswer> responses)
     {
         try
         {
-            while (await answers.MoveNextAsync())
+            while (await responses.MoveNextAsync())
             {
-                var (header, changes) = answers.Current;
+                var (header, changes) = responses.Current;
                 var shown = watch.IsOnce ? changes.Take(1) : changes;
-                await notices.SayAsync(shown.Select(change => LineOf(watch, change)), watch.Stop.Token);
+                await notices.PrintAsync(shown.Select(change => LineOf(watch, change)), watch.Stop.Token);
                 if (watch.IsOnce && changes.Count > 0)
                 {
                     return;
@@ -107,7 +107,7 @@ internal sealed class ReplWatches(ClientCall call, ByteNotation notation, ReplNo
         }
         finally
         {
-            await answers.DisposeAsync();
+            await responses.DisposeAsync();
         }
     }
 

@@ -153,33 +153,33 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         "etcdserver: rpc not supported for learner" or "etcdserver: not leader" =>
             Passing(QuorateErrorReason.Refused, cause),
         "etcdserver: unhealthy cluster" or "etcdserver: re-configuration failed due to not enough started members" =>
-            Refused(QuorateErrorReason.Refused, cause),
+            Rejected(QuorateErrorReason.Refused, cause),
 
         // Quorate returns this error only if the call had no effect, but etcd may return it after proposing the write.
         // Quorate is recognized by the gRPC trailer that SentenceOf reads.
         Stopped => Passing(QuorateErrorReason.Unreachable, cause) with { IsNotDone = SentenceOf(cause) is not null },
-        "etcdserver: key not found" => Refused(QuorateErrorReason.KeyNotFound, cause),
-        "etcdserver: requested lease not found" => Refused(QuorateErrorReason.LeaseNotFound, cause),
-        "etcdserver: lease already exists" => Refused(QuorateErrorReason.LeaseExists, cause),
-        "etcdserver: request is too large" => Refused(QuorateErrorReason.TooLarge, cause),
-        "etcdserver: mvcc: required revision has been compacted" => Refused(QuorateErrorReason.Compacted, cause),
+        "etcdserver: key not found" => Rejected(QuorateErrorReason.KeyNotFound, cause),
+        "etcdserver: requested lease not found" => Rejected(QuorateErrorReason.LeaseNotFound, cause),
+        "etcdserver: lease already exists" => Rejected(QuorateErrorReason.LeaseExists, cause),
+        "etcdserver: request is too large" => Rejected(QuorateErrorReason.TooLarge, cause),
+        "etcdserver: mvcc: required revision has been compacted" => Rejected(QuorateErrorReason.Compacted, cause),
         "etcdserver: mvcc: required revision is a future revision" =>
-            Refused(QuorateErrorReason.FutureRevision, cause),
-        "etcdserver: mvcc: database space exceeded" => Refused(QuorateErrorReason.NoSpace, cause),
+            Rejected(QuorateErrorReason.FutureRevision, cause),
+        "etcdserver: mvcc: database space exceeded" => Rejected(QuorateErrorReason.NoSpace, cause),
         "etcdserver: user name is empty" or "etcdserver: invalid auth token" or OldRevision
             or "etcdserver: authentication failed, invalid user ID or password"
             or "auth: authentication failed, password was given for no password user"
             or "auth: revision in header is old" or "auth: invalid auth token" or "auth: user name is empty" =>
-            Refused(QuorateErrorReason.Unauthenticated, cause),
+            Rejected(QuorateErrorReason.Unauthenticated, cause),
         "etcdserver: permission denied" or "auth: permission denied" =>
-            Refused(QuorateErrorReason.PermissionDenied, cause),
-        "etcdserver: authentication is not enabled" => Refused(QuorateErrorReason.AuthNotEnabled, cause),
-        "etcdserver: user name not found" => Refused(QuorateErrorReason.UserNotFound, cause),
-        "etcdserver: user name already exists" => Refused(QuorateErrorReason.UserExists, cause),
-        "etcdserver: role name not found" => Refused(QuorateErrorReason.RoleNotFound, cause),
-        "etcdserver: role name already exists" => Refused(QuorateErrorReason.RoleExists, cause),
-        "quorate: not a counter" => Refused(QuorateErrorReason.NotCounter, cause),
-        "quorate: basis lost" => Refused(QuorateErrorReason.Conflict, cause),
+            Rejected(QuorateErrorReason.PermissionDenied, cause),
+        "etcdserver: authentication is not enabled" => Rejected(QuorateErrorReason.AuthNotEnabled, cause),
+        "etcdserver: user name not found" => Rejected(QuorateErrorReason.UserNotFound, cause),
+        "etcdserver: user name already exists" => Rejected(QuorateErrorReason.UserExists, cause),
+        "etcdserver: role name not found" => Rejected(QuorateErrorReason.RoleNotFound, cause),
+        "etcdserver: role name already exists" => Rejected(QuorateErrorReason.RoleExists, cause),
+        "quorate: not a counter" => Rejected(QuorateErrorReason.NotCounter, cause),
+        "quorate: basis lost" => Rejected(QuorateErrorReason.Conflict, cause),
         "quorate: range reserved" => Passing(QuorateErrorReason.TooManyRequests, cause),
         "quorate: memory budget exceeded" or "quorate: too many connections" =>
             Passing(QuorateErrorReason.TooManyRequests, cause),
@@ -188,7 +188,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         "quorate: member behind" => Passing(QuorateErrorReason.Timeout, cause),
         var text when text.StartsWith(Limit, StringComparison.Ordinal) => IsRateLimit(text)
             ? Passing(QuorateErrorReason.TooManyRequests, cause)
-            : Refused(QuorateErrorReason.LimitExceeded, cause),
+            : Rejected(QuorateErrorReason.LimitExceeded, cause),
         _ => OfCode(cause),
     };
 
@@ -199,21 +199,21 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
 
     private static CallFault OfCode(RpcException cause) => cause.StatusCode switch
     {
-        StatusCode.InvalidArgument or StatusCode.OutOfRange => Refused(QuorateErrorReason.InvalidArgument, cause),
-        StatusCode.PermissionDenied => Refused(QuorateErrorReason.PermissionDenied, cause),
+        StatusCode.InvalidArgument or StatusCode.OutOfRange => Rejected(QuorateErrorReason.InvalidArgument, cause),
+        StatusCode.PermissionDenied => Rejected(QuorateErrorReason.PermissionDenied, cause),
         _ when IsCallbackFailure(cause) => Passing(QuorateErrorReason.Unauthenticated, cause),
-        StatusCode.Unauthenticated => Refused(QuorateErrorReason.Unauthenticated, cause),
-        StatusCode.Unimplemented => Refused(QuorateErrorReason.Unsupported, cause),
-        StatusCode.Aborted when IsByServer(cause) => Refused(QuorateErrorReason.Conflict, cause),
-        StatusCode.DataLoss => Refused(QuorateErrorReason.DataLoss, cause),
+        StatusCode.Unauthenticated => Rejected(QuorateErrorReason.Unauthenticated, cause),
+        StatusCode.Unimplemented => Rejected(QuorateErrorReason.Unsupported, cause),
+        StatusCode.Aborted when IsByServer(cause) => Rejected(QuorateErrorReason.Conflict, cause),
+        StatusCode.DataLoss => Rejected(QuorateErrorReason.DataLoss, cause),
 
         // The transport reset the stream for lack of memory. The server may already have applied the write, so the
         // outcome is unknown.
         StatusCode.ResourceExhausted when !IsByServer(cause) =>
             new(QuorateErrorReason.TooManyRequests, IsNotDone: false, MayPass: true, cause),
-        StatusCode.ResourceExhausted => Refused(QuorateErrorReason.TooLarge, cause),
+        StatusCode.ResourceExhausted => Rejected(QuorateErrorReason.TooLarge, cause),
         StatusCode.NotFound or StatusCode.FailedPrecondition or StatusCode.AlreadyExists =>
-            Refused(QuorateErrorReason.Refused, cause),
+            Rejected(QuorateErrorReason.Refused, cause),
         StatusCode.DeadlineExceeded => new(QuorateErrorReason.Timeout, IsNotDone: false, MayPass: false, cause),
         _ when WasNeverSent(cause) => Passing(QuorateErrorReason.Unreachable, cause),
         StatusCode.Unavailable when IsByServer(cause) =>
@@ -228,7 +228,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     private static CallFault Passing(QuorateErrorReason reason, RpcException cause) =>
         new(reason, IsNotDone: true, MayPass: true, cause);
 
-    private static CallFault Refused(QuorateErrorReason reason, RpcException cause) =>
+    private static CallFault Rejected(QuorateErrorReason reason, RpcException cause) =>
         new(reason, IsNotDone: true, MayPass: false, cause);
 
     private QuorateException ToException(Endpoint asked, QuorateErrorReason reason, string message) =>

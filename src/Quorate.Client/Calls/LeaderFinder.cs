@@ -11,13 +11,13 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
 {
     // The search for the leader starts only after this many responses, so that a program that makes just a few calls
     // does not pay for it.
-    private const int AnswersBefore = 32;
+    private const int ResponsesBeforeSearch = 32;
 
     private readonly CancellationTokenSource _ends = new();
     private Task _finding = Task.CompletedTask;
     private ulong _settledTerm;
     private int _settledMoves;
-    private int _answers;
+    private int _responses;
 
     /// <summary>Records the term of a response.</summary>
     public void Heard(ulong term)
@@ -25,7 +25,7 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
         var moves = endpoints.Moves;
         if ((term != Volatile.Read(ref _settledTerm) || moves != Volatile.Read(ref _settledMoves))
             && endpoints.Count > 1 && options.PreferLeader
-            && Interlocked.Increment(ref _answers) == AnswersBefore)
+            && Interlocked.Increment(ref _responses) == ResponsesBeforeSearch)
         {
             _finding = endpoints.Supervisor.RunAsync("leader discovery", () => FindAsync(term, moves), _ends.Token);
         }
@@ -58,7 +58,7 @@ internal sealed class LeaderFinder(EndpointPool endpoints, QuorateClientOptions 
 
         Volatile.Write(ref _settledTerm, term);
         Volatile.Write(ref _settledMoves, moves);
-        Volatile.Write(ref _answers, 0);
+        Volatile.Write(ref _responses, 0);
     }
 
     // Returns the endpoint if it is the leader in this term or a later one.

@@ -95,6 +95,6 @@ internal sealed class MaintenanceClient(Caller caller, QuorateClientOptions opti
             isHarmlessTwice: action == AlarmAction.Get, cancellationToken).ConfigureAwait(false);
         return new AlarmListAnswer(
             caller.HeaderOf(from, response.Header),
-            [.. response.Alarms.Select(static told => new MemberAlarm(told.MemberID, (AlarmCause)told.Alarm))]);
+            [.. response.Alarms.Select(static alarm => new MemberAlarm(alarm.MemberID, (AlarmCause)alarm.Alarm))]);
     }
 }

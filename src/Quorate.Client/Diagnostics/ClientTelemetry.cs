@@ -45,9 +45,9 @@ public sealed class ClientTelemetry
         var observed = new ObservedCall(this, Source, OperationName<TWhat, T>.Value);
         try
         {
-            var answered = await call(observed).ConfigureAwait(false);
+            var responded = await call(observed).ConfigureAwait(false);
             observed.End(errorType: null);
-            return answered;
+            return responded;
         }
         catch (Exception error)
         {

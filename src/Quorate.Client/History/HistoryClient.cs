@@ -54,7 +54,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
         var ((first, from), pages) = await ReadAsync(
             (service, cursor, call) => service.RangeAtAsync(new(request) { Cursor = cursor }, call),
             static page => page.Cursor, cancellationToken).ConfigureAwait(false);
-        var found = pages.SelectMany(static page => page.Kvs.Select(KvAnswers.Of));
+        var found = pages.SelectMany(static page => page.Kvs.Select(KvResponses.Of));
         return new(caller.HeaderOf(from, first.Header), found, first.Revision);
     }
 
@@ -192,7 +192,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             };
         }
 
-        var answer = AnswerOf(caller.HeaderOf(from, response.Header), response);
+        var answer = ResponseOf(caller.HeaderOf(from, response.Header), response);
         return edit.HasTime && response.Summary is { } summary && CompareClocks(summary.NowUnixMs, sentMs) is { } skew
             ? answer with { Warnings = [.. answer.Warnings, skew] }
             : answer;
@@ -212,11 +212,11 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
                 + $"{(aheadMs > 0 ? "ahead of" : "behind")} this machine's";
     }
 
-    private static EditAnswer AnswerOf(AnswerHeader header, EditResponse response)
+    private static EditAnswer ResponseOf(AnswerHeader header, EditResponse response)
     {
         // A server that sends no summary has only one reason to skip a key.
         var ended = new EditNote { Code = "lease_ended", Message = "its lease has ended" };
-        KeyValue[] skipped = [.. response.Skipped.Select(KvAnswers.Of)];
+        KeyValue[] skipped = [.. response.Skipped.Select(KvResponses.Of)];
         var summary = response.Summary
             ?? new() { SkipReasons = { skipped.Select(_ => ended) }, SkippedCount = skipped.Length };
         return new(
@@ -290,9 +290,9 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
 
     private static KeyChange ChangeOf(StampedEvent change)
     {
-        var (kv, stamp) = (KvAnswers.Of(change.Event.Kv), change.Stamp ?? new());
+        var (kv, stamp) = (KvResponses.Of(change.Event.Kv), change.Stamp ?? new());
         var isPut = change.Event.Type == Protocol.Event.Types.EventType.Put;
-        return new(kv.ModRevision, kv.Key, KvAnswers.OfPrevious(change.Event.PrevKv), isPut ? kv : null)
+        return new(kv.ModRevision, kv.Key, KvResponses.OfPrevious(change.Event.PrevKv), isPut ? kv : null)
         {
             Time = TimeOf(stamp.UnixMs),
             AuthorKind = (ChangeAuthorKind)stamp.Kind,
@@ -302,7 +302,8 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
     }
 
     private static KeyDifference DifferenceOf(KeyDiff diff, bool keysOnly) => new(
-        new Bytes((diff.After ?? diff.Before).Key), KvAnswers.OfPrevious(diff.Before), KvAnswers.OfPrevious(diff.After))
+        new Bytes((diff.After ?? diff.Before).Key), KvResponses.OfPrevious(diff.Before),
+        KvResponses.OfPrevious(diff.After))
     {
         ValuesOmitted = keysOnly || diff.ValuesOmitted,
     };

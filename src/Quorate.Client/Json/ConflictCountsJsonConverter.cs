@@ -14,7 +14,7 @@ public sealed class ConflictCountsJsonConverter : JsonConverter<IReadOnlyList<(B
     /// <inheritdoc/>
     public override IReadOnlyList<(Bytes Prefix, long Conflicts)> Read(
         ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => Array.ConvertAll(
-        (Count[])JsonSerializer.Deserialize(ref reader, AnswerJson.Of(typeof(Count[]), options))!,
+        (Count[])JsonSerializer.Deserialize(ref reader, ResponseJson.Of(typeof(Count[]), options))!,
         static count => (count.Prefix, count.Conflicts));
 
     /// <inheritdoc/>
@@ -23,7 +23,7 @@ public sealed class ConflictCountsJsonConverter : JsonConverter<IReadOnlyList<(B
         JsonSerializer.Serialize(
             writer,
             value.Select(static count => new Count(count.Prefix, count.Conflicts)).ToArray(),
-            AnswerJson.Of(typeof(Count[]), options));
+            ResponseJson.Of(typeof(Count[]), options));
 
     internal readonly record struct Count(Bytes Prefix, long Conflicts);
 }

@@ -18,7 +18,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
             static (endpoint, request, limits) => endpoint.Kv.RangeAsync(
                 request, request.Serializable ? Caller.WithoutLeader(limits) : limits).ResponseAsync,
             KvRequests.Of(keys, options), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
-        return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
+        return KvResponses.Of(response, caller.HeaderOf(from, response.Header));
     }
 
     /// <inheritdoc/>
@@ -44,7 +44,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
                 scan, isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
             foreach (var kv in piece)
             {
-                yield return KvAnswers.Of(kv);
+                yield return KvResponses.Of(kv);
             }
         }
     }
@@ -65,7 +65,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         var (response, from) = await caller.AskAsync(
             static (endpoint, write, limits) => endpoint.Kv.DeleteRangeAsync(write.Request, limits).ResponseAsync,
             write, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
-        return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
+        return KvResponses.Of(response, caller.HeaderOf(from, response.Header));
     }
 
     /// <inheritdoc/>
@@ -113,7 +113,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         var (response, from) = await caller.AskAsync(
             static (endpoint, write, limits) => endpoint.Kv.PutAsync(write.Request, limits).ResponseAsync,
             write, isHarmlessTwice: false, cancellationToken).ConfigureAwait(false);
-        return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
+        return KvResponses.Of(response, caller.HeaderOf(from, response.Header));
     }
 
     private async Task<TxnAnswer> SendAsync(
@@ -123,7 +123,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         var (response, from) = await caller.AskAsync(
             static (endpoint, write, limits) => endpoint.Kv.TxnAsync(write.Request, limits).ResponseAsync,
             write, isHarmlessTwice, cancellationToken).ConfigureAwait(false);
-        return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
+        return KvResponses.Of(response, caller.HeaderOf(from, response.Header));
     }
 
     private async Task<TxnAnswer> ReadAsync(Txn txn, CancellationToken cancellationToken)
@@ -131,7 +131,7 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         var (response, from) = await caller.AskAsync(
             static (endpoint, request, limits) => endpoint.Kv.TxnAsync(request, limits).ResponseAsync,
             KvRequests.Of(txn), isHarmlessTwice: true, cancellationToken).ConfigureAwait(false);
-        return KvAnswers.Of(response, caller.HeaderOf(from, response.Header));
+        return KvResponses.Of(response, caller.HeaderOf(from, response.Header));
     }
 
     // This is a separate method so that a put without a TTL does not allocate the lambda's closure.

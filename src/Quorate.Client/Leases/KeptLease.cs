@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Quorate.Client;
 
 /// <summary>
-/// A lease that <see cref="LeaseKeeper"/> renews. The client counts the TTL from when it sent a renewal and the server
+/// A lease that <see cref="LeaseRenewer"/> renews. The client counts the TTL from when it sent a renewal and the server
 /// from when it received it, so the client's deadline comes first.
 /// </summary>
 internal sealed class KeptLease : IKeptLease
@@ -17,21 +17,21 @@ internal sealed class KeptLease : IKeptLease
 
     private readonly LeaseClient _leases;
     private readonly Release _release;
-    private readonly LeaseKeeper _keeper;
+    private readonly LeaseRenewer _renewer;
     private readonly CancellationSignal _lost;
     private readonly IDisposable _warning;
     private readonly Lock _gate = new();
     private long _renewedAt;
 
     /// <summary>Creates the handle for a lease whose grant was requested at <paramref name="askedAt"/>.</summary>
-    public KeptLease(LeaseId id, TimeSpan timeToLive, long askedAt, LeaseClient leases, LeaseKeeper keeper)
+    public KeptLease(LeaseId id, TimeSpan timeToLive, long askedAt, LeaseClient leases, LeaseRenewer renewer)
     {
-        (Id, TimeToLive, _leases, _keeper) = (id, timeToLive, leases, keeper);
+        (Id, TimeToLive, _leases, _renewer) = (id, timeToLive, leases, renewer);
         _release = leases.NewRelease($"lease {id}", RevokeAsync);
         _lost = new CancellationSignal(leases.Logger);
         _warning = _lost.OnSet(() =>
         {
-            if (!keeper.Closed.IsCancellationRequested)
+            if (!renewer.Closed.IsCancellationRequested)
             {
                 leases.Logger.LeaseLost(id);
             }
@@ -97,7 +97,7 @@ internal sealed class KeptLease : IKeptLease
     public async Task RevokeAsync(CancellationToken cancellationToken)
     {
         _warning.Dispose();
-        _keeper.Remove(this);
+        _renewer.Remove(this);
         await _lost.SetAsync().ConfigureAwait(false);
         await _leases.EnsureRevokedAsync(Id, cancellationToken).ConfigureAwait(false);
     }

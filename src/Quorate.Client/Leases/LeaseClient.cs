@@ -7,7 +7,7 @@ using Quorate.Protocol;
 namespace Quorate.Client;
 
 /// <summary>Implements leases with the gRPC Lease service.</summary>
-internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClientOptions options) : ILeaseClient
+internal sealed class LeaseClient(Caller caller, LeaseRenewer renewer, QuorateClientOptions options) : ILeaseClient
 {
     /// <summary>The client's logger.</summary>
     public ILogger Logger => caller.Endpoints.Logger;
@@ -82,7 +82,7 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
     /// Wraps a revoke or a delete so that it is retried until it succeeds or this client is disposed.
     /// </summary>
     public Release NewRelease(string subject, Func<CancellationToken, Task> attempt) =>
-        new(subject, attempt, ReportReleaseFailure, Endpoints.Supervisor, keeper.Closed);
+        new(subject, attempt, ReportReleaseFailure, Endpoints.Supervisor, renewer.Closed);
 
     /// <inheritdoc/>
     public async Task<LeaseStatusAnswer> GetAsync(
@@ -119,8 +119,8 @@ internal sealed class LeaseClient(Caller caller, LeaseKeeper keeper, QuorateClie
             var granted = await GrantAsync(timeToLive, id: default, cancellationToken).ConfigureAwait(false);
             if (Stopwatch.GetElapsedTime(askedAt) < granted.TimeToLive / 2)
             {
-                var lease = new KeptLease(granted.Id, granted.TimeToLive, askedAt, this, keeper);
-                keeper.Add(lease);
+                var lease = new KeptLease(granted.Id, granted.TimeToLive, askedAt, this, renewer);
+                renewer.Add(lease);
                 return lease;
             }
         }

@@ -33,12 +33,12 @@ internal sealed class ElectionClient(Candidates candidates, IKvClient kv, IWatch
         }
 
         var options = new WatchOptions { StartRevision = found.Header.Revision + 1 };
-        await foreach (var answer in watch.WatchAsync(all, options, cancellationToken).ConfigureAwait(false))
+        await foreach (var response in watch.WatchAsync(all, options, cancellationToken).ConfigureAwait(false))
         {
-            foreach (var leader in line.Follow(answer.Events))
+            foreach (var leader in line.Follow(response.Events))
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                yield return new LeaderAnswer(answer.Header, leader);
+                yield return new LeaderAnswer(response.Header, leader);
             }
         }
     }

@@ -61,9 +61,9 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
                 new Txn { If = [condition], Then = [Put(target.Mode.Value), .. reads], Else = reads },
                 CancellationToken.None);
             _joining = Outage.IgnoreErrorsAsync(joining);
-            var answer = await joining.WaitAsync(cancellationToken).ConfigureAwait(false);
-            var listed = (GetAnswer)answer.Answers[^1];
-            if (((GetAnswer)answer.Answers[^2]).First is { } own)
+            var response = await joining.WaitAsync(cancellationToken).ConfigureAwait(false);
+            var listed = (GetAnswer)response.Answers[^1];
+            if (((GetAnswer)response.Answers[^2]).First is { } own)
             {
                 Fence = own.CreateRevision;
                 if (own.Value != target.Mode.Value)
@@ -71,10 +71,10 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
                     await ProclaimAsync(target.Mode.Value, cancellationToken).ConfigureAwait(false);
                 }
 
-                var isFirst = answer.Succeeded && Stopwatch.GetElapsedTime(sentAt) < ResponseAgeMax
+                var isFirst = response.Succeeded && Stopwatch.GetElapsedTime(sentAt) < ResponseAgeMax
                     ? Inspect(listed, target.Mode).Blockers.Count == 0
                     : await IsFirstAsync(target.Mode, cancellationToken).ConfigureAwait(false);
-                Acquisition = isFirst ? answer : null;
+                Acquisition = isFirst ? response : null;
                 return isFirst || freeAt is null;
             }
 
@@ -84,7 +84,7 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
                 return false;
             }
 
-            freeAt = answer.Header.Revision;
+            freeAt = response.Header.Revision;
         }
     }
 
@@ -151,9 +151,9 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
     /// <summary>Changes the key's value, if the key still exists.</summary>
     public async Task<Answer> ProclaimAsync(Bytes value, CancellationToken cancellationToken)
     {
-        var answer = await kv.TxnAsync(new Txn { If = [Exists], Then = [Put(value)] }, cancellationToken)
+        var response = await kv.TxnAsync(new Txn { If = [Exists], Then = [Put(value)] }, cancellationToken)
             .ConfigureAwait(false);
-        return answer.Succeeded ? answer : throw target.NotHeld();
+        return response.Succeeded ? response : throw target.NotHeld();
     }
 
     /// <summary>
@@ -208,7 +208,7 @@ internal sealed class Ticket(IKvClient kv, IWatchClient watch, LockTarget target
         var keys = blockers.Select(static blocker => blocker.Key).ToHashSet();
         var range = blockers is [var only] ? only.Key : target.Keys;
         await WatchAsync(range, after, ignoresPuts: !target.Mode.ReadsValues, cancellationToken)
-            .AnyAsync(answer => answer.Events.Any(change => keys.Contains(change.Key)), cancellationToken)
+            .AnyAsync(response => response.Events.Any(change => keys.Contains(change.Key)), cancellationToken)
             .ConfigureAwait(false);
     }
 

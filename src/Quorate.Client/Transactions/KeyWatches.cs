@@ -28,9 +28,9 @@ internal sealed class KeyWatches(IWatchClient watches, TransactionCalls calls, Q
         ends.CancelAfter(options.KeyWatchLifetime);
         try
         {
-            var answer = await watches.WatchAsync(key, new WatchOptions { StartRevision = revision + 1 }, ends.Token)
+            var response = await watches.WatchAsync(key, new WatchOptions { StartRevision = revision + 1 }, ends.Token)
                 .FirstAsync(ends.Token).ConfigureAwait(false);
-            calls.OnSeen(answer.Events[^1].Revision);
+            calls.OnSeen(response.Events[^1].Revision);
             return KeyWatchReason.Changed;
         }
         catch (QuorateException e) when (e is { CompactRevision: not null } or { ServerMessage: SnapshotInstalled })

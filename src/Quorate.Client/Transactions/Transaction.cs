@@ -242,7 +242,7 @@ internal sealed class Transaction : ITransaction
             var changed = change(_writes);
             if (_calls.Limits is { } limits)
             {
-                RequireRoom(changed, limits);
+                RequireSpace(changed, limits);
             }
 
             _writes = changed;
@@ -280,7 +280,7 @@ internal sealed class Transaction : ITransaction
         lock (_gate)
         {
             RequireOpen();
-            RequireRoom(_writes, limits);
+            RequireSpace(_writes, limits);
             var request = new CommitRequest
             {
                 BaseRevision = Basis?.Revision ?? 0,
@@ -352,7 +352,7 @@ internal sealed class Transaction : ITransaction
         }
     }
 
-    private void RequireRoom(WriteSet writes, TransactionLimits limits)
+    private void RequireSpace(WriteSet writes, TransactionLimits limits)
     {
         var size = _reads.Size + writes.Size + (limits.ItemBytes * (_reads.Items.Count + writes.Count));
         if (size > limits.CommitBytes)

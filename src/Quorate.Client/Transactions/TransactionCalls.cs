@@ -148,28 +148,28 @@ internal sealed class TransactionCalls(Caller caller)
     /// <summary>Requests the cluster's transaction limits, and its compaction pins and key reservations.</summary>
     public async Task<TransactionsAnswer> DescribeAsync(CancellationToken cancellationToken)
     {
-        var (told, from) = await AskAsync(
+        var (reported, from) = await AskAsync(
             static (at, call) => at.DescribeAsync(new DescribeRequest(), Local(call)), cancellationToken)
             .ConfigureAwait(false);
         return new TransactionsAnswer(
-            caller.HeaderOf(from, told.Header),
-            Learn(told.Limits),
-            [.. told.Claims.Select(ClaimOf)],
-            told.LastLinearizableUnixMs is > 0 and var last ? DateTimeOffset.FromUnixTimeMilliseconds(last) : null);
+            caller.HeaderOf(from, reported.Header),
+            Learn(reported.Limits),
+            [.. reported.Claims.Select(ClaimOf)],
+            reported.LastLinearizableUnixMs is > 0 and var last ? DateTimeOffset.FromUnixTimeMilliseconds(last) : null);
     }
 
     /// <summary>Requests one member's statistics on transaction conflicts, and its most recent conflicts.</summary>
     public async Task<ConflictsAnswer> GetConflictsAsync(CancellationToken cancellationToken)
     {
-        var (told, from) = await AskAsync(
+        var (reported, from) = await AskAsync(
             static (at, call) => at.ConflictsAsync(new ConflictsRequest(), Local(call)), cancellationToken)
             .ConfigureAwait(false);
         return new ConflictsAnswer(
-            caller.HeaderOf(from, told.Header),
-            told.Commits,
-            told.Conflicts,
-            [.. told.Prefixes.Select(static count => (new Bytes(count.Prefix), count.Conflicts))],
-            [.. told.Recent.Select(ConflictOf)]);
+            caller.HeaderOf(from, reported.Header),
+            reported.Commits,
+            reported.Conflicts,
+            [.. reported.Prefixes.Select(static count => (new Bytes(count.Prefix), count.Conflicts))],
+            [.. reported.Recent.Select(ConflictOf)]);
     }
 
     private ValueTask<Answered<T>> AskAsync<T>(

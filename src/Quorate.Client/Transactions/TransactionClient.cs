@@ -27,8 +27,8 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
                 {
                     try
                     {
-                        var answer = await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
-                        return answer with { Tries = tries };
+                        var response = await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+                        return response with { Tries = tries };
                     }
                     catch (QuorateException) when (tries < retry.Tries && transaction.State == TransactionState.InDoubt)
                     {
@@ -36,7 +36,7 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
                     }
                 }
             }
-            catch (QuorateException fault) when (tries < retry.Tries && MayRunAnew(transaction, fault))
+            catch (QuorateException fault) when (tries < retry.Tries && MayRetry(transaction, fault))
             {
                 // Retry below. The transaction is disposed before the backoff delay, so that it does not block
                 // compaction or keep keys reserved during the wait.
@@ -89,7 +89,7 @@ internal sealed class TransactionClient(TransactionCalls calls, IWatchClient wat
         }
     }
 
-    private static bool MayRunAnew(Transaction transaction, QuorateException fault) =>
+    private static bool MayRetry(Transaction transaction, QuorateException fault) =>
         transaction.State is TransactionState.Open or TransactionState.Failed
         && fault.Reason is QuorateErrorReason.Conflict or QuorateErrorReason.Compacted or QuorateErrorReason.Expired
             or QuorateErrorReason.NoLeader or QuorateErrorReason.Unreachable or QuorateErrorReason.Timeout

@@ -73,7 +73,7 @@ internal sealed class TransactionView(
             var page = await readPage(request, cancellationToken).ConfigureAwait(false);
             foreach (var kv in page.Kvs.Where(kv => !writes.Removed.Contains(new Bytes(kv.Key))))
             {
-                yield return KvAnswers.Of(kv);
+                yield return KvResponses.Of(kv);
             }
 
             if (!page.More)

@@ -197,9 +197,9 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         };
         try
         {
-            await foreach (var answer in _watch.WatchAsync(_keys, options, resync.Token).ConfigureAwait(false))
+            await foreach (var response in _watch.WatchAsync(_keys, options, resync.Token).ConfigureAwait(false))
             {
-                Publish(Current.Apply(answer));
+                Publish(Current.Apply(response));
                 _delay = RetryDelayMin;
             }
         }

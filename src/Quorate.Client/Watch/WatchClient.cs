@@ -16,16 +16,16 @@ internal sealed class WatchClient(WatchStream stream) : IWatchClient
         {
             do
             {
-                while (watcher.Answers.TryRead(out var answer))
+                while (watcher.Responses.TryRead(out var response))
                 {
-                    watcher.OnRead(answer);
-                    yield return answer;
+                    watcher.OnRead(response);
+                    yield return response;
                     cancellationToken.ThrowIfCancellationRequested();
                 }
 
                 stream.Resume(watcher);
             }
-            while (await watcher.Answers.WaitToReadAsync(cancellationToken).ConfigureAwait(false));
+            while (await watcher.Responses.WaitToReadAsync(cancellationToken).ConfigureAwait(false));
         }
         finally
         {

@@ -43,7 +43,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     private int _refreshes;
 
     private readonly CancellationTokenSource _ends = new();
-    private readonly Dictionary<long, Watcher> _standing = [];
+    private readonly Dictionary<long, Watcher> _active = [];
     private readonly Queue<Watcher> _waiting = new();
 
     // The paused watches that must fail if the stream breaks before they resume.
@@ -58,7 +58,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
 
     private event Action? ProgressRequested;
 
-    private bool HasWatchesToKeep => _standing.Count > 0 && _depth < SuccessorsMax;
+    private bool HasWatchesToKeep => _active.Count > 0 && _depth < SuccessorsMax;
 
     /// <summary>Creates a separate stream that also sends the progress requests of this one.</summary>
     public WatchStream NewChild()
@@ -233,7 +233,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     {
         lock (_gate)
         {
-            foreach (var watcher in _standing.Values.Concat(_creating))
+            foreach (var watcher in _active.Values.Concat(_creating))
             {
                 if (watcher.State != WatcherState.Gone)
                 {
@@ -242,7 +242,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
                 }
             }
 
-            _standing.Clear();
+            _active.Clear();
             _creating.Clear();
             _isTokenRejected = false;
             _requests = null;
@@ -313,7 +313,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     {
         watcher.State = state;
         _ = state == WatcherState.Parked && watcher.DetectsRollback ? _parked.Add(watcher) : _parked.Remove(watcher);
-        if (_standing.Remove(watcher.Id))
+        if (_active.Remove(watcher.Id))
         {
             Cancel(watcher.Id);
         }
@@ -339,12 +339,12 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             }
             else if (response.WatchId == NoWatcher)
             {
-                foreach (var watcher in _standing.Values)
+                foreach (var watcher in _active.Values)
                 {
                     watcher.Reached(header);
                 }
             }
-            else if (_standing.TryGetValue(response.WatchId, out var watcher))
+            else if (_active.TryGetValue(response.WatchId, out var watcher))
             {
                 TakeFor(watcher, response, header);
             }
@@ -362,7 +362,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         }
         else
         {
-            _standing.Remove(response.WatchId, out watcher);
+            _active.Remove(response.WatchId, out watcher);
         }
 
         var error = ReasonOf(response, endpoint);
@@ -398,8 +398,8 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         }
         else
         {
-            watcher.State = WatcherState.Standing;
-            _standing.Add(watcher.Id, watcher);
+            watcher.State = WatcherState.Active;
+            _active.Add(watcher.Id, watcher);
             watcher.OnCreated(header);
         }
 
@@ -452,7 +452,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     {
         lock (_gate)
         {
-            foreach (var watcher in _standing.Values.Concat(_waiting).Concat(_creating).Concat(_parked))
+            foreach (var watcher in _active.Values.Concat(_waiting).Concat(_creating).Concat(_parked))
             {
                 if (condition(watcher))
                 {

@@ -9,15 +9,15 @@ namespace Quorate.Client;
 /// One watch: its buffered responses, and the revision from which it resumes. All events before revision
 /// <see cref="_next"/> are buffered or have been read.
 /// </summary>
-internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMax)
+internal sealed class Watcher(KeyRange keys, WatchOptions options, int responsesMax)
 {
     // The approximate size of the objects that make up a response, or a key-value pair.
     private const int OverheadBytes = 200;
 
     private readonly long _addedAt = Stopwatch.GetTimestamp();
     private readonly List<Event> _pieces = [];
-    private readonly Channel<WatchAnswer> _answers = Channel.CreateBounded<WatchAnswer>(
-        new BoundedChannelOptions(options.MaxBufferedBytes > 0 ? int.MaxValue : answersMax)
+    private readonly Channel<WatchAnswer> _responses = Channel.CreateBounded<WatchAnswer>(
+        new BoundedChannelOptions(options.MaxBufferedBytes > 0 ? int.MaxValue : responsesMax)
         {
             SingleReader = true, SingleWriter = true,
         });
@@ -27,7 +27,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
     private ulong _clusterId;
 
     /// <summary>The buffered responses.</summary>
-    public ChannelReader<WatchAnswer> Answers => _answers.Reader;
+    public ChannelReader<WatchAnswer> Responses => _responses.Reader;
 
     /// <summary>The watch's ID on its stream. The ID changes each time the client recreates the watch.</summary>
     public long Id { get; set; }
@@ -128,7 +128,8 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
         var events = new List<WatchEvent>(count);
         foreach (var change in CollectionsMarshal.AsSpan(_pieces)[..count])
         {
-            events.Add(new((WatchEventKind)change.Type, KvAnswers.Of(change.Kv), KvAnswers.OfPrevious(change.PrevKv)));
+            events.Add(
+                new((WatchEventKind)change.Type, KvResponses.Of(change.Kv), KvResponses.OfPrevious(change.PrevKv)));
         }
 
         _pieces.RemoveRange(0, count);
@@ -143,7 +144,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
         return true;
     }
 
-    /// <summary>Frees the buffer space of a response that was read from <see cref="Answers"/>.</summary>
+    /// <summary>Frees the buffer space of a response that was read from <see cref="Responses"/>.</summary>
     public void OnRead(WatchAnswer response)
     {
         if (options.MaxBufferedBytes > 0)
@@ -153,7 +154,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
     }
 
     /// <summary>Ends the watch with an error, after the buffered responses.</summary>
-    public void Fail(Exception why) => _answers.Writer.TryComplete(
+    public void Fail(Exception why) => _responses.Writer.TryComplete(
         why is QuorateException { Reason: QuorateErrorReason.PermissionDenied } denial ? NameKeys(denial) : why);
 
     private static long SizeOf(WatchAnswer response) =>
@@ -173,7 +174,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int answersMa
             Interlocked.Add(ref _bufferedBytes, SizeOf(response));
         }
 
-        return _answers.Writer.TryWrite(response);
+        return _responses.Writer.TryWrite(response);
     }
 
     // Adds the watched keys to a permission error, because the server's error string does not name them.

@@ -7,7 +7,7 @@ internal enum WatcherState
     Waiting,
 
     /// <summary>The watch receives events from a member.</summary>
-    Standing,
+    Active,
 
     /// <summary>
     /// The watch is paused because its buffer is full. It resumes once its reader has drained the buffer.

@@ -112,9 +112,9 @@ internal sealed class EntryStore(IQuorateClient client)
             ];
             try
             {
-                var answer = await RunAsync(conditions, operations, cancellationToken).ConfigureAwait(false);
-                Discard(answer.Succeeded ? ((GetAnswer)answer.Answers[0]).First?.Lease ?? LeaseId.None : lease);
-                return answer;
+                var response = await RunAsync(conditions, operations, cancellationToken).ConfigureAwait(false);
+                Discard(response.Succeeded ? ((GetAnswer)response.Answers[0]).First?.Lease ?? LeaseId.None : lease);
+                return response;
             }
             catch (QuorateException error) when (error.Reason == QuorateErrorReason.LeaseNotFound && grants < GrantsMax)
             {

@@ -108,24 +108,24 @@ internal sealed class QuorateXmlRepository(IQuorateClient client, string prefix,
 
     private async Task<bool> TryCreateAsync(Bytes key, Bytes xml)
     {
-        var answer = await client.Kv.TxnAsync(new Txn
+        var response = await client.Kv.TxnAsync(new Txn
         {
             If = [Compare.Missing(key)],
             Then = [new Op.Put(key, xml), new Op.Delete(_claimKey)],
             Else = [new Op.Get(key)],
         }).ConfigureAwait(false);
-        return answer.Succeeded || ((GetAnswer)answer.Answers[0]).First!.Value == xml;
+        return response.Succeeded || ((GetAnswer)response.Answers[0]).First!.Value == xml;
     }
 
     private async Task<bool> TryDeleteAsync(KeyValue stored)
     {
-        var answer = await client.Kv.TxnAsync(new Txn
+        var response = await client.Kv.TxnAsync(new Txn
         {
             If = [Compare.Unchanged(stored)],
             Then = [new Op.Delete(stored.Key)],
             Else = [new Op.Get(stored.Key)],
         }).ConfigureAwait(false);
-        return answer.Succeeded || ((GetAnswer)answer.Answers[0]).First is null;
+        return response.Succeeded || ((GetAnswer)response.Answers[0]).First is null;
     }
 
     // Throws on invalid XML. Skipping the element would be unsafe, because it might revoke a Data Protection key.

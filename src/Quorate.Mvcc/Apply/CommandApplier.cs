@@ -131,9 +131,9 @@ internal sealed class CommandApplier(WriteBatch batch)
             return earlier;
         }
 
-        if (batch.Tables.Sessions.Replay(request, new Revision(triedAfter)) is { } answer)
+        if (batch.Tables.Sessions.Replay(request, new Revision(triedAfter)) is { } response)
         {
-            return answer;
+            return response;
         }
 
         // Store errors too, or a delayed duplicate could succeed after the client was told that the request failed. A
@@ -221,7 +221,7 @@ internal sealed class CommandApplier(WriteBatch batch)
     {
         var error = batch.Tables.Alarms.StopsPuts ? ApplyError.NoSpace
             : batch.Tables.Claims.IsReserved(put.Key, []) ? ApplyError.Reserved
-            : PutApplier.Judge(batch, put);
+            : PutApplier.Validate(batch, put);
         if (error == ApplyError.None && LimitCheck.Of(batch, put) is { } exceeded)
         {
             return ApplyResult.Of(exceeded);

@@ -13,7 +13,7 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
 
     public ApplyResult Apply()
     {
-        var result = batch.Conflicts.Judge(commit.Base, commit.Reads);
+        var result = batch.Conflicts.Check(commit.Base, commit.Reads);
         if (result.Error == ApplyError.None)
         {
             var error = Prepare();
@@ -35,7 +35,7 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
 
     private ApplyError Prepare()
     {
-        var before = new TxnJudge(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
+        var before = new TxnConditions(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
         if (!before.Holds(commit.Conditions))
         {
             return ApplyError.ConditionFailed;
@@ -53,7 +53,7 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
 
         foreach (var put in commit.Puts)
         {
-            if (PutApplier.Judge(batch, PutReader.Of(put)) is var error and not ApplyError.None)
+            if (PutApplier.Validate(batch, PutReader.Of(put)) is var error and not ApplyError.None)
             {
                 return error;
             }

@@ -6,12 +6,12 @@ internal static unsafe class PutApplier
     /// <summary>
     /// Returns why a put must fail, or none. As in etcd, a missing lease is reported before a missing key.
     /// </summary>
-    public static ApplyError Judge(WriteBatch batch, in PutReader put) =>
-        JudgeLease(batch, put) is var error and not ApplyError.None ? error : JudgeKey(batch, put);
+    public static ApplyError Validate(WriteBatch batch, in PutReader put) =>
+        ValidateLease(batch, put) is var error and not ApplyError.None ? error : ValidateKey(batch, put);
 
     /// <summary>Checks a put in a transaction, where etcd reports a missing key before a missing lease.</summary>
-    public static ApplyError JudgeInTxn(WriteBatch batch, in PutReader put) =>
-        JudgeKey(batch, put) is var error and not ApplyError.None ? error : JudgeLease(batch, put);
+    public static ApplyError ValidateInTxn(WriteBatch batch, in PutReader put) =>
+        ValidateKey(batch, put) is var error and not ApplyError.None ? error : ValidateLease(batch, put);
 
     /// <summary>Reads the value that a put with ignore_value keeps. The key must exist.</summary>
     public static byte[] ReadStored(WriteBatch batch, ReadOnlySpan<byte> key)
@@ -42,9 +42,9 @@ internal static unsafe class PutApplier
         return previous;
     }
 
-    private static ApplyError JudgeLease(WriteBatch batch, in PutReader put) =>
+    private static ApplyError ValidateLease(WriteBatch batch, in PutReader put) =>
         put.Lease != 0 && !batch.Tables.Leases.TryGet(put.Lease, out _) ? ApplyError.LeaseNotFound : ApplyError.None;
 
-    private static ApplyError JudgeKey(WriteBatch batch, in PutReader put) =>
+    private static ApplyError ValidateKey(WriteBatch batch, in PutReader put) =>
         (put.IgnoreValue || put.IgnoreLease) && batch.Find(put.Key) is null ? ApplyError.KeyNotFound : ApplyError.None;
 }

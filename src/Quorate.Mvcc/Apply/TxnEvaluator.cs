@@ -17,7 +17,8 @@ internal struct TxnEvaluator(
 
     // Evaluates the transaction's compares and validates its operations. It sees the store as it was before the
     // transaction, because nothing is written to `batch` until validation has passed.
-    private readonly TxnJudge Before => new(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
+    private readonly TxnConditions Before =>
+        new(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
 
     public ApplyResult Evaluate()
     {
@@ -50,7 +51,7 @@ internal struct TxnEvaluator(
 
             if (step.Kind == CommandFormat.Range && readError == ApplyError.None)
             {
-                readError = Before.JudgeRevision(RangeOf(step).Revision);
+                readError = Before.ValidateRevision(RangeOf(step).Revision);
             }
         }
 
@@ -63,7 +64,7 @@ internal struct TxnEvaluator(
         if (step.Kind == CommandFormat.Put)
         {
             var put = PutOf(step);
-            return claims.IsReserved(put.Key, []) ? ApplyError.Reserved : PutApplier.JudgeInTxn(batch, put);
+            return claims.IsReserved(put.Key, []) ? ApplyError.Reserved : PutApplier.ValidateInTxn(batch, put);
         }
 
         return step.Kind == CommandFormat.DeleteRange && Decode(step) is DeleteRangeCommand delete

@@ -61,7 +61,7 @@ internal sealed class TxnPlan
     /// Evaluates a transaction's compares, and replaces <c>Steps</c> with the steps of the chosen branches. The body
     /// must be well formed.
     /// </summary>
-    public void Choose(ReadOnlySpan<byte> body, in TxnJudge state)
+    public void Choose(ReadOnlySpan<byte> body, in TxnConditions state)
     {
         _steps.Clear();
         Add(body, at: 0, state);
@@ -87,7 +87,7 @@ internal sealed class TxnPlan
         return true;
     }
 
-    private void Add(ReadOnlySpan<byte> bytes, int at, in TxnJudge state)
+    private void Add(ReadOnlySpan<byte> bytes, int at, in TxnConditions state)
     {
         var (compares, successes, failures) = CountsOf(bytes[at..]);
         var succeeded = true;

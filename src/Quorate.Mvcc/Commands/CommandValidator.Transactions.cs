@@ -5,7 +5,7 @@ namespace Quorate.Mvcc;
 /// <content>Validates the commands of client transactions, such as commits and key reservations.</content>
 public static partial class CommandValidator
 {
-    private static CommandFault? JudgeCommit(CommitCommand commit, CommandBounds bounds)
+    private static CommandFault? ValidateCommit(CommitCommand commit, CommandBounds bounds)
     {
         var (size, sizeMax) = (TransactionLimits.SizeOf(commit), TransactionLimits.CommitBytesMax(bounds));
         if (size > sizeMax)
@@ -15,25 +15,25 @@ public static partial class CommandValidator
                 $"the transaction is {size} bytes, and the limit is {sizeMax}: split it, or raise --max-request-bytes");
         }
 
-        return JudgeSpans(commit.TouchedSpans())
-            ?? JudgeLabel(commit.Label)
+        return ValidateSpans(commit.TouchedSpans())
+            ?? ValidateLabel(commit.Label)
             ?? Unless(
                 commit.Reads.Count == 0 || commit.Base.Value > 0,
                 "a transaction with reads must specify its base revision")
             ?? Unless(
                 commit.Puts.All(static put => put is { IgnoreValue: false, IgnoreLease: false, PrevKv: false }),
                 "a put in a transaction accepts only a key, a value and a lease")
-            ?? JudgeTxn(new TxnCommand(commit.Conditions, [], []), bounds.TxnOperationsMax, depth: 1);
+            ?? ValidateTxn(new TxnCommand(commit.Conditions, [], []), bounds.TxnOperationsMax, depth: 1);
     }
 
-    private static CommandFault? JudgeClaim(ClaimCommand claim)
+    private static CommandFault? ValidateClaim(ClaimCommand claim)
     {
         var (kind, msMax) = claim.IsPin
             ? ("pin", TransactionLimits.PinMsMax)
             : ("reservation", TransactionLimits.ReservationMsMax);
         var bytes = claim.Spans.Sum(static span => (long)span.Key.Length + span.RangeEnd.Length);
-        return JudgeSpans(claim.Spans)
-            ?? JudgeLabel(claim.Label)
+        return ValidateSpans(claim.Spans)
+            ?? ValidateLabel(claim.Label)
             ?? Unless(claim.TransactionId != 0, $"a {kind} needs a transaction id other than 0")
             ?? Unless(claim.Revision.Value >= 0, $"the revision of a {kind} cannot be negative")
             ?? Unless(
@@ -46,10 +46,10 @@ public static partial class CommandValidator
                 + $"{TransactionLimits.ReservationBytesMax} bytes in total: reserve one range that covers them");
     }
 
-    private static CommandFault? JudgeSpans(IEnumerable<KeySpan> spans) =>
+    private static CommandFault? ValidateSpans(IEnumerable<KeySpan> spans) =>
         spans.Any(static span => span.Key.IsEmpty) ? KeyMissing : null;
 
-    private static CommandFault? JudgeLabel(string label) =>
+    private static CommandFault? ValidateLabel(string label) =>
         Encoding.UTF8.GetByteCount(label) > TransactionLimits.LabelBytesMax
             ? new CommandFault(
                 CommandFaultCode.InvalidTransaction,

@@ -31,19 +31,19 @@ public static partial class CommandValidator
         ArgumentNullException.ThrowIfNull(bounds);
         var fault = command switch
         {
-            PutCommand put => JudgePut(put),
-            DeleteRangeCommand delete => JudgeKey(delete.Key),
-            PurgeCommand purge => JudgeKey(purge.Key),
-            CommitCommand commit => JudgeCommit(commit, bounds),
-            ClaimCommand claim => JudgeClaim(claim),
+            PutCommand put => ValidatePut(put),
+            DeleteRangeCommand delete => ValidateKey(delete.Key),
+            PurgeCommand purge => ValidateKey(purge.Key),
+            CommitCommand commit => ValidateCommit(commit, bounds),
+            ClaimCommand claim => ValidateClaim(claim),
             ReleaseCommand or ForgetCommand or CorrectClockCommand or AuthCommand or PolicyCommand => null,
-            TxnCommand txn => JudgeTxn(txn, bounds.TxnOperationsMax, depth: 1) ?? CheckWhole(txn, bounds),
+            TxnCommand txn => ValidateTxn(txn, bounds.TxnOperationsMax, depth: 1) ?? CheckWhole(txn, bounds),
             CompactCommand or AlarmCommand or DowngradeCommand => null,
             LeaseGrantCommand or LeaseRenewCommand or LeaseRevokeCommand => null,
-            MemberPublishCommand publish => JudgePublish(publish),
+            MemberPublishCommand publish => ValidatePublish(publish),
             _ => throw new ArgumentException($"No rules for {command.GetType().Name}.", nameof(command)),
         };
-        return fault ?? JudgeSize(command, bounds.BytesMax);
+        return fault ?? ValidateSize(command, bounds.BytesMax);
     }
 
     /// <summary>Returns what is wrong with a read, or null.</summary>
@@ -59,9 +59,9 @@ public static partial class CommandValidator
             : null;
     }
 
-    private static CommandFault? JudgeKey(ReadOnlyMemory<byte> key) => key.IsEmpty ? KeyMissing : null;
+    private static CommandFault? ValidateKey(ReadOnlyMemory<byte> key) => key.IsEmpty ? KeyMissing : null;
 
-    private static CommandFault? JudgePut(PutCommand put)
+    private static CommandFault? ValidatePut(PutCommand put)
     {
         if (put.Key.IsEmpty)
         {
@@ -80,7 +80,7 @@ public static partial class CommandValidator
 
     // Validates a transaction. As in etcd, the longest of its three lists (compares, success, failure) must not exceed
     // operationsMax. The limit for each nested transaction is operationsMax minus that length.
-    private static CommandFault? JudgeTxn(TxnCommand txn, int operationsMax, int depth)
+    private static CommandFault? ValidateTxn(TxnCommand txn, int operationsMax, int depth)
     {
         var most = Math.Max(txn.Compares.Count, Math.Max(txn.Success.Count, txn.Failure.Count));
         if (most > operationsMax || depth > CommandLimits.TxnDepthMax)
@@ -90,14 +90,14 @@ public static partial class CommandValidator
 
         foreach (var compare in txn.Compares.ToSpan())
         {
-            if (JudgeCompare(compare) is { } fault)
+            if (ValidateCompare(compare) is { } fault)
             {
                 return fault;
             }
         }
 
-        return JudgeOperations(txn.Success, operationsMax - most, depth)
-            ?? JudgeOperations(txn.Failure, operationsMax - most, depth);
+        return ValidateOperations(txn.Success, operationsMax - most, depth)
+            ?? ValidateOperations(txn.Failure, operationsMax - most, depth);
     }
 
     // Checks a transaction together with all its nested ones. Each may be within the operation limit while their total
@@ -107,18 +107,18 @@ public static partial class CommandValidator
         : DuplicateKeyCheck.HasDuplicate(txn) ? DuplicateKey
         : null;
 
-    private static CommandFault? JudgeOperations(
+    private static CommandFault? ValidateOperations(
         IReadOnlyList<TxnOperation> operations, int nestedMax, int depth)
     {
         foreach (var operation in operations.ToSpan())
         {
             var fault = operation switch
             {
-                TxnOperation.Put put => JudgePut(put.Command),
-                TxnOperation.DeleteRange delete => JudgeKey(delete.Command.Key),
+                TxnOperation.Put put => ValidatePut(put.Command),
+                TxnOperation.DeleteRange delete => ValidateKey(delete.Command.Key),
                 TxnOperation.Range range => Validate(range.Query),
                 TxnOperation.Nothing => NoOperation,
-                TxnOperation.Txn txn => JudgeTxn(txn.Command, nestedMax, depth + 1),
+                TxnOperation.Txn txn => ValidateTxn(txn.Command, nestedMax, depth + 1),
                 _ => throw new ArgumentException("The transaction contains an unknown operation."),
             };
             if (fault is not null)
@@ -130,7 +130,7 @@ public static partial class CommandValidator
         return null;
     }
 
-    private static CommandFault? JudgeCompare(TxnCompare compare)
+    private static CommandFault? ValidateCompare(TxnCompare compare)
     {
         if (compare.Key.IsEmpty)
         {
@@ -144,7 +144,7 @@ public static partial class CommandValidator
             : new CommandFault(CommandFaultCode.InvalidCompare, "etcdserver: invalid compare");
     }
 
-    private static CommandFault? JudgePublish(MemberPublishCommand publish)
+    private static CommandFault? ValidatePublish(MemberPublishCommand publish)
     {
         if (publish.MemberId == 0)
         {
@@ -168,7 +168,7 @@ public static partial class CommandValidator
     private static bool IsTooLong(string text) =>
         Encoding.UTF8.GetByteCount(text) > CommandLimits.MemberTextBytesMax;
 
-    private static CommandFault? JudgeSize(Command command, int bytesMax) =>
+    private static CommandFault? ValidateSize(Command command, int bytesMax) =>
         CommandCodec.EncodedLength(command) > bytesMax
             ? new CommandFault(CommandFaultCode.TooLarge, "etcdserver: request is too large")
             : null;

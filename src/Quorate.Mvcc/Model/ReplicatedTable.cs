@@ -52,11 +52,11 @@ public abstract class ReplicatedTable
 
     /// <summary>Throws for a row that breaks a rule.</summary>
     /// <exception cref="StateFormatException">The row is invalid.</exception>
-    private protected void Require(bool holds, string law)
+    private protected void Require(bool holds, string invariant)
     {
         if (!holds)
         {
-            throw StateFormatException.Broken(Name, law);
+            throw StateFormatException.Broken(Name, invariant);
         }
     }
 }

@@ -15,7 +15,7 @@ internal readonly unsafe struct ConflictFinder(
     // about as much as checking this many keys.
     private const int WalkedKeysMin = 4096;
 
-    public ApplyResult Judge(Revision since, IReadOnlyList<KeySpan> reads)
+    public ApplyResult Check(Revision since, IReadOnlyList<KeySpan> reads)
     {
         if (reads.Count == 0 || since == current)
         {

@@ -176,13 +176,13 @@ public sealed class ReadView : IDisposable
     {
         StoreInvariant.Holds(txn.OnlyReads(), "a view can only be read");
         var root = Root;
-        var judge = new TxnJudge(Reader, root.Revision, root.CompactRevision);
-        var succeeded = judge.Holds(txn.Compares);
+        var conditions = new TxnConditions(Reader, root.Revision, root.CompactRevision);
+        var succeeded = conditions.Holds(txn.Compares);
         var position = new ReadPosition(root.Revision, Changes: 0, root.CompactRevision);
         var reads = new List<OperationResult>();
         foreach (var range in (succeeded ? txn.Success : txn.Failure).Cast<TxnOperation.Range>())
         {
-            var error = judge.JudgeRevision(range.Query.Revision);
+            var error = conditions.ValidateRevision(range.Query.Revision);
             if (error != ApplyError.None)
             {
                 return new ApplyResult { Error = error, Revision = root.Revision };
@@ -201,7 +201,7 @@ public sealed class ReadView : IDisposable
     {
         ArgumentNullException.ThrowIfNull(reads);
         var finder = new ConflictFinder(Reader, Root.Records, Revision, CompactRevision);
-        return finder.Judge(since, reads) with { Revision = Revision };
+        return finder.Check(since, reads) with { Revision = Revision };
     }
 
     /// <summary>Returns sorted copies of the keys that are attached to any of the given leases.</summary>
@@ -250,7 +250,7 @@ public sealed class ReadView : IDisposable
     public KvHashScan? BeginHash(long revision, out ReadError error)
     {
         var root = WholeRoot();
-        error = RangeReader.Judge(revision, root.Revision, root.CompactRevision);
+        error = RangeReader.ValidateRevision(revision, root.Revision, root.CompactRevision);
         return error == ReadError.None
             ? new KvHashScan(this, revision == 0 ? root.Revision.Value : revision)
             : null;

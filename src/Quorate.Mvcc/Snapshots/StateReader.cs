@@ -94,11 +94,11 @@ internal sealed class StateReader : FrameReader.IRows
         }
     }
 
-    private static void Require([DoesNotReturnIf(false)] bool holds, string law)
+    private static void Require([DoesNotReturnIf(false)] bool holds, string invariant)
     {
         if (!holds)
         {
-            throw StateFormatException.Broken(StateFormat.Kv, law);
+            throw StateFormatException.Broken(StateFormat.Kv, invariant);
         }
     }
 
@@ -111,11 +111,11 @@ internal sealed class StateReader : FrameReader.IRows
         Require(row[12] <= flags, "has no flags but those of its feature level");
         var version = KvRow.Read(row);
         Require(row[12] < StateFormat.StampFlag || version.Stamp.IsKnown, "has well-formed stamps");
-        Judge(version);
+        Validate(version);
         _versions?.Add(version);
     }
 
-    private void Judge(in KvRow version)
+    private void Validate(in KvRow version)
     {
         var isNext = version.ModRevision > _lastRevision
             || (version.ModRevision == _lastRevision && version.SubRevision > _lastSub);

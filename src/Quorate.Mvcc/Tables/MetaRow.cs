@@ -170,11 +170,11 @@ internal struct MetaRow
         }
     }
 
-    private static void Require(bool holds, string law)
+    private static void Require(bool holds, string invariant)
     {
         if (!holds)
         {
-            throw StateFormatException.Broken(StateFormat.Meta, law);
+            throw StateFormatException.Broken(StateFormat.Meta, invariant);
         }
     }
 }

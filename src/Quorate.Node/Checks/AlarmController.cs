@@ -81,7 +81,7 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
             // Low memory on any member raises NOSPACE: that member would be killed and could not reload its store. Low
             // disk space raises NOSPACE only if the members with enough space are not a quorum. Until then, a member
             // with a full disk just falls behind.
-            if (vitals.IsShortOfMemory || (vitals.IsShortOfRoom && cluster.LacksRoom))
+            if (vitals.IsShortOfMemory || (vitals.IsShortOfSpace && cluster.LacksSpace))
             {
                 yield return new Alarm(vitals.Member.Value, AlarmKind.NoSpace);
             }
@@ -94,7 +94,7 @@ internal sealed class AlarmController(ILogger logger) : IProposalWaiter
         return !cluster.Has(member) || (alarm.Kind == AlarmKind.Corrupt
             ? cluster.IsSound(member)
             : cluster.Of(member) is not { IsShortOfMemory: true }
-                && (cluster.HasRoom || cluster.Of(member) is { IsShortOfRoom: false }));
+                && (cluster.HasSpace || cluster.Of(member) is { IsShortOfSpace: false }));
     }
 
     // Raises NOSPACE when puts make the store reach any member's quota. As in etcd, it does not matter which member

@@ -13,10 +13,10 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     public IReadOnlyList<Vitals> All => all;
 
     /// <summary>Whether every quorum includes a member that is low on disk space.</summary>
-    public bool LacksRoom => !IsQuorum(id => Of(id) is not { IsShortOfRoom: true });
+    public bool LacksSpace => !IsQuorum(id => Of(id) is not { IsShortOfSpace: true });
 
     /// <summary>Whether a quorum is known to have enough disk space.</summary>
-    public bool HasRoom => IsQuorum(id => Of(id) is { IsShortOfRoom: false });
+    public bool HasSpace => IsQuorum(id => Of(id) is { IsShortOfSpace: false });
 
     /// <summary>Whether a member belongs to the configuration.</summary>
     public bool Has(NodeId member) => config.Contains(member);

@@ -38,7 +38,7 @@ internal sealed class EarlyCompactor(GroupContext context, ILogger logger) : IPr
             return;
         }
 
-        var isUrgent = low is { HasWaitingWrites: true } or { IsLowOnSpace: true } or { IsShortOfRoom: true };
+        var isUrgent = low is { HasWaitingWrites: true } or { IsLowOnSpace: true } or { IsShortOfSpace: true };
         var pinned = isUrgent ? view.Claims.AdminPinRevision : view.Claims.OldestPin?.Revision.Value;
         var revision = Math.Min(FindMiddle(view.Root), pinned ?? long.MaxValue);
         if (revision <= compact.Value)

@@ -30,13 +30,13 @@ internal sealed class HealthMonitor(
     private readonly AlarmController _alarms = new(logger);
     private readonly EarlyCompactor _compactor = new(context, logger);
     private readonly DamagePolicy _damage = new(context, core, repairer);
-    private IReadOnlyList<Alarm> _toldAlarms = [];
+    private IReadOnlyList<Alarm> _reportedAlarms = [];
     private long _nextTick;
 
     // The tick of an extra round of checks. Writes can use up the disk reserve between two regular rounds, so a report
     // of low disk space schedules one immediately.
     private long _extraTick = long.MaxValue;
-    private bool _wasShortOfRoom;
+    private bool _wasShortOfSpace;
     private bool _isRepairAsked;
     private volatile string? _corruption;
 
@@ -76,7 +76,7 @@ internal sealed class HealthMonitor(
     {
         var before = _heard.Find(known => known.Vitals.Member == vitals.Member).Vitals;
         if (core.Leader == context.Self
-            && (vitals.WantsCompaction || (vitals.IsShortOfRoom && before is not { IsShortOfRoom: true })))
+            && (vitals.WantsCompaction || (vitals.IsShortOfSpace && before is not { IsShortOfSpace: true })))
         {
             _extraTick = 0;
         }
@@ -114,7 +114,7 @@ internal sealed class HealthMonitor(
     {
         var now = context.Clock.Now;
         var isExtra = now < _nextTick;
-        var hasNews = now >= _extraTick || (Disk.IsShort && !_wasShortOfRoom) || Memory.HasChanged(state.Root.Stats)
+        var hasNews = now >= _extraTick || (Disk.IsShort && !_wasShortOfSpace) || Memory.HasChanged(state.Root.Stats)
             || Space.HasNews(state.Root, Disk.Usage);
         if ((isExtra && !hasNews && !Preference.HasNews) || state.FeatureLevel < AlarmTable.LevelOfAllKinds)
         {
@@ -122,7 +122,7 @@ internal sealed class HealthMonitor(
         }
 
         _nextTick = isExtra ? _nextTick : now + _roundTicks;
-        (_extraTick, _wasShortOfRoom) = (long.MaxValue, Disk.IsShort);
+        (_extraTick, _wasShortOfSpace) = (long.MaxValue, Disk.IsShort);
         var config = core.Config.Config;
         _heard.RemoveAll(known =>
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
@@ -143,7 +143,7 @@ internal sealed class HealthMonitor(
         Memory.Publish(cluster);
         Space.Update(view.Root, state.Machine.Work, cluster.All);
         Send(own with { Candidacy = Preference.Report() }, cluster, view.Alarms);
-        Tell(view.Alarms.Alarms);
+        LogAlarms(view.Alarms.Alarms);
         if (_corruption is null)
         {
             KeepAlarms(own, cluster, view, isExtra, proposals);
@@ -164,7 +164,7 @@ internal sealed class HealthMonitor(
             Member = context.Self,
             Applied = new EntryId(new Term(view.Applied.Term), new LogIndex(view.Applied.Index)),
             IsCorrupt = _corruption is not null,
-            IsShortOfRoom = Disk.IsShort,
+            IsShortOfSpace = Disk.IsShort,
             IsShortOfMemory = Memory.IsShort,
             IsMissingValues = repairer.MissingValues > 0,
             WantsCompaction = isWaiting || ((Memory.WantsCompaction || fillsDisk) && !state.Machine.IsReclaiming),
@@ -195,12 +195,12 @@ internal sealed class HealthMonitor(
         }
     }
 
-    private void Tell(IReadOnlyList<Alarm> alarms)
+    private void LogAlarms(IReadOnlyList<Alarm> alarms)
     {
-        if (!ReferenceEquals(alarms, _toldAlarms))
+        if (!ReferenceEquals(alarms, _reportedAlarms))
         {
-            context.Facts.AlarmsChanged(_toldAlarms, alarms);
-            _toldAlarms = alarms;
+            context.Facts.AlarmsChanged(_reportedAlarms, alarms);
+            _reportedAlarms = alarms;
         }
     }
 
@@ -225,7 +225,7 @@ internal sealed class HealthMonitor(
 
         // The NOSPACE alarm is needed but not raised yet. The proposal to raise it can be rejected under heavy write
         // load, so schedule another check soon.
-        if (cluster.LacksRoom && !view.Alarms.StopsPuts)
+        if (cluster.LacksSpace && !view.Alarms.StopsPuts)
         {
             _extraTick = context.Clock.Now + context.Options.HeartbeatTicks;
         }

@@ -24,7 +24,7 @@ internal sealed record Vitals
     public bool AllowsRepair { get; init; }
 
     /// <summary>Whether the sender's free disk space is below the reserve.</summary>
-    public bool IsShortOfRoom { get; init; }
+    public bool IsShortOfSpace { get; init; }
 
     /// <summary>Whether the sender's store uses so much memory that puts must stop.</summary>
     public bool IsShortOfMemory { get; init; }

@@ -157,7 +157,7 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         // Those stripped proposals and read index requests are small, so they are accepted up to twice the limit.
         var isForward = kind == PeerFrameKind.ForwardedProposals;
         return TryPost(frame, _forwards, _forwardBytes, isForward ? bounds.PeerBytesMax : 2 * bounds.PeerBytesMax)
-            || (isForward && TryPostRefused(from, body));
+            || (isForward && TryPostRejected(from, body));
     }
 
     /// <summary>
@@ -247,11 +247,11 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
 
     // Queues forwarded proposals without their payloads, for the node loop to reject. They share the queue of the other
     // forwarded proposals, because all must be processed in the order in which they were sent.
-    private bool TryPostRefused(NodeId from, ReadOnlySpan<byte> body)
+    private bool TryPostRejected(NodeId from, ReadOnlySpan<byte> body)
     {
         var stripped = new PeerBuffer();
         return PeerCodec.TryStripForward(body, stripped) && TryPost(
-            Copy(from, stripped.Written) with { IsRefused = true }, _forwards, _forwardBytes, 2 * bounds.PeerBytesMax);
+            Copy(from, stripped.Written) with { IsRejected = true }, _forwards, _forwardBytes, 2 * bounds.PeerBytesMax);
     }
 
     private bool TryPost(

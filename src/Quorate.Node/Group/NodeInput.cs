@@ -47,10 +47,10 @@ internal abstract record NodeInput
     public sealed record LinkUp(NodeId Peer, string Name) : NodeInput;
 
     /// <summary>
-    /// A peer link broke. <paramref name="Refused"/> means that reconnecting was refused: the host is up but the
+    /// A peer link broke. <paramref name="Rejected"/> means that reconnecting was refused: the host is up but the
     /// process is gone.
     /// </summary>
-    public sealed record LinkDown(NodeId Peer, bool Refused) : NodeInput;
+    public sealed record LinkDown(NodeId Peer, bool Rejected) : NodeInput;
 
     /// <summary>This node has durably recorded the id of a peer's data directory. Bootstrap waits for that.</summary>
     public sealed record PeerNoted(NodeId Peer) : NodeInput;
@@ -63,7 +63,7 @@ internal abstract record NodeInput
     public sealed record ChangeRequested(NodeId From, ChangeRequest Request) : NodeInput;
 
     /// <summary>The leader has responded to a membership change that this member forwarded.</summary>
-    public sealed record ChangeAnswered(ChangeAnswer Answer) : NodeInput;
+    public sealed record ChangeResponseReceived(ChangeAnswer Response) : NodeInput;
 
     /// <summary>A quorum has confirmed that this member was still the leader after a change was requested.</summary>
     public sealed record LeadConfirmed(ProposalId Change) : NodeInput;
@@ -78,19 +78,19 @@ internal abstract record NodeInput
     /// Requests that this node leave its cluster and take a new identity. This is allowed only if it is the sole member
     /// and has no data. The callback gets true if the node has left.
     /// </summary>
-    public sealed record LeaveAsked(Action<bool> Told) : NodeInput;
+    public sealed record LeaveAsked(Action<bool> Callback) : NodeInput;
 
     /// <summary>A peer reports that this member was removed.</summary>
-    public sealed record ToldRemoved : NodeInput;
+    public sealed record ReportedRemoved : NodeInput;
 
     /// <summary>A peer has reconnected without entries that it had acknowledged.</summary>
     public sealed record PeerWentBack(NodeId Peer) : NodeInput;
 
     /// <summary>A peer reports that this member has lost entries that it had acknowledged.</summary>
-    public sealed record ToldWentBack : NodeInput;
+    public sealed record ReportedWentBack : NodeInput;
 
     /// <summary>Requests a leadership transfer. The callback gets null on success.</summary>
-    public sealed record TransferAsked(NodeId Target, Action<TransferRefusal?> Told) : NodeInput;
+    public sealed record TransferAsked(NodeId Target, Action<TransferRefusal?> Callback) : NodeInput;
 
     /// <summary>
     /// Requests a leadership transfer because this member should not lead. No caller waits for the result.
@@ -101,10 +101,10 @@ internal abstract record NodeInput
     public sealed record Stopping : NodeInput;
 
     /// <summary>Requests an election. The callback gets null once it has started.</summary>
-    public sealed record ElectionAsked(Action<TransferRefusal?> Told) : NodeInput;
+    public sealed record ElectionAsked(Action<TransferRefusal?> Callback) : NodeInput;
 
     /// <summary>Requests log entries, committed or not; see <see cref="Member.ReadTail"/>.</summary>
-    public sealed record TailAsked(LogIndex After, LogIndex UpTo, Action<CommittedEntry[]?> Told) : NodeInput;
+    public sealed record TailAsked(LogIndex After, LogIndex UpTo, Action<CommittedEntry[]?> Callback) : NodeInput;
 
     /// <summary>A fatal error, which the node loop throws in its next iteration.</summary>
     public sealed record Fatal(Exception Cause) : NodeInput;
@@ -127,7 +127,7 @@ internal readonly record struct ArrivedFrame(NodeId From, byte[] Rented, int Len
     /// Whether this message holds forwarded proposals that the node loop must reject. They arrived while the inbox was
     /// full, so their payloads were dropped.
     /// </summary>
-    public bool IsRefused { get; init; }
+    public bool IsRejected { get; init; }
 
     public ReadOnlyMemory<byte> Body => Rented.AsMemory(0, Length);
 

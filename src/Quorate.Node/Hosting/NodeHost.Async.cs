@@ -269,7 +269,7 @@ public sealed partial class NodeHost
 
     // Called when the member instance has been replaced. Wakes the callers that are waiting for a status change, so
     // that they check the new instance.
-    private void TellRestarted()
+    private void NotifyRestarted()
     {
         CancellationTokenSource ended;
         lock (_gate)

@@ -333,7 +333,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         _isRestarting = false;
         _member.OnSignals(_signals);
         _signals.All();
-        TellRestarted();
+        NotifyRestarted();
     }
 
     private void Replace(IdentityStep step)
@@ -356,7 +356,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         }
 
         var next = StartMember();
-        next.Tell(damage);
+        next.LogStorageEvents(damage);
         _member = next;
         _isWithoutMember = false;
         MemberReplaced(next, step);

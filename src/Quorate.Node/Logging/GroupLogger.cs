@@ -11,17 +11,17 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     private readonly Dictionary<NodeId, string> _met = [];
     private Term _askedBefore;
     private string? _lastLeader;
-    private LogIndex _toldConfig;
-    private string _toldMembers = "";
-    private Roster _toldRoster = Roster.Empty;
+    private LogIndex _reportedConfig;
+    private string _reportedMembers = "";
+    private Roster _reportedRoster = Roster.Empty;
     private bool _handsOver;
-    private string _refusedSnapshot = "";
+    private string _rejectedSnapshot = "";
 
     /// <summary>The members, for looking up names.</summary>
     public IReadOnlyList<MemberInfo> Members { get; set; } = members;
 
     /// <summary>Records the configuration at startup, so that only later changes are logged.</summary>
-    public void Begin(ConfigEntry entry) => KeepTold(entry, Describe(entry.Config), Roster.Of(entry.Config));
+    public void Begin(ConfigEntry entry) => RememberLogged(entry, Describe(entry.Config), Roster.Of(entry.Config));
 
     /// <summary>Remembers the name from a peer's handshake, which may not be in the configuration yet.</summary>
     public void Met(NodeId id, string name) => _met[id] = name;
@@ -33,7 +33,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     public void CorrectingStamps(long seconds) => logger.CorrectingStamps(seconds);
 
     /// <summary>Logs an event of the Raft core. Returns true if it changed the leader or this member's role.</summary>
-    public bool Tell(RaftFact fact)
+    public bool Log(RaftFact fact)
     {
         switch (fact)
         {
@@ -65,10 +65,10 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
 
                 return true;
             case RaftFact.TermChanged:
-                TellQuietly(fact);
+                LogQuietly(fact);
                 return true;
             case RaftFact.ConfigInForce:
-                TellQuietly(fact);
+                LogQuietly(fact);
                 return true;
             case RaftFact.TransferStarted transfer:
                 _handsOver = true;
@@ -88,7 +88,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
                 logger.Rejected(NameOf(wrong.From), wrong.Kind, CoreText.Of(wrong.Because, FindName));
                 return false;
             default:
-                TellQuietly(fact);
+                LogQuietly(fact);
                 return false;
         }
     }
@@ -99,13 +99,13 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     /// </summary>
     public void Committed(ConfigEntry entry)
     {
-        if (entry.Config.IsJoint || entry.Index < _toldConfig)
+        if (entry.Config.IsJoint || entry.Index < _reportedConfig)
         {
             return;
         }
 
         var members = Describe(entry.Config);
-        if (members != _toldMembers)
+        if (members != _reportedMembers)
         {
             logger.ConfigInForce(entry.Index, members);
         }
@@ -113,13 +113,13 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
         var roster = Roster.Of(entry.Config);
         foreach (var member in roster.Members)
         {
-            if (_toldRoster.Find(member.Id) is { } before && !before.PeerUrls.SequenceEqual(member.PeerUrls))
+            if (_reportedRoster.Find(member.Id) is { } before && !before.PeerUrls.SequenceEqual(member.PeerUrls))
             {
                 logger.HasMoved(member.Name, string.Join(", ", member.PeerUrls), entry.Index);
             }
         }
 
-        KeepTold(entry, members, roster);
+        RememberLogged(entry, members, roster);
     }
 
     /// <summary>Records the metrics of an applied batch. A slow batch is logged with its size and queue time.</summary>
@@ -144,11 +144,11 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     /// <summary>
     /// Logs once that a leader's snapshot is damaged or has content that this build does not support.
     /// </summary>
-    public void SnapshotRefused(SnapshotMetadata snapshot, StateFormatException why)
+    public void SnapshotRejected(SnapshotMetadata snapshot, StateFormatException why)
     {
-        if (_refusedSnapshot != why.Message)
+        if (_rejectedSnapshot != why.Message)
         {
-            _refusedSnapshot = why.Message;
+            _rejectedSnapshot = why.Message;
             logger.SnapshotRefused(snapshot.Last.Index, why.Message);
         }
     }
@@ -157,7 +157,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     public void ApplyWaits(LogIndex index, DamageException damage) =>
         logger.ApplyWaitsForValue(index, damage.Path, damage.What);
 
-    public void SnapshotHadNoRoom(DiskFullException full) => logger.SnapshotHadNoRoom(full.Message);
+    public void SnapshotHadNoSpace(DiskFullException full) => logger.SnapshotHadNoRoom(full.Message);
 
     /// <summary>Logs that this node is about to join another cluster.</summary>
     public void Joins(Invitation invitation) => logger.Joins(invitation, invitation.From);
@@ -214,8 +214,8 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
         _ => $"No heartbeat from leader \"{_lastLeader}\" within the election timeout",
     };
 
-    private void KeepTold(ConfigEntry entry, string members, Roster roster) =>
-        (_toldConfig, _toldMembers, _toldRoster) = (entry.Index, members, roster);
+    private void RememberLogged(ConfigEntry entry, string members, Roster roster) =>
+        (_reportedConfig, _reportedMembers, _reportedRoster) = (entry.Index, members, roster);
 
     private static string Describe(ClusterConfig config) => string.Join(", ", Roster.Of(config).Members
         .OrderBy(static member => member.Name, StringComparer.Ordinal)
@@ -225,7 +225,7 @@ internal sealed class GroupLogger(ILogger logger, NodeMetrics metrics, IReadOnly
     private static string RoleOf(MemberInfo member, ClusterConfig config) =>
         member.IsAnnounced ? "announced" : config.IsLearner(member.Id) ? "learner" : "voter";
 
-    private void TellQuietly(RaftFact fact)
+    private void LogQuietly(RaftFact fact)
     {
         // Format the text only if it will be logged, because every batch produces such an event.
         if (logger.IsEnabled(LogLevel.Debug))

@@ -21,15 +21,15 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
         }
     }
 
-    public void Tell(IReadOnlyList<StorageFact> facts)
+    public void Log(IReadOnlyList<StorageFact> facts)
     {
         foreach (var fact in facts)
         {
-            Tell(fact);
+            Log(fact);
         }
     }
 
-    private void Tell(StorageFact fact)
+    private void Log(StorageFact fact)
     {
         switch (fact)
         {
@@ -43,9 +43,9 @@ internal sealed class StorageLogger(ILogger logger, NodeMetrics metrics)
                 Count(damage.Path);
                 logger.DamageFound(damage.Path, damage.Because);
                 break;
-            case StorageFact.DamageMended mended:
-                Count(mended.Path);
-                logger.DamageMended(mended.Path, mended.Because);
+            case StorageFact.DamageMended repaired:
+                Count(repaired.Path);
+                logger.DamageMended(repaired.Path, repaired.Because);
                 break;
             case StorageFact.SegmentDamaged { IsValue: true } damage:
                 Count(damage.Path);

@@ -189,7 +189,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
     /// <inheritdoc/>
     void IApplySink.CommitJudged(string label, in ApplyResult result, bool hasWritten) =>
-        Conflicts.OnCommitJudged(label, result, hasWritten);
+        Conflicts.OnCommitDecided(label, result, hasWritten);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -323,7 +323,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         var headers = CollectionsMarshal.AsSpan(_headers)[..records.Count];
         _waiters.Proposals.CompleteBatch(headers, _results.AsSpan(0, headers.Length), _state, _completions);
         _waiters.Reads.Applied(applied, _completions);
-        _completions.Tell();
+        _completions.Dispatch();
         _watches.Moved();
         Array.Clear(_results, 0, headers.Length);
         Array.Clear(_entries, 0, headers.Length);
@@ -434,7 +434,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         _state.Replace(installer.Complete());
         _installer = null;
         _waiters.Reads.Applied(metadata.Last.Index, _completions);
-        _completions.Tell();
+        _completions.Dispatch();
         _watches.SnapshotInstalled();
         _context.Inbox.PostApplied(metadata.Last.Index, 0);
         _checkpoints.Installed(metadata);

@@ -52,11 +52,11 @@ internal sealed class BackgroundLoop(
     /// <summary>
     /// Queues a write that records the id of a peer's data directory. Notifies <c>told</c> when the write is durable.
     /// </summary>
-    public void Note(PeerNote note, Inbox told)
+    public void Note(PeerNote note, Inbox callback)
     {
         lock (_gate)
         {
-            _notes.Enqueue((note, told));
+            _notes.Enqueue((note, callback));
         }
 
         Wake();
@@ -136,7 +136,7 @@ internal sealed class BackgroundLoop(
 
         if (_noteBackOff.Failures == 1)
         {
-            facts.Tell([new StorageFact.WriteWaits(full.Path)]);
+            facts.Log([new StorageFact.WriteWaits(full.Path)]);
         }
     }
 
@@ -154,7 +154,7 @@ internal sealed class BackgroundLoop(
         }
 
         var more = wal.PumpBackground();
-        facts.Tell(wal.TakeFacts());
+        facts.Log(wal.TakeFacts());
         log.SegmentsChanged();
         lock (_gate)
         {

@@ -64,8 +64,8 @@ internal sealed partial class NodeLoop
             case NodeInput.ChangeRequested requested:
                 OnChangeRequested(requested);
                 break;
-            case NodeInput.ChangeAnswered answered:
-                _membership.Answered(answered.Answer);
+            case NodeInput.ChangeResponseReceived responded:
+                _membership.OnChangeResponse(responded.Response);
                 break;
             case NodeInput.LeadConfirmed confirmed:
                 _membership.LeadConfirmed(confirmed.Change);
@@ -77,24 +77,24 @@ internal sealed partial class NodeLoop
                 _membership.Invited(invited.Invitation);
                 break;
             case NodeInput.LeaveAsked asked:
-                _membership.LeaveAsked(asked.Told);
+                _membership.LeaveAsked(asked.Callback);
                 break;
-            case NodeInput.ToldRemoved:
+            case NodeInput.ReportedRemoved:
                 _core.ToldRemoved();
-                _membership.ToldRemoved();
+                _membership.ReportedRemoved();
                 break;
             case NodeInput.PeerWentBack back:
                 _core.PeerWentBack(back.Peer);
                 break;
-            case NodeInput.ToldWentBack:
-                _membership.ToldWentBack();
+            case NodeInput.ReportedWentBack:
+                _membership.ReportedWentBack();
                 break;
             case NodeInput.TransferAsked or NodeInput.ElectionAsked when !_membership.TakesPart:
-                _membership.Refuse(input);
+                _membership.Reject(input);
                 break;
             case NodeInput.TransferAsked asked:
                 var target = _health.Preference.Choose(asked.Target);
-                _membership.TransferAsked(asked.Told, _core.TransferLeadership(target));
+                _membership.TransferAsked(asked.Callback, _core.TransferLeadership(target));
                 break;
             case NodeInput.Stopping:
                 OnStopping();
@@ -103,10 +103,10 @@ internal sealed partial class NodeLoop
                 _ = _core.TransferLeadership(wanted.Target);
                 break;
             case NodeInput.ElectionAsked asked:
-                _context.Completions.Add(asked.Told, _core.ForceElection());
+                _context.Completions.Add(asked.Callback, _core.ForceElection());
                 break;
             case NodeInput.TailAsked asked:
-                _context.Completions.Add(asked.Told, _entries.CopyTail(asked.After, asked.UpTo));
+                _context.Completions.Add(asked.Callback, _entries.CopyTail(asked.After, asked.UpTo));
                 break;
             case NodeInput.Fatal fatal:
                 throw new NodeFailedException(fatal.Cause);
@@ -202,7 +202,7 @@ internal sealed partial class NodeLoop
         _context.Facts.Parted(down.Peer);
         _health.Preference.OnLinkDown(down.Peer);
         _core.PeerUnreachable(down.Peer);
-        if (down.Refused && _core.Leader == down.Peer)
+        if (down.Rejected && _core.Leader == down.Peer)
         {
             _core.LeaderGone(_core.Term);
         }

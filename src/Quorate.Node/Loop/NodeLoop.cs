@@ -73,13 +73,13 @@ internal sealed partial class NodeLoop
     {
         do
         {
-            RefuseTurn();
+            RejectTurn();
         }
         while (_context.Inbox.TryTake(_turn));
 
         _membership.Stop();
         _requests.Stop();
-        _context.Completions.Tell();
+        _context.Completions.Dispatch();
     }
 
     private void Turn()
@@ -106,7 +106,7 @@ internal sealed partial class NodeLoop
         }
 
         _context.Options.Observer?.OnTurnEnded(new CoreView(_core));
-        _context.Completions.Tell();
+        _context.Completions.Dispatch();
     }
 
     private void TakeAcknowledgements()
@@ -217,7 +217,7 @@ internal sealed partial class NodeLoop
             _late.PutOff(frame);
             return;
         }
-        else if (frame.IsRefused)
+        else if (frame.IsRejected)
         {
             _core.RefuseForwards((Message.ForwardedProposals)arrived.Message);
         }
@@ -271,7 +271,7 @@ internal sealed partial class NodeLoop
 
         if (TryCommitWithoutSpace())
         {
-            _requests.Answer(new ReadAnswer(question, _core.Commit, Refused: null));
+            _requests.OnReadIndex(new ReadAnswer(question, _core.Commit, Refused: null));
         }
         else
         {
@@ -291,18 +291,18 @@ internal sealed partial class NodeLoop
         }
     }
 
-    private void RefuseTurn()
+    private void RejectTurn()
     {
         while (_turn.Inputs.TryDequeue(out var input))
         {
             Fault ??= (input as NodeInput.Fatal)?.Cause;
-            _membership.Refuse(input);
+            _membership.Reject(input);
             if (input is NodeInput.TailAsked asked)
             {
-                _context.Completions.Add(asked.Told, null);
+                _context.Completions.Add(asked.Callback, null);
             }
         }
 
-        _requests.Refuse(_turn.Proposals, _turn.Reads);
+        _requests.Reject(_turn.Proposals, _turn.Reads);
     }
 }

@@ -41,14 +41,15 @@ internal sealed class PeerReceiver(
 
     public void Invited(Invitation invitation) => inbox.Post(new NodeInput.Invited(invitation));
 
-    public void ToldRemoved() => inbox.Post(new NodeInput.ToldRemoved());
+    public void ToldRemoved() => inbox.Post(new NodeInput.ReportedRemoved());
 
     public void WentBack(NodeId peer) => inbox.Post(new NodeInput.PeerWentBack(peer));
 
-    public void ToldWentBack() => inbox.Post(new NodeInput.ToldWentBack());
+    public void ToldWentBack() => inbox.Post(new NodeInput.ReportedWentBack());
 
     public void ChangeRequested(NodeId from, ChangeRequest request) =>
         inbox.Post(new NodeInput.ChangeRequested(from, request));
 
-    public void ChangeAnswered(NodeId from, ChangeAnswer answer) => inbox.Post(new NodeInput.ChangeAnswered(answer));
+    public void ChangeAnswered(NodeId from, ChangeAnswer answer) =>
+        inbox.Post(new NodeInput.ChangeResponseReceived(answer));
 }

@@ -48,7 +48,7 @@ internal sealed class ReadyExecutor
 
     public void Execute(Ready ready)
     {
-        Tell(ready.Facts);
+        Report(ready.Facts);
         _entries.MakeCoreEntries();
         foreach (var append in ready.Appends)
         {
@@ -75,12 +75,12 @@ internal sealed class ReadyExecutor
         Apply(ready.Committed);
         foreach (var read in ready.Reads)
         {
-            _requests.Answer(read);
+            _requests.OnReadIndex(read);
         }
 
-        foreach (var refused in ready.Refused)
+        foreach (var rejected in ready.Refused)
         {
-            _requests.Refused(refused);
+            _requests.Rejected(rejected);
         }
 
         foreach (var snapshot in ready.Snapshots)
@@ -105,13 +105,13 @@ internal sealed class ReadyExecutor
     public override string ToString() =>
         $"persisted {_persisted}, {_lastApplyBatch} batches to apply, installs {_install?.Snapshot.ToString() ?? "-"}";
 
-    private void Tell(IReadOnlyList<RaftFact> facts)
+    private void Report(IReadOnlyList<RaftFact> facts)
     {
         foreach (var fact in facts)
         {
             FactHappened?.Invoke(fact);
             _context.Options.Observer?.OnFact(fact, _core);
-            if (_context.Facts.Tell(fact))
+            if (_context.Facts.Log(fact))
             {
                 _membership.PublishStatus();
             }

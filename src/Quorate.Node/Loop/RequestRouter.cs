@@ -23,7 +23,7 @@ internal sealed class RequestRouter
     private readonly List<ReadOnlyMemory<byte>> _payloads = [];
     private long _forwardsCheckTick = long.MaxValue;
     private Term _termSeen;
-    private long? _noRoomSince;
+    private long? _noSpaceSince;
 
     public RequestRouter(
         GroupContext context, CoreView core, GroupWaiters waiters, Membership membership, StateInUse store,
@@ -65,9 +65,9 @@ internal sealed class RequestRouter
             && (_headers.Count == 0 || bytes + proposal.Command.Length <= ProposalBytesPerCall))
         {
             asked.Dequeue();
-            if (JudgeBeforeProposing(proposal) is { } refusal)
+            if (ValidateBeforeProposing(proposal) is { } rejection)
             {
-                _context.Completions.Add(proposal.Waiter, ProposeOutcome.NotDone(refusal));
+                _context.Completions.Add(proposal.Waiter, ProposeOutcome.NotDone(rejection));
                 continue;
             }
 
@@ -85,7 +85,7 @@ internal sealed class RequestRouter
     {
         if (outcome.Refused is { } reason)
         {
-            RefuseAll(_membership.Explain(reason));
+            RejectAll(_membership.Explain(reason));
         }
         else if (outcome.ForwardTo != NodeId.None)
         {
@@ -125,15 +125,15 @@ internal sealed class RequestRouter
             return false;
         }
 
-        var refused = _membership.WhyNoReads
+        var rejected = _membership.WhyNoReads
             ?? (_waiters.Reads.TryBegin(asked, out question) ? null : RefusalReason.Overloaded);
-        if (refused is { } why)
+        if (rejected is { } why)
         {
-            RefuseReads(asked, why);
+            RejectReads(asked, why);
             asked.Clear();
         }
 
-        return refused is null;
+        return rejected is null;
     }
 
     /// <summary>Expires requests, and checks for lost forwarded proposals and a full disk.</summary>
@@ -142,7 +142,7 @@ internal sealed class RequestRouter
         _waiters.Proposals.Advance(_context.Clock.Now, _context.Completions);
         _waiters.Reads.Advance(_context.Clock.Now, _context.Completions);
         WatchForLostForwards();
-        WatchForRoom();
+        WatchForSpace();
     }
 
     /// <summary>
@@ -158,11 +158,11 @@ internal sealed class RequestRouter
     }
 
     /// <summary>Handles the core's response to a read index request.</summary>
-    public void Answer(in ReadAnswer read)
+    public void OnReadIndex(in ReadAnswer read)
     {
         if (read.Refused is { } reason)
         {
-            _waiters.Reads.Refused(read.Id, _membership.Explain(reason), _context.Completions);
+            _waiters.Reads.Rejected(read.Id, _membership.Explain(reason), _context.Completions);
         }
         else
         {
@@ -171,13 +171,13 @@ internal sealed class RequestRouter
     }
 
     /// <summary>Completes forwarded proposals that the leader has rejected.</summary>
-    public void Refused(Message.ProposalsRefused refused)
+    public void Rejected(Message.ProposalsRefused rejected)
     {
-        foreach (var id in refused.Proposals)
+        foreach (var id in rejected.Proposals)
         {
             if (_waiters.Proposals.IsOurs(id))
             {
-                _waiters.Proposals.Refuse(id, refused.Reason, _context.Completions);
+                _waiters.Proposals.Reject(id, rejected.Reason, _context.Completions);
             }
         }
     }
@@ -186,7 +186,7 @@ internal sealed class RequestRouter
     public void SnapshotPassed(LogIndex upTo) => _waiters.Proposals.SnapshotPassed(upTo, _context.Completions);
 
     /// <summary>Rejects requests that were still queued when the node stopped.</summary>
-    public void Refuse(Queue<ProposalRequest> proposals, Queue<ReadRequest> reads)
+    public void Reject(Queue<ProposalRequest> proposals, Queue<ReadRequest> reads)
     {
         _renewals.Stop(proposals);
         while (proposals.TryDequeue(out var proposal))
@@ -194,7 +194,7 @@ internal sealed class RequestRouter
             _context.Completions.Add(proposal.Waiter, ProposeOutcome.NotDone(RefusalReason.ShuttingDown));
         }
 
-        RefuseReads(reads, RefusalReason.ShuttingDown);
+        RejectReads(reads, RefusalReason.ShuttingDown);
         reads.Clear();
     }
 
@@ -209,7 +209,7 @@ internal sealed class RequestRouter
     public override string ToString() =>
         $"{_waiters.Proposals.Count} proposals and {_waiters.Reads.Count} reads wait";
 
-    private RefusalReason? JudgeBeforeProposing(in ProposalRequest proposal)
+    private RefusalReason? ValidateBeforeProposing(in ProposalRequest proposal)
     {
         if (_membership.WhyNoProposals is { } why)
         {
@@ -244,7 +244,7 @@ internal sealed class RequestRouter
         if (!_link.SendForward(forward, _payloads))
         {
             // Nothing was sent, so the proposals can never commit and it is safe to report them as rejected.
-            RefuseAll(_link.IsUp(leader) ? RefusalReason.Overloaded : _membership.Explain(RefusalReason.NoLeader));
+            RejectAll(_link.IsUp(leader) ? RefusalReason.Overloaded : _membership.Explain(RefusalReason.NoLeader));
             return;
         }
 
@@ -254,15 +254,15 @@ internal sealed class RequestRouter
         }
     }
 
-    private void RefuseAll(RefusalReason reason)
+    private void RejectAll(RefusalReason reason)
     {
         foreach (var header in _headers)
         {
-            _waiters.Proposals.Refuse(header.Id, reason, _context.Completions);
+            _waiters.Proposals.Reject(header.Id, reason, _context.Completions);
         }
     }
 
-    private void RefuseReads(IEnumerable<ReadRequest> reads, RefusalReason why)
+    private void RejectReads(IEnumerable<ReadRequest> reads, RefusalReason why)
     {
         foreach (var read in reads)
         {
@@ -272,16 +272,16 @@ internal sealed class RequestRouter
 
     // Fails the pending requests once the log has been out of disk space for an election timeout. They would otherwise
     // time out, because this member cannot apply entries that it cannot store, even if they commit.
-    private void WatchForRoom()
+    private void WatchForSpace()
     {
         if (!_log.NoSpace)
         {
-            _noRoomSince = null;
+            _noSpaceSince = null;
             return;
         }
 
-        _noRoomSince ??= _context.Clock.Now;
-        if (_context.Clock.Now - _noRoomSince >= _context.Options.ElectionTicks)
+        _noSpaceSince ??= _context.Clock.Now;
+        if (_context.Clock.Now - _noSpaceSince >= _context.Options.ElectionTicks)
         {
             GiveUp(RefusalReason.NoSpace);
         }
@@ -291,7 +291,7 @@ internal sealed class RequestRouter
     private void GiveUp(RefusalReason why)
     {
         _waiters.Proposals.GiveUp(_context.Completions);
-        _waiters.Reads.RefuseUnapplied(why, _context.Completions);
+        _waiters.Reads.RejectUnapplied(why, _context.Completions);
     }
 
     // After a leader change, a proposal that was forwarded to the old leader may never reach our log. Wait one election

@@ -12,7 +12,7 @@ internal sealed class AttributePublisher(MemberAttributes ours, int retryTicks) 
 {
     private const int DoublingsMax = 10;
     private bool _underWay;
-    private int _refusals;
+    private int _rejections;
     private long _nextTick;
 
     /// <summary>The URLs to publish. Those of an embedded node may become known after it has started.</summary>
@@ -26,7 +26,7 @@ internal sealed class AttributePublisher(MemberAttributes ours, int retryTicks) 
             return null;
         }
 
-        _nextTick = tick + ((long)retryTicks << Math.Min(Volatile.Read(ref _refusals), DoublingsMax));
+        _nextTick = tick + ((long)retryTicks << Math.Min(Volatile.Read(ref _rejections), DoublingsMax));
         Volatile.Write(ref _underWay, true);
         var bytes = new ArrayBufferWriter<byte>();
         CommandCodec.Write(new MemberPublishCommand(ours.Id, ours.Name, ClientUrls), bytes);
@@ -36,8 +36,8 @@ internal sealed class AttributePublisher(MemberAttributes ours, int retryTicks) 
     /// <inheritdoc/>
     public void Completed(in ProposeOutcome outcome)
     {
-        var isRefused = outcome.IsDone && outcome.Result.Error != ApplyError.None;
-        Volatile.Write(ref _refusals, isRefused ? _refusals + 1 : 0);
+        var isRejected = outcome.IsDone && outcome.Result.Error != ApplyError.None;
+        Volatile.Write(ref _rejections, isRejected ? _rejections + 1 : 0);
         Volatile.Write(ref _underWay, false);
     }
 

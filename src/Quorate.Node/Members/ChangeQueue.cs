@@ -20,7 +20,7 @@ internal sealed class ChangeQueue
     private readonly ProposalTable _proposals;
     private readonly PeerHub _hub;
     private readonly GroupLink _link;
-    private readonly MembershipState _standing;
+    private readonly MembershipState _membership;
     private readonly IRandomSource _random;
     private readonly List<PendingChange> _waiting = [];
     private readonly List<ChangeTicket> _tickets = [];
@@ -30,14 +30,14 @@ internal sealed class ChangeQueue
 
     public ChangeQueue(
         GroupContext context, CoreView core, ProposalTable proposals, PeerHub hub, GroupLink link,
-        MembershipState standing, IRandomSource random)
+        MembershipState membership, IRandomSource random)
     {
         _context = context;
         _core = core;
         _proposals = proposals;
         _hub = hub;
         _link = link;
-        _standing = standing;
+        _membership = membership;
         _random = random;
     }
 
@@ -56,7 +56,7 @@ internal sealed class ChangeQueue
         // Two deadlines apply. While the change waits in this queue, it times out at deadlineTick. Once it is forwarded
         // or proposed, _proposals times it out instead, one election timeout after deadlineTick.
         ticket.Proposal = _proposals.Add(ticket, deadlineTick + _context.Options.ElectionTicks);
-        _tickets.RemoveAll(other => other.IsTold);
+        _tickets.RemoveAll(other => other.IsCompleted);
         _tickets.Add(ticket);
         Take(new PendingChange(ticket.Proposal, Self, change, force, deadlineTick) { Ticket = ticket });
     }
@@ -72,9 +72,9 @@ internal sealed class ChangeQueue
     }
 
     /// <summary>Handles the leader's response to a forwarded change.</summary>
-    public void Answered(ChangeAnswer answer)
+    public void OnResponse(ChangeAnswer answer)
     {
-        if (_tickets.Find(ticket => ticket.Proposal == answer.Proposal) is not { IsTold: false } ticket)
+        if (_tickets.Find(ticket => ticket.Proposal == answer.Proposal) is not { IsCompleted: false } ticket)
         {
             return;
         }
@@ -83,10 +83,10 @@ internal sealed class ChangeQueue
         switch (answer.Verdict)
         {
             case ChangeVerdict.NothingToDo:
-                Tell(ticket, ChangeOutcome.Done(answer.Member));
+                Complete(ticket, ChangeOutcome.Done(answer.Member));
                 break;
             case ChangeVerdict.Refused:
-                Tell(ticket, ChangeOutcome.NotDone(answer.Refused!.Value, answer.Words));
+                Complete(ticket, ChangeOutcome.NotDone(answer.Refused!.Value, answer.Words));
                 break;
         }
     }
@@ -99,7 +99,7 @@ internal sealed class ChangeQueue
     {
         var proposal = entry.Proposal;
         if (entry.Kind != EntryKind.ConfigChange
-            || _tickets.Find(ticket => ticket.Proposal == proposal) is not { IsTold: false } ticket)
+            || _tickets.Find(ticket => ticket.Proposal == proposal) is not { IsCompleted: false } ticket)
         {
             return;
         }
@@ -132,7 +132,7 @@ internal sealed class ChangeQueue
             return true;
         }
 
-        Refuse(pending, why, result.IsOtherProtocol
+        Reject(pending, why, result.IsOtherProtocol
             ? result.Why
             : $"no node responds at {url} ({result.Why}); start the node first, or correct the address");
         return true;
@@ -181,17 +181,17 @@ internal sealed class ChangeQueue
                 Conclude(pending, ChangeVerdict.Taken, outcome.Entry);
                 break;
             case ConfigRefusal.LastVoter:
-                Refuse(pending, ChangeRefusal.LastVoter, "cannot remove the last voter");
+                Reject(pending, ChangeRefusal.LastVoter, "cannot remove the last voter");
                 break;
             case ConfigRefusal.WouldLoseQuorum:
-                Refuse(
+                Reject(
                     pending, ChangeRefusal.WouldLoseQuorum,
                     "the cluster would lose quorum, because too few of the remaining voters are connected; bring them "
                     + "back first, or remove the unreachable ones; a forced change would stop the cluster");
                 break;
             case ConfigRefusal.NotALearner or ConfigRefusal.StillAVoter:
                 const string Why = "only a learner can be promoted, and a voter cannot be demoted";
-                Refuse(pending, ChangeRefusal.NotALearner, Why);
+                Reject(pending, ChangeRefusal.NotALearner, Why);
                 break;
             case { } later:
                 pending.Waits = Explain(later);
@@ -203,11 +203,11 @@ internal sealed class ChangeQueue
     }
 
     /// <summary>Rejects all queued changes.</summary>
-    public void RefuseAll(ChangeRefusal why, string words)
+    public void RejectAll(ChangeRefusal why, string words)
     {
         while (_waiting.Count > 0)
         {
-            Refuse(_waiting[0], why, words);
+            Reject(_waiting[0], why, words);
         }
     }
 
@@ -217,7 +217,7 @@ internal sealed class ChangeQueue
     /// <inheritdoc/>
     public override string ToString() => $"{_waiting.Count} changes wait, {_tickets.Count} callers";
 
-    private static (ChangeRefusal Why, string Words) Explain(ConfigRefusal refused) => refused switch
+    private static (ChangeRefusal Why, string Words) Explain(ConfigRefusal rejected) => rejected switch
     {
         ConfigRefusal.ChangeUnderWay =>
             (ChangeRefusal.ChangeUnderWay, "another membership change is still in progress; try again"),
@@ -234,11 +234,11 @@ internal sealed class ChangeQueue
         _waiting.Add(pending);
         if (pending.Change.FindFault() is { } fault)
         {
-            Refuse(pending, ChangeRefusal.Invalid, fault);
+            Reject(pending, ChangeRefusal.Invalid, fault);
         }
         else if (_waiting.Count > WaitingMax)
         {
-            Refuse(pending, ChangeRefusal.Overloaded, "too many membership changes are pending; try again");
+            Reject(pending, ChangeRefusal.Overloaded, "too many membership changes are pending; try again");
         }
     }
 
@@ -249,13 +249,13 @@ internal sealed class ChangeQueue
 
     private ClusterConfig? StepOne(PendingChange pending)
     {
-        if (pending.Ticket is { IsTold: true })
+        if (pending.Ticket is { IsCompleted: true })
         {
             _waiting.Remove(pending);
         }
         else if (Now >= pending.DeadlineTick)
         {
-            Refuse(pending, pending.Waits.Why, pending.Waits.Words);
+            Reject(pending, pending.Waits.Why, pending.Waits.Words);
         }
         else if (_core.Leader == Self)
         {
@@ -263,7 +263,7 @@ internal sealed class ChangeQueue
         }
         else if (pending.Asker != Self)
         {
-            Refuse(pending, ChangeRefusal.NoLeader, $"\"{_context.Identity.Name}\" is no longer the leader");
+            Reject(pending, ChangeRefusal.NoLeader, $"\"{_context.Identity.Name}\" is no longer the leader");
         }
         else
         {
@@ -277,11 +277,11 @@ internal sealed class ChangeQueue
     {
         if (_context.Identity.ClusterId == UInt128.Zero)
         {
-            Refuse(pending, ChangeRefusal.Unconfigured, "this node is not a member of a cluster yet");
+            Reject(pending, ChangeRefusal.Unconfigured, "this node is not a member of a cluster yet");
         }
-        else if (_standing.State == NodeState.Removed)
+        else if (_membership.State == NodeState.Removed)
         {
-            Refuse(pending, ChangeRefusal.Removed, "this node was removed from its cluster");
+            Reject(pending, ChangeRefusal.Removed, "this node was removed from its cluster");
         }
         else if (_core.Leader == NodeId.None)
         {
@@ -326,14 +326,14 @@ internal sealed class ChangeQueue
 
         var changer = new MemberChanger(_context.Identity.ClusterId, _core.Config.Config)
         {
-            LevelInForce = _standing.FeatureLevel,
+            LevelInForce = _membership.FeatureLevel,
         };
         pending.NewId = pending.NewId == NodeId.None ? DrawId() : pending.NewId;
         var plan = changer.Plan(pending.Change, pending.Found, pending.NewId);
         pending.Member = plan.Member;
-        if (plan.Refused is { } refused)
+        if (plan.Rejected is { } rejected)
         {
-            Refuse(pending, refused, plan.Words);
+            Reject(pending, rejected, plan.Words);
         }
         else if (plan.Target is null && IsLeadConfirmed(pending))
         {
@@ -405,16 +405,16 @@ internal sealed class ChangeQueue
         }
         else
         {
-            Tell(ticket, ChangeOutcome.Done(pending.Member));
+            Complete(ticket, ChangeOutcome.Done(pending.Member));
         }
     }
 
-    private void Refuse(PendingChange pending, ChangeRefusal why, string words)
+    private void Reject(PendingChange pending, ChangeRefusal why, string words)
     {
         _waiting.Remove(pending);
         if (pending.Ticket is { } ticket)
         {
-            Tell(ticket, ChangeOutcome.NotDone(why, words));
+            Complete(ticket, ChangeOutcome.NotDone(why, words));
         }
         else
         {
@@ -424,7 +424,7 @@ internal sealed class ChangeQueue
         }
     }
 
-    private void Tell(ChangeTicket ticket, in ChangeOutcome outcome)
+    private void Complete(ChangeTicket ticket, in ChangeOutcome outcome)
     {
         if (_proposals.TryTake(ticket.Proposal))
         {

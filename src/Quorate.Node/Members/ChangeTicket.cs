@@ -8,7 +8,7 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class ChangeTicket(MemberChange change, IChangeWaiter waiter) : IProposalWaiter
 {
-    private volatile bool _isTold;
+    private volatile bool _isCompleted;
 
     public MemberChange Change { get; } = change;
 
@@ -20,12 +20,12 @@ internal sealed class ChangeTicket(MemberChange change, IChangeWaiter waiter) : 
     public NodeId Member { get; set; }
 
     /// <summary>Whether the proposal has an outcome and the waiter has been completed.</summary>
-    public bool IsTold => _isTold;
+    public bool IsCompleted => _isCompleted;
 
     /// <inheritdoc/>
     public void Completed(in ProposeOutcome outcome)
     {
-        _isTold = true;
+        _isCompleted = true;
         Waiter.Completed(outcome.Kind switch
         {
             OutcomeKind.Done => ChangeOutcome.Done(Member),

@@ -9,7 +9,7 @@ internal sealed class IdentityChangeGuard(GroupContext context, CoreView core)
     // An identity change is abandoned after this many election timeouts. If a cluster requested the change in order to
     // add this node, that cluster will ask again.
     private const int TimeoutsMax = 3;
-    private Action<bool>? _told;
+    private Action<bool>? _callback;
     private long _ends;
     private bool _hasLeft;
 
@@ -19,23 +19,23 @@ internal sealed class IdentityChangeGuard(GroupContext context, CoreView core)
     public bool IsUnderWay => _hasLeft || IsUndecided;
 
     /// <summary>Whether an identity change is still waiting for the check that the node has no data.</summary>
-    public bool IsUndecided => _told is not null;
+    public bool IsUndecided => _callback is not null;
 
     /// <summary>
     /// Starts checking that the node has no data. The callback gets true if the identity change may proceed, in which
     /// case the node rejects all further writes. It gets false if the node keeps its identity.
     /// </summary>
-    public void Begin(Action<bool> told)
+    public void Begin(Action<bool> callback)
     {
-        _told = told;
+        _callback = callback;
         _ends = context.Clock.Now + (TimeoutsMax * context.Options.ElectionTicks);
     }
 
     /// <summary>Allows the change immediately, for a node that has never participated in Raft.</summary>
-    public void LeaveAtOnce(Action<bool> told)
+    public void LeaveAtOnce(Action<bool> callback)
     {
         _hasLeft = true;
-        told(true);
+        callback(true);
     }
 
     /// <summary>Finishes the check once no entries are in flight, or on timeout.</summary>
@@ -59,11 +59,11 @@ internal sealed class IdentityChangeGuard(GroupContext context, CoreView core)
 
     private void End(bool hasLeft)
     {
-        if (_told is { } told)
+        if (_callback is { } callback)
         {
-            _told = null;
+            _callback = null;
             _hasLeft = hasLeft;
-            told(hasLeft);
+            callback(hasLeft);
         }
     }
 }

@@ -10,17 +10,17 @@ internal sealed class LeaderTransfers(GroupContext context, CoreView core)
     private readonly List<Action<TransferRefusal?>> _waiting = [];
 
     /// <summary>
-    /// Registers a caller. <paramref name="refused"/> is the core's rejection, or null if the transfer started.
+    /// Registers a caller. <paramref name="rejected"/> is the core's rejection, or null if the transfer started.
     /// </summary>
-    public void Asked(Action<TransferRefusal?> told, TransferRefusal? refused)
+    public void Asked(Action<TransferRefusal?> callback, TransferRefusal? rejected)
     {
-        if (refused is null)
+        if (rejected is null)
         {
-            _waiting.Add(told);
+            _waiting.Add(callback);
         }
         else
         {
-            context.Completions.Add(told, refused);
+            context.Completions.Add(callback, rejected);
         }
     }
 
@@ -38,21 +38,21 @@ internal sealed class LeaderTransfers(GroupContext context, CoreView core)
         var leads = core.Leader == context.Self;
         if (!leads || core.TransferTarget == NodeId.None)
         {
-            TellAll(leads ? TransferRefusal.UnderWay : null);
+            CompleteAll(leads ? TransferRefusal.UnderWay : null);
         }
     }
 
     /// <summary>Fails all pending transfers.</summary>
-    public void Stop() => TellAll(TransferRefusal.NotLeader);
+    public void Stop() => CompleteAll(TransferRefusal.NotLeader);
 
     /// <inheritdoc/>
     public override string ToString() => $"{_waiting.Count} wait for a transfer";
 
-    private void TellAll(TransferRefusal? refused)
+    private void CompleteAll(TransferRefusal? rejected)
     {
-        foreach (var told in _waiting)
+        foreach (var callback in _waiting)
         {
-            context.Completions.Add(told, refused);
+            context.Completions.Add(callback, rejected);
         }
 
         _waiting.Clear();

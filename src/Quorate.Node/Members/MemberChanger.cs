@@ -43,7 +43,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     /// </summary>
     public ChangePlan Plan(MemberChange change, PeerHello? found, NodeId newId) => change switch
     {
-        MemberChange.Add add when add.Directory != UInt128.Zero && add.Directory != found!.DirectoryId => Refuse(
+        MemberChange.Add add when add.Directory != UInt128.Zero && add.Directory != found!.DirectoryId => Reject(
             ChangeRefusal.OtherDirectory,
             $"the node at {string.Join(',', add.PeerUrls)} is {found}, which is not the expected node"),
         MemberChange.Add add => PlanAdd(add.Name, add.PeerUrls, add.StaysLearner, NodeId.None, found!, newId),
@@ -65,15 +65,15 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     /// <param name="name">The name to give it; empty to keep its current name.</param>
     public ChangePlan PlanContact(MemberInfo announced, PeerHello found, string name = "")
     {
-        if (JudgeNewcomer(found) is { } refusal)
+        if (ValidateNewcomer(found) is { } rejection)
         {
-            return refusal;
+            return rejection;
         }
 
         var wanted = name.Length > 0 ? name : found.Name;
         if (FindNamesake(wanted, announced.Replaces) is { } other)
         {
-            return Refuse(
+            return Reject(
                 ChangeRefusal.NameTaken, $"{found} has the same name as {other}; start it with a different --name");
         }
 
@@ -108,7 +108,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
 
     private ChangePlan WithMember(NodeId id, Func<MemberInfo, ChangePlan> plan) => _roster.Find(id) is { } member
         ? plan(member)
-        : Refuse(ChangeRefusal.NoSuchMember, _roster.Removed.Contains(id)
+        : Reject(ChangeRefusal.NoSuchMember, _roster.Removed.Contains(id)
             ? $"member {id} has already been removed"
             : $"member {id} not found; the members are {_roster}");
 
@@ -121,7 +121,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         {
             return replaces == NodeId.None || known.Replaces == replaces
                 ? PlanAgain(known, name, urls)
-                : Refuse(
+                : Reject(
                     ChangeRefusal.UrlTaken,
                     $"the node at that address is already member {known} and cannot replace another member; use an "
                     + "empty node");
@@ -130,14 +130,14 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         if (replaces != NodeId.None
             && _roster.Members.FirstOrDefault(member => member.Replaces == replaces) is { } heir)
         {
-            return Refuse(
+            return Reject(
                 ChangeRefusal.ChangeUnderWay,
                 $"{heir} is already replacing that member; wait for it to finish, or remove it first");
         }
 
-        if (JudgeNewcomer(found) is { } refusal)
+        if (ValidateNewcomer(found) is { } rejection)
         {
-            return refusal;
+            return rejection;
         }
 
         if (_roster.Members.FirstOrDefault(member => member.IsAnnounced && SharesUrl(member, urls)) is { } announced)
@@ -153,7 +153,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         var wanted = name.Length > 0 ? name : found.Name;
         if (FindNamesake(wanted, replaces) is { } namesake)
         {
-            return Refuse(
+            return Reject(
                 ChangeRefusal.NameTaken,
                 $"the name is already used by {namesake}, whose data directory differs from that of the node at "
                 + $"{string.Join(',', urls)}; if that member lost its data, replace it with "
@@ -162,7 +162,7 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
 
         if (FindAt(urls, replaces) is { } owner)
         {
-            return Refuse(
+            return Reject(
                 ChangeRefusal.UrlTaken,
                 $"the peer URL is already used by {owner}, whose data directory differs from that of the node running "
                 + $"there; if that member is permanently lost, replace it with "
@@ -194,15 +194,15 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         if (name.Length > 0 && name != known.Name)
         {
             var why = $"that node is already member {known}; remove it before adding it under a new name";
-            return Refuse(ChangeRefusal.NameTaken, why);
+            return Reject(ChangeRefusal.NameTaken, why);
         }
 
-        return PlanMove(known, urls, hasAnswered: true);
+        return PlanMove(known, urls, hasResponded: true);
     }
 
     // Plans a change of a member's address. Two members can swap addresses: if A responds at B's recorded address, B
     // must have moved. A then gets that address, and B gets A's old one until B reports its new address.
-    private ChangePlan PlanMove(MemberInfo member, IReadOnlyList<string> urls, bool hasAnswered)
+    private ChangePlan PlanMove(MemberInfo member, IReadOnlyList<string> urls, bool hasResponded)
     {
         if (IsSame(member.PeerUrls, urls))
         {
@@ -219,38 +219,38 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
         // probe has verified only one of them.
         var left = other.PeerUrls.Except(urls, StringComparer.Ordinal).ToArray();
         var rest = left.Length > 0 ? left : [.. member.PeerUrls.Except(urls, StringComparer.Ordinal)];
-        return hasAnswered && urls.Count == 1 && !other.IsAnnounced && rest.Length > 0
+        return hasResponded && urls.Count == 1 && !other.IsAnnounced && rest.Length > 0
             ? Take(moved.With(other with { PeerUrls = rest }), member.Id)
             : UrlTaken(other);
     }
 
-    private ChangePlan? JudgeNewcomer(PeerHello found) => found switch
+    private ChangePlan? ValidateNewcomer(PeerHello found) => found switch
     {
-        _ when found.FeatureLevel < LevelInForce => Refuse(
+        _ when found.FeatureLevel < LevelInForce => Reject(
             ChangeRefusal.OlderFeatures,
             $"{found} supports feature level {found.FeatureLevel}, but this cluster uses level {LevelInForce}: upgrade "
             + "that node first"),
         { State: NodeState.Unconfigured or NodeState.Alone } when found.ClusterId != cluster => null,
         { State: NodeState.FirstStart } => null,
-        { State: NodeState.Starting } when found.ClusterId != cluster => Refuse(
+        { State: NodeState.Starting } when found.ClusterId != cluster => Reject(
             ChangeRefusal.Busy,
             $"{found} is still starting or joining a cluster, so it is not yet known whether it is empty; try again"),
-        { State: NodeState.AloneWithData } when found.ClusterId != cluster => Refuse(
+        { State: NodeState.AloneWithData } when found.ClusterId != cluster => Reject(
             ChangeRefusal.HasData, $"{found} already has data, or has a change in progress; {HowToKeep}"),
-        { State: NodeState.Removed } => Refuse(
+        { State: NodeState.Removed } => Reject(
             ChangeRefusal.HasData, $"{found} was removed from its cluster and still has data; {HowToEmpty}"),
-        _ when found.ClusterId == cluster && _roster.Find(found.Member) is { } lost => Refuse(
+        _ when found.ClusterId == cluster && _roster.Find(found.Member) is { } lost => Reject(
             ChangeRefusal.OtherDirectory,
             $"{found} used to be {lost} but has lost data: clear it with `quorate reset --data-dir DIR`, start it "
             + $"again, then run `{TypedCommand.Replace(NameOf(lost), lost.PeerUrls)}`"),
-        _ when found.ClusterId == cluster => Refuse(
+        _ when found.ClusterId == cluster => Reject(
             ChangeRefusal.HasData, $"{found} is a former member of this cluster and still has data; {HowToEmpty}"),
-        _ => Refuse(ChangeRefusal.OtherCluster, $"{found} belongs to a different cluster; {HowToKeep}"),
+        _ => Reject(ChangeRefusal.OtherCluster, $"{found} belongs to a different cluster; {HowToKeep}"),
     };
 
     private ChangePlan PlanAnnounce(MemberChange.Announce announce, NodeId newId)
     {
-        if (JudgeUrls(announce.PeerUrls, NodeId.None) is { } taken)
+        if (ValidateUrls(announce.PeerUrls, NodeId.None) is { } taken)
         {
             return taken;
         }
@@ -265,11 +265,11 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
 
     private ChangePlan PlanUpdate(MemberInfo member, IReadOnlyList<string> urls, PeerHello? found) =>
         found is null || IsThatMember(found, member)
-            ? PlanMove(member, urls, hasAnswered: found is not null)
-            : JudgeUrls(urls, member.Id) ?? Refuse(
+            ? PlanMove(member, urls, hasResponded: found is not null)
+            : ValidateUrls(urls, member.Id) ?? Reject(
                 found.Member == member.Id ? ChangeRefusal.OtherDirectory : ChangeRefusal.OtherCluster,
                 $"the node at {string.Join(',', urls)} is {found}, not {member}"
-                + (JudgeNewcomer(found) is null
+                + (ValidateNewcomer(found) is null
                     ? $"; if that member lost its data, replace it with `{TypedCommand.Replace(NameOf(member), urls)}`"
                     : ""));
 
@@ -281,12 +281,12 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     {
         if (member.IsAnnounced)
         {
-            return Refuse(ChangeRefusal.NotCaughtUp, $"{member} has not responded yet; start it first");
+            return Reject(ChangeRefusal.NotCaughtUp, $"{member} has not responded yet; start it first");
         }
 
         if (!config.IsLearner(member.Id))
         {
-            return Refuse(ChangeRefusal.NotALearner, $"{member} is already a voter");
+            return Reject(ChangeRefusal.NotALearner, $"{member} is already a voter");
         }
 
         var roster = _roster.With(member with { StaysLearner = false, Replaces = NodeId.None });
@@ -300,21 +300,21 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     }
 
     private ChangePlan PlanRemove(MemberInfo member) => config.Voters is [var only] && only == member.Id
-        ? Refuse(ChangeRefusal.LastVoter, $"cannot remove {member}, the last voter; shut the cluster down instead")
+        ? Reject(ChangeRefusal.LastVoter, $"cannot remove {member}, the last voter; shut the cluster down instead")
         : Take(
             _roster.Without(member.Id),
             member.Id,
             Except(config.Voters, member.Id),
             Except(config.Learners, member.Id));
 
-    private ChangePlan? JudgeUrls(IReadOnlyList<string> urls, NodeId but) =>
+    private ChangePlan? ValidateUrls(IReadOnlyList<string> urls, NodeId but) =>
         FindAt(urls, but) is { } other ? UrlTaken(other) : null;
 
     private MemberInfo? FindAt(IReadOnlyList<string> urls, NodeId but) =>
         _roster.Members.FirstOrDefault(member => member.Id != but && SharesUrl(member, urls));
 
     private static ChangePlan UrlTaken(MemberInfo other) =>
-        Refuse(ChangeRefusal.UrlTaken, $"the peer URL is already used by {other}");
+        Reject(ChangeRefusal.UrlTaken, $"the peer URL is already used by {other}");
 
     // Falls back to the id, because a member that was added but has not started has no name yet.
     private static string NameOf(MemberInfo member) => member.Name.Length > 0 ? member.Name : $"{member.Id}";
@@ -344,21 +344,21 @@ internal sealed class MemberChanger(UInt128 cluster, ClusterConfig config)
     private ChangePlan Take(
         Roster roster, NodeId member, ReadOnlySpan<NodeId> voters, ReadOnlySpan<NodeId> learners) =>
         roster.Members.Count > Math.Max(MembersMax, _roster.Members.Count)
-            ? Refuse(ChangeRefusal.TooMany, $"a cluster can have at most {MembersMax} members")
+            ? Reject(ChangeRefusal.TooMany, $"a cluster can have at most {MembersMax} members")
             : new ChangePlan(Target(roster, voters, learners), member, null, "");
 
     private static ClusterConfig Target(Roster roster, ReadOnlySpan<NodeId> voters, ReadOnlySpan<NodeId> learners) =>
         new(voters.ToArray(), learners: learners.ToArray(), attachment: roster.ToBytes());
 
-    private static ChangePlan Refuse(ChangeRefusal why, string words) => new(null, NodeId.None, why, words);
+    private static ChangePlan Reject(ChangeRefusal why, string words) => new(null, NodeId.None, why, words);
 }
 
 /// <summary>The result of planning a membership change.</summary>
 /// <param name="Target">The configuration to propose; null for a no-op or a rejection.</param>
 /// <param name="Member">The affected member.</param>
-/// <param name="Refused">The reason for a rejection, or null.</param>
+/// <param name="Rejected">The reason for a rejection, or null.</param>
 /// <param name="Words">The error message, including what to do next.</param>
-internal readonly record struct ChangePlan(ClusterConfig? Target, NodeId Member, ChangeRefusal? Refused, string Words)
+internal readonly record struct ChangePlan(ClusterConfig? Target, NodeId Member, ChangeRefusal? Rejected, string Words)
 {
     /// <summary>The membership is already as requested.</summary>
     public static ChangePlan NothingToDo(NodeId member) => new(null, member, null, "");

@@ -21,11 +21,11 @@ internal sealed class MemberReconciler
     private readonly ChangeQueue _queue;
     private readonly PeerHub _hub;
     private readonly PeerNotes _notes;
-    private readonly MembershipState _standing;
+    private readonly MembershipState _membership;
     private readonly bool _cameBack;
     private readonly List<(ulong Token, NodeId Member, string Url)> _contacts = [];
-    private readonly Queue<(NodeId Member, string Url, PeerHello Found)> _answers = new();
-    private readonly List<(NodeId Member, string Words)> _refusedContacts = [];
+    private readonly Queue<(NodeId Member, string Url, PeerHello Found)> _responses = new();
+    private readonly List<(NodeId Member, string Words)> _rejectedContacts = [];
     private readonly Queue<ClusterConfig> _wanted = new();
     private bool _mayContact;
     private bool _isTlsMismatchLogged;
@@ -39,18 +39,18 @@ internal sealed class MemberReconciler
     /// <param name="queue">Receives requests to update this member's address.</param>
     /// <param name="hub">Probes addresses.</param>
     /// <param name="notes">The known directory ids of the peers.</param>
-    /// <param name="standing">Provides the current members.</param>
+    /// <param name="membership">Provides the current members.</param>
     /// <param name="cameBack">Whether the node was already a member at startup, rather than newly added.</param>
     public MemberReconciler(
-        GroupContext context, CoreView core, ChangeQueue queue, PeerHub hub, PeerNotes notes, MembershipState standing,
-        bool cameBack)
+        GroupContext context, CoreView core, ChangeQueue queue, PeerHub hub, PeerNotes notes,
+        MembershipState membership, bool cameBack)
     {
         _context = context;
         _core = core;
         _queue = queue;
         _hub = hub;
         _notes = notes;
-        _standing = standing;
+        _membership = membership;
         _cameBack = cameBack;
     }
 
@@ -60,7 +60,7 @@ internal sealed class MemberReconciler
 
     private MemberChanger Changer => new(_context.Identity.ClusterId, _core.Config.Config)
     {
-        LevelInForce = _standing.FeatureLevel,
+        LevelInForce = _membership.FeatureLevel,
     };
 
     /// <summary>
@@ -69,9 +69,9 @@ internal sealed class MemberReconciler
     /// </summary>
     public ConfigProposal? NextProposal()
     {
-        while (_answers.TryDequeue(out var answer))
+        while (_responses.TryDequeue(out var response))
         {
-            if (PlanContact(answer.Member, answer.Url, answer.Found) is { } target)
+            if (PlanContact(response.Member, response.Url, response.Found) is { } target)
             {
                 return new ConfigProposal(ProposalId.None, target, Force: false);
             }
@@ -119,7 +119,7 @@ internal sealed class MemberReconciler
         _contacts.RemoveAt(at);
         if (result.Found is { } found)
         {
-            _answers.Enqueue((id, url, found));
+            _responses.Enqueue((id, url, found));
         }
     }
 
@@ -141,7 +141,7 @@ internal sealed class MemberReconciler
 
     private void WantPromotions()
     {
-        foreach (var member in _standing.Roster.Members)
+        foreach (var member in _membership.Roster.Members)
         {
             if (member is { IsAnnounced: false, StaysLearner: false } && _core.Config.Config.IsLearner(member.Id)
                 && Changer.Plan(new MemberChange.Promote(member.Id), found: null, NodeId.None).Target is { } target)
@@ -153,7 +153,7 @@ internal sealed class MemberReconciler
 
     private void WantDirectories()
     {
-        if (_standing.Roster.Members.Any(static member => !member.IsAnnounced && member.Directory == UInt128.Zero)
+        if (_membership.Roster.Members.Any(static member => !member.IsAnnounced && member.Directory == UInt128.Zero)
             && Changer.PlanDirectories(DirectoryOf) is { } target)
         {
             _wanted.Enqueue(target);
@@ -172,7 +172,7 @@ internal sealed class MemberReconciler
 
         _nextContact = Now + Math.Min(_context.Options.ElectionTicks, ContactBeats * _context.Options.HeartbeatTicks);
         _contactRound++;
-        foreach (var member in _standing.Roster.Members)
+        foreach (var member in _membership.Roster.Members)
         {
             if (member.IsAnnounced && !_contacts.Exists(contact => contact.Member == member.Id))
             {
@@ -194,9 +194,9 @@ internal sealed class MemberReconciler
         }
 
         var plan = Changer.PlanContact(announced, found);
-        if (plan.Target is null && !_refusedContacts.Contains((id, plan.Words)))
+        if (plan.Target is null && !_rejectedContacts.Contains((id, plan.Words)))
         {
-            _refusedContacts.Add((id, plan.Words));
+            _rejectedContacts.Add((id, plan.Words));
             _context.Facts.CannotTakeIn(announced.PeerUrls, plan.Words);
         }
 
@@ -209,7 +209,7 @@ internal sealed class MemberReconciler
     {
         var urls = _context.Options.AdvertisePeerUrls;
         if (!_cameBack || urls.Count == 0 || _context.Options.AdvertisedIsAssumed
-            || _core.Leader == NodeId.None || _standing.Roster.Find(_context.Self) is not { } self)
+            || _core.Leader == NodeId.None || _membership.Roster.Find(_context.Self) is not { } self)
         {
             return;
         }

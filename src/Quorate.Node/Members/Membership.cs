@@ -14,7 +14,7 @@ internal sealed class Membership
     private const string StoppingWords = "this node is stopping";
     private readonly GroupContext _context;
     private readonly CoreView _core;
-    private readonly MembershipState _standing;
+    private readonly MembershipState _membership;
     private readonly StatusPublisher _status;
     private readonly BootstrapBarrier _bootstrap;
     private readonly GroupLink _link;
@@ -24,7 +24,7 @@ internal sealed class Membership
     private readonly IdentityChangeGuard _identityChange;
     private ConfigEntry? _followed;
     private ConfigEntry? _followedCommitted;
-    private bool _isToldRemoved;
+    private bool _isReportedRemoved;
     private bool _isRemoved;
     private bool _isSilent;
     private bool _hasApplied;
@@ -32,12 +32,12 @@ internal sealed class Membership
     private bool _isCorrupt;
 
     public Membership(
-        GroupContext context, CoreView core, MembershipState standing, StatusPublisher status,
+        GroupContext context, CoreView core, MembershipState membership, StatusPublisher status,
         BootstrapBarrier bootstrap, GroupLink link, ChangeQueue queue, MemberReconciler reconciler)
     {
         _context = context;
         _core = core;
-        _standing = standing;
+        _membership = membership;
         _status = status;
         _bootstrap = bootstrap;
         _link = link;
@@ -76,7 +76,7 @@ internal sealed class Membership
     public bool HasLeft => _isSilent && _core.AppliedIndex >= _core.Commit;
 
     // Whether the node has no data, still has its initial configuration, and is not adding a member.
-    private bool IsEmpty => _core.Config.Index <= LogIndex.Zero.Next && !_queue.IsInviting && !_standing.HoldsData;
+    private bool IsEmpty => _core.Config.Index <= LogIndex.Zero.Next && !_queue.IsInviting && !_membership.HoldsData;
 
     /// <summary>
     /// Changes the rejection reason "no leader" to "removed" if this member is known to have been removed. The Raft
@@ -112,7 +112,7 @@ internal sealed class Membership
     public void Requested(NodeInput.ChangeRequested requested) => _queue.Requested(requested.From, requested.Request);
 
     /// <summary>Handles the leader's response to a forwarded change.</summary>
-    public void Answered(ChangeAnswer answer) => _queue.Answered(answer);
+    public void OnChangeResponse(ChangeAnswer response) => _queue.OnResponse(response);
 
     /// <summary>
     /// Called when a quorum confirms that this member was still the leader after a change was requested.
@@ -148,23 +148,23 @@ internal sealed class Membership
     /// Handles the host's request to leave the cluster and take a new identity. The callback gets true if the node has
     /// left.
     /// </summary>
-    public void LeaveAsked(Action<bool> told) => Leave(hasLeft => _context.Completions.Add(told, hasLeft));
+    public void LeaveAsked(Action<bool> callback) => Leave(hasLeft => _context.Completions.Add(callback, hasLeft));
 
     /// <summary>
-    /// Tracks a requested leadership transfer. <paramref name="refused"/> is the reason why the Raft core rejected it,
+    /// Tracks a requested leadership transfer. <paramref name="rejected"/> is the reason why the Raft core rejected it,
     /// or null if it has started.
     /// </summary>
-    public void TransferAsked(Action<TransferRefusal?> told, TransferRefusal? refused) =>
-        _transfers.Asked(told, refused);
+    public void TransferAsked(Action<TransferRefusal?> callback, TransferRefusal? rejected) =>
+        _transfers.Asked(callback, rejected);
 
     /// <summary>Handles a peer's report that this member was removed.</summary>
-    public void ToldRemoved()
+    public void ReportedRemoved()
     {
         // A node that has lost its disk bootstraps with its initial id, which an earlier replacement may have removed.
         // It has never taken part in Raft, so the cluster can still add it under a new id.
-        if (!_isToldRemoved && _bootstrap.IsOver)
+        if (!_isReportedRemoved && _bootstrap.IsOver)
         {
-            _isToldRemoved = true;
+            _isReportedRemoved = true;
             _context.Facts.WasRemoved(_context.Identity.Name, _context.Options);
         }
     }
@@ -173,7 +173,7 @@ internal sealed class Membership
     /// Handles a peer's report that this member has lost acknowledged state. It must stop participating, or it could
     /// vote twice in a term or cause the loss of a committed entry.
     /// </summary>
-    public void ToldWentBack()
+    public void ReportedWentBack()
     {
         if (_wentBack)
         {
@@ -182,7 +182,7 @@ internal sealed class Membership
 
         _wentBack = true;
         _context.Facts.WentBack(_context.Identity.Name, _context.Options);
-        _queue.RefuseAll(ChangeRefusal.NoLeader, WentBackWords);
+        _queue.RejectAll(ChangeRefusal.NoLeader, WentBackWords);
         PublishStatus();
         _link.MeetAgain();
     }
@@ -193,7 +193,7 @@ internal sealed class Membership
     public void FoundCorrupt()
     {
         _isCorrupt = true;
-        _queue.RefuseAll(ChangeRefusal.NoLeader, CorruptWords);
+        _queue.RejectAll(ChangeRefusal.NoLeader, CorruptWords);
         _transfers.Stop();
     }
 
@@ -235,7 +235,7 @@ internal sealed class Membership
     public void PublishStatus()
     {
         NoteApplied();
-        _standing.State = ComputeState();
+        _membership.State = ComputeState();
 
         // A corrupt member's Raft core no longer runs, so its role is stale. Report it as a follower without a leader,
         // so that clients do not mistake it for the leader.
@@ -245,7 +245,7 @@ internal sealed class Membership
     }
 
     /// <summary>Rejects a request that was still queued when the node stopped.</summary>
-    public void Refuse(NodeInput input)
+    public void Reject(NodeInput input)
     {
         switch (input)
         {
@@ -254,13 +254,13 @@ internal sealed class Membership
                     asked.Waiter, ChangeOutcome.NotDone(ChangeRefusal.ShuttingDown, StoppingWords));
                 break;
             case NodeInput.TransferAsked asked:
-                _context.Completions.Add(asked.Told, TransferRefusal.NotLeader);
+                _context.Completions.Add(asked.Callback, TransferRefusal.NotLeader);
                 break;
             case NodeInput.ElectionAsked asked:
-                _context.Completions.Add(asked.Told, TransferRefusal.NotAVoter);
+                _context.Completions.Add(asked.Callback, TransferRefusal.NotAVoter);
                 break;
             case NodeInput.LeaveAsked asked:
-                _context.Completions.Add(asked.Told, false);
+                _context.Completions.Add(asked.Callback, false);
                 break;
         }
     }
@@ -268,21 +268,22 @@ internal sealed class Membership
     /// <summary>Completes all pending requests, because the node is stopping.</summary>
     public void Stop()
     {
-        _queue.RefuseAll(ChangeRefusal.ShuttingDown, StoppingWords);
+        _queue.RejectAll(ChangeRefusal.ShuttingDown, StoppingWords);
         _transfers.Stop();
         _identityChange.Stop();
     }
 
     /// <inheritdoc/>
-    public override string ToString() => $"{_standing.State}; {_queue}; {_reconciler}; {_transfers}; {_identityChange}";
+    public override string ToString() =>
+        $"{_membership.State}; {_queue}; {_reconciler}; {_transfers}; {_identityChange}";
 
     // Publishes the initial membership state. The only member of a cluster begins in the Starting state: until it has
     // applied its log, it cannot tell whether it is empty and so may join another cluster.
     private void Begin()
     {
         var roster = Roster.Of(_core.Config.Config);
-        _standing.Roster = roster;
-        _standing.State = _context.Identity.ClusterId == UInt128.Zero ? NodeState.Unconfigured
+        _membership.Roster = roster;
+        _membership.State = _context.Identity.ClusterId == UInt128.Zero ? NodeState.Unconfigured
             : !TakesPart ? NodeState.FirstStart
             : roster.Members.Count == 1 ? NodeState.Starting
             : NodeState.Member;
@@ -295,14 +296,14 @@ internal sealed class Membership
 
     // Leaves the current cluster if this node is empty, and reports to the callback whether it has left. To decide
     // whether the node is empty, it blocks new log entries and waits for those in flight.
-    private void Leave(Action<bool> told)
+    private void Leave(Action<bool> callback)
     {
         NoteApplied();
         var state = ComputeState();
         if (_identityChange.IsUnderWay
             || state is not (NodeState.Unconfigured or NodeState.Alone or NodeState.FirstStart))
         {
-            told(false);
+            callback(false);
             return;
         }
 
@@ -311,13 +312,13 @@ internal sealed class Membership
             // This node is leaving, so cancel its bootstrap. Otherwise it could still form the old cluster if the
             // remaining initial members connected now.
             _bootstrap.GiveUp();
-            _queue.RefuseAll(ChangeRefusal.Busy, LeavingWords);
-            _identityChange.LeaveAtOnce(told);
+            _queue.RejectAll(ChangeRefusal.Busy, LeavingWords);
+            _identityChange.LeaveAtOnce(callback);
             return;
         }
 
-        _identityChange.Begin(told);
-        _queue.RefuseAll(ChangeRefusal.Busy, LeavingWords);
+        _identityChange.Begin(callback);
+        _queue.RejectAll(ChangeRefusal.Busy, LeavingWords);
     }
 
     // Dials the peers in the latest configuration, but treats peers as invited or removed only once that configuration
@@ -338,17 +339,17 @@ internal sealed class Membership
 
         (_followed, _followedCommitted) = (config, committed);
         var roster = Roster.Of(config.Config);
-        _standing.Roster = roster;
+        _membership.Roster = roster;
         _context.Facts.Members = roster.Members;
         if (!_isSilent)
         {
             Reach(roster);
         }
 
-        var standing = committed is null ? Roster.Empty : Roster.Of(committed.Config);
-        _isRemoved = standing.Removed.Contains(_context.Self);
-        var invited = standing.Members.Where(member => !member.IsAnnounced).Select(member => member.Id);
-        _link.SetStanding([.. invited], standing.Removed);
+        var membership = committed is null ? Roster.Empty : Roster.Of(committed.Config);
+        _isRemoved = membership.Removed.Contains(_context.Self);
+        var invited = membership.Members.Where(member => !member.IsAnnounced).Select(member => member.Id);
+        _link.SetStanding([.. invited], membership.Removed);
         PublishStatus();
     }
 
@@ -360,7 +361,7 @@ internal sealed class Membership
         {
             _isSilent = true;
             _link.SetPeers([]);
-            ToldRemoved();
+            ReportedRemoved();
         }
     }
 
@@ -380,7 +381,7 @@ internal sealed class Membership
             return NodeState.WentBack;
         }
 
-        if (_isRemoved || (_isToldRemoved && _core.Leader == NodeId.None))
+        if (_isRemoved || (_isReportedRemoved && _core.Leader == NodeId.None))
         {
             return NodeState.Removed;
         }
@@ -390,7 +391,7 @@ internal sealed class Membership
             return NodeState.FirstStart;
         }
 
-        return _standing.Roster.Members is not [var only] || only.Id != _context.Self ? NodeState.Member
+        return _membership.Roster.Members is not [var only] || only.Id != _context.Self ? NodeState.Member
             : !_hasApplied ? NodeState.Starting
             : !IsEmpty ? NodeState.AloneWithData
             : _identityChange.IsUnderWay ? NodeState.Starting

@@ -8,25 +8,26 @@ internal sealed class Completions(ICompletionDispatcher dispatcher)
 {
     private List<ProposalCompletion> _proposals = [];
     private List<ReadCompletion> _reads = [];
-    private List<AnswerCompletion> _answers = [];
+    private List<AnswerCompletion> _responses = [];
 
     public void Add(IProposalWaiter waiter, in ProposeOutcome outcome) => _proposals.Add(new(waiter, outcome));
 
     public void Add(IReadWaiter waiter, in ReadOutcome outcome) => _reads.Add(new(waiter, outcome));
 
-    public void Add(IChangeWaiter waiter, ChangeOutcome outcome) => _answers.Add(new(() => waiter.Completed(outcome)));
+    public void Add(IChangeWaiter waiter, ChangeOutcome outcome) =>
+        _responses.Add(new(() => waiter.Completed(outcome)));
 
-    public void Add<T>(Action<T> told, T answer) => _answers.Add(new(() => told(answer)));
+    public void Add<T>(Action<T> callback, T response) => _responses.Add(new(() => callback(response)));
 
     /// <summary>Passes all collected waiters to the dispatcher, which completes them.</summary>
-    public void Tell()
+    public void Dispatch()
     {
-        _proposals = Tell(_proposals);
-        _reads = Tell(_reads);
-        _answers = Tell(_answers);
+        _proposals = Dispatch(_proposals);
+        _reads = Dispatch(_reads);
+        _responses = Dispatch(_responses);
     }
 
-    private List<T> Tell<T>(List<T> gathered)
+    private List<T> Dispatch<T>(List<T> gathered)
         where T : struct, ICompletion =>
         gathered.Count > 0 ? dispatcher.Tell(gathered) : gathered;
 }

@@ -19,11 +19,11 @@ public enum OutcomeKind : byte
 /// <summary>The outcome of a proposal.</summary>
 public readonly struct ProposeOutcome
 {
-    private ProposeOutcome(OutcomeKind kind, ApplyResult result, RefusalReason? refused, EntryId at)
+    private ProposeOutcome(OutcomeKind kind, ApplyResult result, RefusalReason? rejected, EntryId at)
     {
         Kind = kind;
         Result = result;
-        Refused = refused;
+        Refused = rejected;
         At = at;
     }
 

@@ -6,9 +6,9 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class DialFailures(int patienceTicks)
 {
-    private readonly List<RefusedBecause> _refusals = [];
+    private readonly List<RefusedBecause> _rejections = [];
     private int _ticks;
-    private bool _isSilenceTold;
+    private bool _isSilenceReported;
 
     /// <summary>Counts one more tick without a connection to the peer.</summary>
     public void Tick() => _ticks = Math.Min(_ticks + 1, patienceTicks);
@@ -16,20 +16,20 @@ internal sealed class DialFailures(int patienceTicks)
     /// <summary>Called when the peer is connected, so that later failures are logged again.</summary>
     public void Clear()
     {
-        _refusals.Clear();
+        _rejections.Clear();
         _ticks = 0;
-        _isSilenceTold = false;
+        _isSilenceReported = false;
     }
 
     /// <summary>Records a rejected handshake. Returns true the first time for each reason.</summary>
-    public bool IsNewRefusal(RefusedBecause because)
+    public bool IsNewRejection(RefusedBecause because)
     {
-        if (_refusals.Contains(because))
+        if (_rejections.Contains(because))
         {
             return false;
         }
 
-        _refusals.Add(because);
+        _rejections.Add(because);
         return true;
     }
 
@@ -37,14 +37,14 @@ internal sealed class DialFailures(int patienceTicks)
     /// Whether the caller should log the peer as unreachable. Returns true once per outage, and only after the peer has
     /// been unreachable for <c>patienceTicks</c>.
     /// </summary>
-    public bool MayTellSilence()
+    public bool MayLogSilence()
     {
-        if (_isSilenceTold || _ticks < patienceTicks)
+        if (_isSilenceReported || _ticks < patienceTicks)
         {
             return false;
         }
 
-        _isSilenceTold = true;
+        _isSilenceReported = true;
         return true;
     }
 }

@@ -26,12 +26,12 @@ public readonly record struct FrameRefusal(byte Kind, GroupId Group, FrameRefuse
         Raft.Invariant.Holds(PeerFrame.End(target, start), "a refused frame's answer is short");
     }
 
-    internal static bool TryRead(ReadOnlySpan<byte> body, out FrameRefusal refusal)
+    internal static bool TryRead(ReadOnlySpan<byte> body, out FrameRefusal rejection)
     {
         var reader = new PeerReader(body);
         reader.Bytes(PeerFrame.BodyHeadBytes);
         var (kind, why) = (reader.U8(), reader.U8());
-        refusal = new FrameRefusal(kind, new GroupId(reader.U32()), (FrameRefused)why);
+        rejection = new FrameRefusal(kind, new GroupId(reader.U32()), (FrameRefused)why);
         return !reader.Failed;
     }
 }

@@ -108,7 +108,7 @@ public sealed class GroupLink
 
     /// <summary>Responds to a forwarded membership change.</summary>
     public bool SendChangeAnswer(NodeId to, ChangeAnswer answer) =>
-        _hub.OutputOf(to) is { } output && output.SendChangeAnswer(_group, _self, to, answer);
+        _hub.OutputOf(to) is { } output && output.SendChangeResponse(_group, _self, to, answer);
 
     /// <summary>Buffers this member's health report until the end of the node loop iteration.</summary>
     internal bool SendVitals(NodeId to, Vitals vitals) =>

@@ -31,11 +31,11 @@ internal readonly record struct HandshakeRejection(RefusedBecause Because, strin
         Invariant.Holds(PeerFrame.End(target, start), "a refusal fits its frame");
     }
 
-    public static bool TryRead(ReadOnlySpan<byte> body, out HandshakeRejection refusal)
+    public static bool TryRead(ReadOnlySpan<byte> body, out HandshakeRejection rejection)
     {
         var reader = new PeerReader(body);
         reader.Bytes(PeerFrame.BodyHeadBytes);
-        refusal = new HandshakeRejection((RefusedBecause)reader.U8(), reader.String(0, WordsBytesMax));
+        rejection = new HandshakeRejection((RefusedBecause)reader.U8(), reader.String(0, WordsBytesMax));
         return !reader.Failed;
     }
 }

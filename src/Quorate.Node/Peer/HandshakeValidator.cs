@@ -17,7 +17,7 @@ internal static class HandshakeValidator
     {
         if (other.ProtocolMin == 0 || other.ProtocolMin > other.ProtocolMax)
         {
-            return Refuse(
+            return Reject(
                 RefusedBecause.BadProtocolRange, $"{other} sent the invalid protocol range {Range(other)} to {own}");
         }
 
@@ -33,13 +33,13 @@ internal static class HandshakeValidator
     {
         if (other.ProtocolMin > own.ProtocolMax)
         {
-            return Refuse(
+            return Reject(
                 RefusedBecause.NewerProtocol,
                 $"{other} uses peer protocol {Range(other)}, which is newer than protocol {Range(own)} of {own}");
         }
 
         return other.ProtocolMax < own.ProtocolMin
-            ? Refuse(
+            ? Reject(
                 RefusedBecause.OlderProtocol,
                 $"{other} uses peer protocol {Range(other)}, which is older than protocol {Range(own)} of {own}")
             : null;
@@ -52,9 +52,9 @@ internal static class HandshakeValidator
     public static HandshakeRejection? CheckSuccession(
         PeerHello own, PeerHello other, PeerLink.Succession succession) => succession switch
         {
-            PeerLink.Succession.Open => Refuse(
+            PeerLink.Succession.Open => Reject(
                 RefusedBecause.EarlierProcess, $"{own} is still connected to an earlier process of {other}"),
-            PeerLink.Succession.IsYounger => Refuse(
+            PeerLink.Succession.IsYounger => Reject(
                 RefusedBecause.Twin,
                 $"two processes are running as \"{other.Name}\" on copies of the same data directory. Stop the one "
                 + $"that started later, {other}; to make it a separate member, start it with --bootstrap never and a "
@@ -63,7 +63,7 @@ internal static class HandshakeValidator
         };
 
     /// <summary>Creates the rejection for a member that has lost acknowledged state.</summary>
-    public static HandshakeRejection RefuseWentBack(PeerHello other) => Refuse(
+    public static HandshakeRejection RejectWentBack(PeerHello other) => Reject(
         RefusedBecause.WentBack,
         $"\"{other.Name}\" has lost writes that it had acknowledged; its data directory may be an old copy. It can "
         + "only rejoin as a new member: run `quorate reset` on its directory, start it again, and run "
@@ -89,25 +89,25 @@ internal static class HandshakeValidator
         return own.State switch
         {
             NodeState.Unconfigured or NodeState.Alone or NodeState.FirstStart when isForUs =>
-                Refuse(RefusedBecause.Joining, $"{own} is joining the cluster of {other}"),
+                Reject(RefusedBecause.Joining, $"{own} is joining the cluster of {other}"),
             NodeState.Starting when isForUs =>
-                Refuse(RefusedBecause.Joining, $"{own} is still starting, so it is not yet known whether it is empty"),
+                Reject(RefusedBecause.Joining, $"{own} is still starting, so it is not yet known whether it is empty"),
             NodeState.AloneWithData when isForUs =>
-                Refuse(
+                Reject(
                     RefusedBecause.HasData,
                     $"{own} already has data, or has a change in progress; {TypedCommand.SetDataAside}"),
-            NodeState.Unconfigured when other.IsInvitation => Refuse(
+            NodeState.Unconfigured when other.IsInvitation => Reject(
                 RefusedBecause.OtherDirectory,
                 $"{other} expects data directory {other.ExpectedDirectory:x32}, but reached {own}; add that node as a "
                 + "new member"),
-            NodeState.Unconfigured => Refuse(RefusedBecause.Unconfigured, $"{own} is not a member of a cluster"),
+            NodeState.Unconfigured => Reject(RefusedBecause.Unconfigured, $"{own} is not a member of a cluster"),
 
             // This node is being added, but must not join yet. Members dial it as soon as the membership change is in
             // their log, but mark their Hello as an invitation to join only after the change commits.
             NodeState.Alone or NodeState.Starting or NodeState.FirstStart
                 when !other.IsInvitation && other.ExpectedDirectory == own.DirectoryId =>
-                Refuse(RefusedBecause.Unconfigured, $"the change that adds {own} is not committed yet"),
-            _ => Refuse(
+                Reject(RefusedBecause.Unconfigured, $"the change that adds {own} is not committed yet"),
+            _ => Reject(
                 RefusedBecause.ForeignCluster,
                 $"{other} and {own} belong to different clusters; to move a node, {TypedCommand.SetDataAside}; "
                 + "then add it to the other cluster"),
@@ -126,13 +126,13 @@ internal static class HandshakeValidator
         if (other.Member == own.Member)
         {
             return other.DirectoryId == own.DirectoryId
-                ? Refuse(RefusedBecause.SelfSent, $"{own} connected to itself")
-                : Refuse(RefusedBecause.OtherDirectory, $"{other} has the same member id as {own}");
+                ? Reject(RefusedBecause.SelfSent, $"{own} connected to itself")
+                : Reject(RefusedBecause.OtherDirectory, $"{other} has the same member id as {own}");
         }
 
         if (!IsWanted(own, other) || !IsWanted(other, own))
         {
-            return Refuse(
+            return Reject(
                 RefusedBecause.Misdirected,
                 $"{own} and {other} connected, but member {(IsWanted(own, other) ? other.Expected : own.Expected)} was "
                 + "expected at that address");
@@ -140,7 +140,7 @@ internal static class HandshakeValidator
 
         if (isRemoved)
         {
-            return Refuse(
+            return Reject(
                 RefusedBecause.Removed,
                 $"{other} was removed from the cluster of {own}; to add \"{other.Name}\" again, run `quorate reset` on "
                 + $"its directory first");
@@ -148,18 +148,18 @@ internal static class HandshakeValidator
 
         if (other.State == NodeState.WentBack)
         {
-            return RefuseWentBack(other);
+            return RejectWentBack(other);
         }
 
         if (other.ExpectedDirectory != UInt128.Zero && other.ExpectedDirectory != own.DirectoryId)
         {
-            return Refuse(
+            return Reject(
                 RefusedBecause.OtherDirectory,
                 $"{ComeBack(own)}; {other} expects directory {other.ExpectedDirectory:x32}, but found {own}");
         }
 
         return knownDirectory is { } known && known != other.DirectoryId
-            ? Refuse(
+            ? Reject(
                 RefusedBecause.OtherDirectory,
                 $"{ComeBack(other)}; {own} expects directory {known:x32}, but found {other}")
             : null;
@@ -174,7 +174,7 @@ internal static class HandshakeValidator
     // A member that does not support the cluster's feature level cannot read the log.
     private static HandshakeRejection? CheckLevel(PeerHello who, PeerHello member) =>
         who.FeatureLevel < member.LevelInForce
-            ? Refuse(
+            ? Reject(
                 RefusedBecause.OlderFeatures,
                 $"{who} supports feature level {who.FeatureLevel}, but the cluster of {member} uses level "
                 + $"{member.LevelInForce}: upgrade \"{who.Name}\"")
@@ -185,5 +185,5 @@ internal static class HandshakeValidator
 
     private static string Range(PeerHello hello) => $"{hello.ProtocolMin}-{hello.ProtocolMax}";
 
-    private static HandshakeRejection Refuse(RefusedBecause because, string words) => new(because, words);
+    private static HandshakeRejection Reject(RefusedBecause because, string words) => new(because, words);
 }

@@ -10,23 +10,23 @@ internal sealed class LinkNotifier
 {
     private readonly Lock _gate = new();
     private readonly Queue<Item> _items = new();
-    private bool _telling;
+    private bool _isDelivering;
 
-    public void AddUp(NodeId peer, PeerHello hello) => Add(new Item(peer, hello, Refused: false));
+    public void AddUp(NodeId peer, PeerHello hello) => Add(new Item(peer, hello, Rejected: false));
 
-    public void AddDown(NodeId peer, bool refused) => Add(new Item(peer, null, refused));
+    public void AddDown(NodeId peer, bool rejected) => Add(new Item(peer, null, rejected));
 
     /// <summary>Delivers all queued notifications. Returns immediately if another thread is delivering them.</summary>
-    public void Tell(IPeerSink sink)
+    public void Deliver(IPeerSink sink)
     {
         lock (_gate)
         {
-            if (_telling)
+            if (_isDelivering)
             {
                 return;
             }
 
-            _telling = true;
+            _isDelivering = true;
         }
 
         while (TryTake(out var item))
@@ -37,7 +37,7 @@ internal sealed class LinkNotifier
             }
             else
             {
-                sink.LinkDown(item.Peer, item.Refused);
+                sink.LinkDown(item.Peer, item.Rejected);
             }
         }
     }
@@ -54,10 +54,10 @@ internal sealed class LinkNotifier
     {
         lock (_gate)
         {
-            _telling = _items.TryDequeue(out item);
-            return _telling;
+            _isDelivering = _items.TryDequeue(out item);
+            return _isDelivering;
         }
     }
 
-    private readonly record struct Item(NodeId Peer, PeerHello? Hello, bool Refused);
+    private readonly record struct Item(NodeId Peer, PeerHello? Hello, bool Rejected);
 }

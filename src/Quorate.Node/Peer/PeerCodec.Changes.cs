@@ -67,30 +67,30 @@ public static partial class PeerCodec
         return good;
     }
 
-    internal static bool TryWriteChangeAnswer(PeerBuffer target, NodeId from, NodeId to, ChangeAnswer answer)
+    internal static bool TryWriteChangeResponse(PeerBuffer target, NodeId from, NodeId to, ChangeAnswer response)
     {
         var start = PeerFrame.Begin(target, PeerFrameKind.ChangeAnswer);
         WriteHead(target, from, to, Term.Zero);
-        target.Proposal(answer.Proposal);
-        target.U8((byte)answer.Verdict);
-        target.U8((byte)(answer.Refused ?? 0));
-        target.U64(answer.Member.Value);
-        target.String(PeerText.Fit(answer.Words, ChangeAnswer.WordsBytesMax));
+        target.Proposal(response.Proposal);
+        target.U8((byte)response.Verdict);
+        target.U8((byte)(response.Refused ?? 0));
+        target.U64(response.Member.Value);
+        target.String(PeerText.Fit(response.Words, ChangeAnswer.WordsBytesMax));
         return PeerFrame.End(target, start);
     }
 
-    internal static bool TryReadChangeAnswer(ReadOnlySpan<byte> body, [NotNullWhen(true)] out ChangeAnswer? answer)
+    internal static bool TryReadChangeResponse(ReadOnlySpan<byte> body, [NotNullWhen(true)] out ChangeAnswer? response)
     {
         var reader = new PeerReader(body);
         ReadHead(ref reader);
         var proposal = reader.Proposal();
         var verdict = (ChangeVerdict)reader.U8();
-        var refused = (ChangeRefusal)reader.U8();
+        var rejected = (ChangeRefusal)reader.U8();
         var member = reader.Node();
         var words = reader.String(0, ChangeAnswer.WordsBytesMax);
-        var isRefusal = verdict == ChangeVerdict.Refused;
-        var good = reader.IsWhole && Enum.IsDefined(verdict) && isRefusal == (refused != 0);
-        answer = good ? new ChangeAnswer(proposal, verdict, isRefusal ? refused : null, member, words) : null;
+        var isRejection = verdict == ChangeVerdict.Refused;
+        var good = reader.IsWhole && Enum.IsDefined(verdict) && isRejection == (rejected != 0);
+        response = good ? new ChangeAnswer(proposal, verdict, isRejection ? rejected : null, member, words) : null;
         return good;
     }
 

@@ -130,7 +130,7 @@ public static partial class PeerCodec
         PeerFrameKind.SnapshotResponse => new Message.SnapshotResponse(h.From, h.To, h.Term, r.Id(), r.Bool()),
         PeerFrameKind.TimeoutNow => new Message.TimeoutNow(h.From, h.To, h.Term),
         PeerFrameKind.TransferRequest => new Message.TransferRequest(h.From, h.To, h.Term),
-        PeerFrameKind.ProposalsRefused => ReadRefused(ref r, h),
+        PeerFrameKind.ProposalsRefused => ReadRejected(ref r, h),
         PeerFrameKind.ReadIndexRequest => new Message.ReadIndexRequest(h.From, h.To, h.Term, r.U64()),
         PeerFrameKind.ReadIndexResponse =>
             new Message.ReadIndexResponse(h.From, h.To, h.Term, r.U64(), r.Index(), ReadReason(ref r)),
@@ -207,7 +207,7 @@ public static partial class PeerCodec
         return new PeerMessage(new Message.ForwardedProposals(head.From, head.To, head.Term, proposals), payloads);
     }
 
-    private static Message.ProposalsRefused? ReadRefused(ref PeerReader reader, Head head)
+    private static Message.ProposalsRefused? ReadRejected(ref PeerReader reader, Head head)
     {
         var reason = ReadReason(ref reader);
         var ids = new ProposalId[reader.Count(ProposalIdBytes)];

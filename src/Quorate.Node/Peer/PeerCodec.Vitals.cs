@@ -28,7 +28,7 @@ public static partial class PeerCodec
         target.Id(vitals.Applied);
         target.Bool(vitals.IsCorrupt);
         target.Bool(vitals.AllowsRepair);
-        target.Bool(vitals.IsShortOfRoom);
+        target.Bool(vitals.IsShortOfSpace);
         target.U64((ulong)vitals.QuotaBytes);
         WriteMarks(target, vitals.Entries);
         target.U64((ulong)vitals.CompactRevision.Value);
@@ -60,7 +60,7 @@ public static partial class PeerCodec
             Applied = reader.Id(),
             IsCorrupt = reader.Bool(),
             AllowsRepair = reader.Bool(),
-            IsShortOfRoom = reader.Bool(),
+            IsShortOfSpace = reader.Bool(),
             QuotaBytes = (long)reader.U64(),
             Entries = ReadMarks(ref reader),
             CompactRevision = new Revision((long)reader.U64()),

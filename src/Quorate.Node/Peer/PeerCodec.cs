@@ -151,8 +151,8 @@ public static partial class PeerCodec
                 target.Id(snapshot.Last);
                 target.Bool(snapshot.Wanted);
                 break;
-            case Message.ProposalsRefused refused:
-                WriteRefused(target, refused);
+            case Message.ProposalsRefused rejected:
+                WriteRejected(target, rejected);
                 break;
             case Message.ReadIndexRequest read:
                 target.U64(read.Number);
@@ -177,13 +177,13 @@ public static partial class PeerCodec
         target.U64(sent.Value);
     }
 
-    private static void WriteRefused(PeerBuffer target, Message.ProposalsRefused refused)
+    private static void WriteRejected(PeerBuffer target, Message.ProposalsRefused rejected)
     {
-        target.U8((byte)refused.Reason);
-        target.U32((uint)refused.Proposals.Count);
-        for (var i = 0; i < refused.Proposals.Count; i++)
+        target.U8((byte)rejected.Reason);
+        target.U32((uint)rejected.Proposals.Count);
+        for (var i = 0; i < rejected.Proposals.Count; i++)
         {
-            target.Proposal(refused.Proposals[i]);
+            target.Proposal(rejected.Proposals[i]);
         }
     }
 

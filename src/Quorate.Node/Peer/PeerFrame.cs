@@ -113,7 +113,7 @@ internal static class PeerFrame
 
         body = frame[EnvelopeBytes..];
         used = whole;
-        return JudgeHead(body);
+        return ValidateHead(body);
     }
 
     /// <summary>
@@ -145,7 +145,7 @@ internal static class PeerFrame
 
     // Validates the header except for the frame kind and group. Those are checked on delivery, because a newer member
     // may use kinds and groups that this one does not know.
-    private static string? JudgeHead(ReadOnlySpan<byte> body)
+    private static string? ValidateHead(ReadOnlySpan<byte> body)
     {
         var version = KindOf(body) is >= PeerFrameKind.Hello and <= PeerFrameKind.Refuse
             ? HandshakeVersion

@@ -17,14 +17,14 @@ public sealed partial class PeerHub
         var group = PeerFrame.GroupOf(body);
         if (!Enum.IsDefined(kind))
         {
-            Answer(session, new FrameRefusal((byte)kind, group, FrameRefused.UnknownKind));
+            RejectFrame(session, new FrameRefusal((byte)kind, group, FrameRefused.UnknownKind));
             return null;
         }
 
         var sink = SinkOf(group);
         if (sink is null)
         {
-            Answer(session, new FrameRefusal((byte)kind, group, FrameRefused.UnknownGroup));
+            RejectFrame(session, new FrameRefusal((byte)kind, group, FrameRefused.UnknownGroup));
         }
 
         return sink;
@@ -66,12 +66,12 @@ public sealed partial class PeerHub
                 sink.ChangeRequested(from, request!);
                 return true;
             case PeerFrameKind.ChangeAnswer:
-                if (!PeerCodec.TryReadChangeAnswer(body, out var answer))
+                if (!PeerCodec.TryReadChangeResponse(body, out var response))
                 {
                     return false;
                 }
 
-                sink.ChangeAnswered(from, answer!);
+                sink.ChangeAnswered(from, response!);
                 return true;
             default:
                 if (!sink.TryPostFrame(from, body))
@@ -84,34 +84,34 @@ public sealed partial class PeerHub
     }
 
     /// <summary>Handles a peer's rejection of one of our frames. Returns false if the rejection is malformed.</summary>
-    internal bool TryTakeRefusal(PeerSession session, ReadOnlySpan<byte> body)
+    internal bool TryTakeRejection(PeerSession session, ReadOnlySpan<byte> body)
     {
-        if (!FrameRefusal.TryRead(body, out var refusal))
+        if (!FrameRefusal.TryRead(body, out var rejection))
         {
             return false;
         }
 
-        Metrics.FrameWasRefusedByPeer(refusal.Why);
+        Metrics.FrameWasRejectedByPeer(rejection.Why);
         bool isNews;
         lock (_gate)
         {
-            isNews = Find(session.Hello!.Member) is { } link && link.IsNewRefusal(refusal);
+            isNews = Find(session.Hello!.Member) is { } link && link.IsNewRejection(rejection);
         }
 
         if (isNews)
         {
-            _logger.FrameRefusedByPeer(session.Hello.Name, refusal);
+            _logger.FrameRefusedByPeer(session.Hello.Name, rejection);
         }
 
         return true;
     }
 
     // Rejects one frame but keeps the link open, because a newer member may send frame kinds that we do not know.
-    private void Answer(PeerSession session, in FrameRefusal refusal)
+    private void RejectFrame(PeerSession session, in FrameRefusal rejection)
     {
-        Metrics.FrameWasRefused(refusal.Why);
+        Metrics.FrameWasRejected(rejection.Why);
         var buffer = new PeerBuffer();
-        refusal.Write(buffer);
+        rejection.Write(buffer);
         session.TrySend(buffer.Written);
     }
 

@@ -13,23 +13,24 @@ public sealed partial class PeerHub
     {
         var own = _options.HelloTo(session.Dialed);
         var known = _options.KnownDirectory(hello.Member);
-        HandshakeRejection? refusal;
+        HandshakeRejection? rejection;
         PeerSession[] replaced = [];
         lock (_gate)
         {
             var link = Find(hello.Member);
-            refusal = HandshakeValidator.Check(
+            rejection = HandshakeValidator.Check(
                 own, hello, known ?? link?.MetDirectory, _removed.Contains(hello.Member));
-            if (refusal is null && link is not null)
+            if (rejection is null && link is not null)
             {
-                refusal = HandshakeValidator.CheckSuccession(
+                rejection = HandshakeValidator.CheckSuccession(
                     own, hello, link.CheckSuccession(hello, _ticks, _options.SuccessionTicks));
-                replaced = refusal is null ? [.. link.WithOtherProcess(hello)] : [];
+                replaced = rejection is null ? [.. link.WithOtherProcess(hello)] : [];
             }
 
-            if (refusal is null && link is null && _links.Length >= _options.PeersMax)
+            if (rejection is null && link is null && _links.Length >= _options.PeersMax)
             {
-                refusal = new HandshakeRejection(RefusedBecause.TooMany, $"{own} has too many peers to accept {hello}");
+                rejection =
+                    new HandshakeRejection(RefusedBecause.TooMany, $"{own} has too many peers to accept {hello}");
             }
         }
 
@@ -38,13 +39,13 @@ public sealed partial class PeerHub
             earlier.End("replaced by a connection from a new process of that member");
         }
 
-        if (refusal is { Because: RefusedBecause.ForeignCluster }
+        if (rejection is { Because: RefusedBecause.ForeignCluster }
             && ClusterMismatch.Explain(own, hello, _options.BootstrapToken, _options.Members()) is { } cause)
         {
             return new HandshakeRejection(RefusedBecause.ForeignCluster, cause);
         }
 
-        if (refusal is { Because: RefusedBecause.Joining })
+        if (rejection is { Because: RefusedBecause.Joining })
         {
             Sink.Invited(new Invitation(hello.ClusterId, hello.Expected, hello.ExpectedName)
             {
@@ -52,7 +53,7 @@ public sealed partial class PeerHub
             });
         }
 
-        return refusal;
+        return rejection;
     }
 
     /// <summary>The terms and indexes that this process has reported as durable, or found on disk at startup.</summary>
@@ -71,9 +72,9 @@ public sealed partial class PeerHub
     /// Rejects a peer that has lost acknowledged writes. <c>known</c> holds the terms and log indexes that the peer had
     /// reported as durable before we sent our Hello. <c>told</c> holds those that it reports now.
     /// </summary>
-    internal HandshakeRejection? CheckPromises(PeerSession session, Promise[] known, Promise[] told) =>
-        session.Hello is { Damaged: false } hello && Promises.FindBroken(known, told) is not null
-            ? HandshakeValidator.RefuseWentBack(hello)
+    internal HandshakeRejection? CheckPromises(PeerSession session, Promise[] known, Promise[] reported) =>
+        session.Hello is { Damaged: false } hello && Promises.FindBroken(known, reported) is not null
+            ? HandshakeValidator.RejectWentBack(hello)
             : null;
 
     /// <summary>Builds our Hello for a session, including the identity that we expect from the peer.</summary>
@@ -102,9 +103,9 @@ public sealed partial class PeerHub
     /// <summary>Called when a node responds to a probe.</summary>
     internal void OnFound(PeerSession session, PeerHello hello)
     {
-        var refusal = HandshakeValidator.CheckProtocol(_options.HelloTo(NodeId.None), hello);
+        var rejection = HandshakeValidator.CheckProtocol(_options.HelloTo(NodeId.None), hello);
         Sink.InquiryEnded(session.Inquiry, new InquiryResult(
-            refusal is null ? hello : null, IsOtherProtocol: refusal is not null, refusal?.Words ?? ""));
+            rejection is null ? hello : null, IsOtherProtocol: rejection is not null, rejection?.Words ?? ""));
     }
 
     /// <summary>Called when both sides have accepted the handshake.</summary>
@@ -132,7 +133,7 @@ public sealed partial class PeerHub
             link.IsLossOpen = true;
             comparesTiming = !link.TimingWasCompared;
             link.TimingWasCompared = true;
-            _refusals.Forget(hello.Member);
+            _rejections.Forget(hello.Member);
             if (isNews)
             {
                 _news.AddUp(hello.Member, hello);
@@ -141,15 +142,15 @@ public sealed partial class PeerHub
 
         older?.End("replaced by a newer connection");
         LogUp(session, hello, isNews, comparesTiming);
-        _news.Tell(Sink);
+        _news.Deliver(Sink);
     }
 
     /// <summary>Called when a session has closed.</summary>
-    internal void OnEnded(PeerSession session, bool wasUp, bool refused, string why)
+    internal void OnEnded(PeerSession session, bool wasUp, bool rejected, string why)
     {
         PeerLink? link;
         var isNews = false;
-        var isUnreached = session is { IsDialed: true, WasRefused: false } && !wasUp;
+        var isUnreached = session is { IsDialed: true, WasRejected: false } && !wasUp;
         bool isStopping;
         lock (_gate)
         {
@@ -158,7 +159,7 @@ public sealed partial class PeerHub
             link = Find(session.IsDialed ? session.Dialed : session.Hello?.Member ?? NodeId.None);
             if (link is not null)
             {
-                isNews = Unlink(link, session, wasUp, refused);
+                isNews = Unlink(link, session, wasUp, rejected);
                 link.FailedDial = isUnreached
                     ? new PeerAway(link.Id, Refused: null, IsByPeer: false) { TlsError = session.TlsError }
                     : link.FailedDial;
@@ -181,30 +182,30 @@ public sealed partial class PeerHub
             LogUnreachable(link, why);
         }
 
-        _news.Tell(Sink);
+        _news.Deliver(Sink);
     }
 
     /// <summary>A handshake was rejected by us, or by the other side.</summary>
-    internal void OnRefused(PeerSession session, HandshakeRejection refusal, bool byPeer)
+    internal void OnRejected(PeerSession session, HandshakeRejection rejection, bool byPeer)
     {
-        Metrics.HandshakeRefused(refusal.Because);
+        Metrics.HandshakeRejected(rejection.Because);
         bool isNews;
         lock (_gate)
         {
             var link = session.IsDialed ? Find(session.Dialed) : null;
             if (link is not null)
             {
-                link.FailedDial = new PeerAway(link.Id, refusal.Because, byPeer)
+                link.FailedDial = new PeerAway(link.Id, rejection.Because, byPeer)
                 {
-                    Message = refusal.Words,
-                    TlsError = refusal.Because == RefusedBecause.TlsRequired ? refusal.Words : null,
+                    Message = rejection.Words,
+                    TlsError = rejection.Because == RefusedBecause.TlsRequired ? rejection.Words : null,
                 };
             }
 
-            isNews = !refusal.MayPass && IsNews(session, link, refusal, byPeer);
+            isNews = !rejection.MayPass && IsNews(session, link, rejection, byPeer);
         }
 
-        switch (refusal.Because)
+        switch (rejection.Because)
         {
             case RefusedBecause.Removed when byPeer:
                 Sink.ToldRemoved();
@@ -219,17 +220,17 @@ public sealed partial class PeerHub
                 Sink.WentBack(session.Hello!.Member);
                 break;
             case RefusedBecause.Twin when isNews && !byPeer:
-                SayTwin(session);
+                LogDuplicate(session);
                 break;
         }
 
         if (isNews && byPeer)
         {
-            _logger.RefusedByPeer(session.Remote, refusal.Because, refusal.Words);
+            _logger.RefusedByPeer(session.Remote, rejection.Because, rejection.Words);
         }
         else if (isNews)
         {
-            _logger.Refused(session.Remote, refusal.Because, refusal.Words);
+            _logger.Refused(session.Remote, rejection.Because, rejection.Words);
         }
     }
 
@@ -239,8 +240,8 @@ public sealed partial class PeerHub
         bool isNews;
         lock (_gate)
         {
-            isNews = _twinTold != seen.BootNonce;
-            _twinTold = seen.BootNonce;
+            isNews = _twinReported != seen.BootNonce;
+            _twinReported = seen.BootNonce;
         }
 
         if (isNews)
@@ -258,7 +259,7 @@ public sealed partial class PeerHub
         bool mayLog;
         lock (_gate)
         {
-            mayLog = _refusals.MayLogHttp();
+            mayLog = _rejections.MayLogHttp();
         }
 
         if (mayLog)
@@ -274,7 +275,7 @@ public sealed partial class PeerHub
         bool mayLog;
         lock (_gate)
         {
-            mayLog = _refusals.MayLogGarbage();
+            mayLog = _rejections.MayLogGarbage();
         }
 
         if (mayLog)
@@ -285,25 +286,25 @@ public sealed partial class PeerHub
 
     // Whether a handshake rejection is new and should be logged. A member that has lost acknowledged writes or runs as
     // two processes is rejected on every connection, so those rejections are logged only once for the member.
-    private bool IsNews(PeerSession session, PeerLink? dialed, in HandshakeRejection refusal, bool byPeer)
+    private bool IsNews(PeerSession session, PeerLink? dialed, in HandshakeRejection rejection, bool byPeer)
     {
-        if (refusal.IsOfMember && byPeer)
+        if (rejection.IsOfMember && byPeer)
         {
-            return _refusals.IsNews(_options.Self, _options.DirectoryId, refusal.Because);
+            return _rejections.IsNews(_options.Self, _options.DirectoryId, rejection.Because);
         }
 
-        return session.IsDialed && !refusal.IsOfMember
-            ? dialed?.Trouble.IsNewRefusal(refusal.Because) ?? false
-            : _refusals.IsNews(session.Hello!.Member, session.Hello.DirectoryId, refusal.Because);
+        return session.IsDialed && !rejection.IsOfMember
+            ? dialed?.Trouble.IsNewRejection(rejection.Because) ?? false
+            : _rejections.IsNews(session.Hello!.Member, session.Hello.DirectoryId, rejection.Because);
     }
 
     // Called after rejecting a second process that claims a peer's identity. Sends a warning to the first process,
     // which is still connected.
-    private void SayTwin(PeerSession refused)
+    private void LogDuplicate(PeerSession rejected)
     {
         var buffer = new PeerBuffer();
-        new TwinSeen(refused.Hello!.BootNonce, refused.Remote).Write(buffer);
-        foreach (var session in SessionsWith(refused.Hello.Member))
+        new TwinSeen(rejected.Hello!.BootNonce, rejected.Remote).Write(buffer);
+        foreach (var session in SessionsWith(rejected.Hello.Member))
         {
             if (session.IsUp && session.TrySend(buffer.Written))
             {
@@ -312,11 +313,11 @@ public sealed partial class PeerHub
         }
     }
 
-    private void EndLinks(PeerSession refused, string why)
+    private void EndLinks(PeerSession rejected, string why)
     {
-        foreach (var session in SessionsWith(refused.Hello!.Member))
+        foreach (var session in SessionsWith(rejected.Hello!.Member))
         {
-            if (session != refused)
+            if (session != rejected)
             {
                 session.End(why);
             }
@@ -333,7 +334,7 @@ public sealed partial class PeerHub
 
     // Removes a closed session from the peer's connection state. Returns true if it was the last connection to the
     // peer.
-    private bool Unlink(PeerLink link, PeerSession session, bool wasUp, bool refused)
+    private bool Unlink(PeerLink link, PeerSession session, bool wasUp, bool rejected)
     {
         var wasLinked = link.IsUp;
         link.Leave(session);
@@ -345,14 +346,14 @@ public sealed partial class PeerHub
         var isLoss = wasLinked && !link.IsUp;
         if (isLoss)
         {
-            _news.AddDown(link.Id, refused: false);
+            _news.AddDown(link.Id, rejected: false);
         }
-        else if (refused && !link.IsUp && link.IsLossOpen && link.Info?.PeerUrls.Contains(session.Url) is true)
+        else if (rejected && !link.IsUp && link.IsLossOpen && link.Info?.PeerUrls.Contains(session.Url) is true)
         {
             // A refused connection means that the host is up but the peer's process has exited. Report the exit only
             // once per disconnection, and only if the refusal came from one of the member's configured addresses.
             link.IsLossOpen = false;
-            _news.AddDown(link.Id, refused: true);
+            _news.AddDown(link.Id, rejected: true);
         }
 
         if (link.IsForgettable)
@@ -397,7 +398,7 @@ public sealed partial class PeerHub
         lock (_gate)
         {
             info = link?.Info;
-            if (info is null || link!.IsUp || !link.Trouble.MayTellSilence())
+            if (info is null || link!.IsUp || !link.Trouble.MayLogSilence())
             {
                 return;
             }

@@ -22,7 +22,7 @@ public sealed partial class PeerHub
     private readonly IRandomSource _random;
     private readonly ILogger _logger;
     private readonly LinkNotifier _news = new();
-    private readonly RejectionHistory _refusals = new();
+    private readonly RejectionHistory _rejections = new();
 
     // The terms and indexes that this process has reported as durable to any peer, or found on disk at startup.
     private readonly Promises _own = new();
@@ -34,7 +34,7 @@ public sealed partial class PeerHub
     private IReadOnlyList<NodeId> _removed = [];
     private bool _closed;
     private long _ticks;
-    private ulong _twinTold;
+    private ulong _twinReported;
 
     /// <summary>Creates an instance, which accepts no connections until <see cref="Listen"/> is called.</summary>
     public PeerHub(
@@ -237,12 +237,12 @@ public sealed partial class PeerHub
     /// <summary>Advances time by one tick: redials peers, closes timed-out links and sends keep-alives.</summary>
     public void Tick()
     {
-        long untold;
+        long unreported;
         lock (_gate)
         {
             _ticks++;
             _ticking.AddRange(_sessions);
-            untold = _refusals.TickGarbage();
+            unreported = _rejections.TickGarbage();
         }
 
         foreach (var session in _ticking)
@@ -258,9 +258,9 @@ public sealed partial class PeerHub
             SendAddressHints();
         }
 
-        if (untold > 0)
+        if (unreported > 0)
         {
-            _logger.GarbageNotLogged(untold);
+            _logger.GarbageNotLogged(unreported);
         }
     }
 

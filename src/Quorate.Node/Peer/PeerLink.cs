@@ -12,12 +12,12 @@ namespace Quorate.Node;
 /// </remarks>
 internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial, DialFailures trouble)
 {
-    private const int RefusedFramesMax = 16;
+    private const int RejectedFramesMax = 16;
     private const int HintsMax = 8;
 
     // The frame kinds and Raft groups that the peer has rejected as unknown, recorded so that each is logged only once.
     // The list stays short, because a peer on another release still knows most of them.
-    private readonly List<FrameRefusal> _refusedFrames = [];
+    private readonly List<FrameRefusal> _rejectedFrames = [];
     private string[] _hints = [];
     private PeerSession? _current;
     private ulong _metProcess;
@@ -67,12 +67,12 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// Records that the peer rejected a frame of an unknown kind or Raft group. Returns false if this rejection is
     /// already recorded, or the list is full.
     /// </summary>
-    public bool IsNewRefusal(in FrameRefusal refusal)
+    public bool IsNewRejection(in FrameRefusal rejection)
     {
-        var isNews = _refusedFrames.Count < RefusedFramesMax && !_refusedFrames.Contains(refusal);
+        var isNews = _rejectedFrames.Count < RejectedFramesMax && !_rejectedFrames.Contains(rejection);
         if (isNews)
         {
-            _refusedFrames.Add(refusal);
+            _rejectedFrames.Add(rejection);
         }
 
         return isNews;

@@ -8,9 +8,9 @@ public sealed class PeerMetrics
     private const string MeterName = "Quorate.Node";
     private const int ReasonsMax = (int)RefusedBecause.TlsRequired;
     private const int FrameReasonsMax = (int)FrameRefused.UnknownGroup;
-    private readonly long[] _refusals = new long[ReasonsMax + 1];
-    private readonly long[] _framesRefused = new long[FrameReasonsMax + 1];
-    private readonly long[] _framesRefusedByPeers = new long[FrameReasonsMax + 1];
+    private readonly long[] _rejections = new long[ReasonsMax + 1];
+    private readonly long[] _framesRejected = new long[FrameReasonsMax + 1];
+    private readonly long[] _framesRejectedByPeers = new long[FrameReasonsMax + 1];
     private long _framesIn;
     private long _framesOut;
     private long _bytesIn;
@@ -69,13 +69,13 @@ public sealed class PeerMetrics
     public long Garbage => Interlocked.Read(ref _garbage);
 
     /// <summary>The number of frames that this member rejected for the given reason.</summary>
-    public long FramesRefused(FrameRefused why) => Interlocked.Read(ref _framesRefused[Slot(why)]);
+    public long FramesRefused(FrameRefused why) => Interlocked.Read(ref _framesRejected[Slot(why)]);
 
     /// <summary>The number of this member's frames that peers rejected for the given reason.</summary>
-    public long FramesRefusedByPeers(FrameRefused why) => Interlocked.Read(ref _framesRefusedByPeers[Slot(why)]);
+    public long FramesRefusedByPeers(FrameRefused why) => Interlocked.Read(ref _framesRejectedByPeers[Slot(why)]);
 
     /// <summary>Handshakes rejected for this reason, by us or by the other side.</summary>
-    public long Refusals(RefusedBecause because) => Interlocked.Read(ref _refusals[Slot(because)]);
+    public long Refusals(RefusedBecause because) => Interlocked.Read(ref _rejections[Slot(because)]);
 
     internal void FrameReceived(int bytes)
     {
@@ -93,14 +93,14 @@ public sealed class PeerMetrics
 
     internal void OutboundDropped(int frames) => Interlocked.Add(ref _dropsOut, frames);
 
-    internal void FrameWasRefused(FrameRefused why) => Interlocked.Increment(ref _framesRefused[Slot(why)]);
+    internal void FrameWasRejected(FrameRefused why) => Interlocked.Increment(ref _framesRejected[Slot(why)]);
 
-    internal void FrameWasRefusedByPeer(FrameRefused why) =>
-        Interlocked.Increment(ref _framesRefusedByPeers[Slot(why)]);
+    internal void FrameWasRejectedByPeer(FrameRefused why) =>
+        Interlocked.Increment(ref _framesRejectedByPeers[Slot(why)]);
 
     internal void GarbageReceived() => Interlocked.Increment(ref _garbage);
 
-    internal void HandshakeRefused(RefusedBecause because) => Interlocked.Increment(ref _refusals[Slot(because)]);
+    internal void HandshakeRejected(RefusedBecause because) => Interlocked.Increment(ref _rejections[Slot(because)]);
 
     // Returns the counter index for a rejection reason. Reasons that only a newer release knows share index 0.
     private static int Slot(RefusedBecause because) => (int)because <= ReasonsMax ? (int)because : 0;

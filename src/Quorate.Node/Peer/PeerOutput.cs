@@ -40,7 +40,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
             var lane = LaneOf(message);
             return lane == _control && message is Message.HeartbeatRequest beat && beat.Sent > beat.Commit
                 ? AddOvertaking(group, beat)
-                : lane.HasRoom() && lane.Added(PeerCodec.TryWrite(lane.BufferOf(group), message));
+                : lane.HasSpace() && lane.Added(PeerCodec.TryWrite(lane.BufferOf(group), message));
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
         {
             // Send a large buffer at once, because the next frame would make it double in size.
             var buffer = _data.BufferOf(group);
-            return _data.HasRoom() && _data.Added(PeerCodec.TryWriteAppend(buffer, from, append, records))
+            return _data.HasSpace() && _data.Added(PeerCodec.TryWriteAppend(buffer, from, append, records))
                 && (buffer.Length <= PeerBuffer.KeptBytesMax || _data.Flush());
         }
     }
@@ -77,16 +77,16 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return _data.HasRoom() && _data.Added(PeerCodec.TryWriteChange(_data.BufferOf(group), from, to, request))
+            return _data.HasSpace() && _data.Added(PeerCodec.TryWriteChange(_data.BufferOf(group), from, to, request))
                 && _data.Flush();
         }
     }
 
-    public bool SendChangeAnswer(GroupId group, NodeId from, NodeId to, ChangeAnswer answer)
+    public bool SendChangeResponse(GroupId group, NodeId from, NodeId to, ChangeAnswer response)
     {
         lock (_gate)
         {
-            return SendNow(PeerCodec.TryWriteChangeAnswer(NowOf(group), from, to, answer));
+            return SendNow(PeerCodec.TryWriteChangeResponse(NowOf(group), from, to, response));
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     {
         lock (_gate)
         {
-            return Control.Session is not null && Control.HasRoom()
+            return Control.Session is not null && Control.HasSpace()
                 && Control.Added(PeerCodec.TryWriteVitals(Control.BufferOf(group), to, vitals));
         }
     }
@@ -162,13 +162,13 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
     private bool AddOvertaking(GroupId group, Message.HeartbeatRequest beat)
     {
         var now = (group, _data.Session!.UpTicks);
-        if (_orderedHeartbeat != now && _data.HasRoom())
+        if (_orderedHeartbeat != now && _data.HasSpace())
         {
             _orderedHeartbeat = now;
             _data.Added(PeerCodec.TryWrite(_data.BufferOf(group), beat));
         }
 
-        return _control.HasRoom() && _control.Added(PeerCodec.TryWriteOvertaking(_control.BufferOf(group), beat));
+        return _control.HasSpace() && _control.Added(PeerCodec.TryWriteOvertaking(_control.BufferOf(group), beat));
     }
 
     private PeerBuffer NowOf(GroupId group)
@@ -212,7 +212,7 @@ internal sealed class PeerOutput(int turnBytesMax, PeerFigures metrics)
             return _buffer;
         }
 
-        public bool HasRoom() => CountDropUnless(Session is not null && _buffer.Length < bytesMax, frames: 1);
+        public bool HasSpace() => CountDropUnless(Session is not null && _buffer.Length < bytesMax, frames: 1);
 
         public bool Added(bool written)
         {

@@ -73,7 +73,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
     public PeerHello? Hello { get; private set; }
 
     /// <summary>Whether either side rejected the handshake for a reason that is not temporary.</summary>
-    public bool WasRefused { get; private set; }
+    public bool WasRejected { get; private set; }
 
     /// <summary>Why the dial failed in TLS; null if it did not.</summary>
     public string? TlsError { get; private set; }
@@ -129,7 +129,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         _connection = connection;
         if (TryEnter(Phase.AwaitingHello))
         {
-            SayHello();
+            SendHello();
         }
         else
         {
@@ -205,12 +205,12 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else if ((_phase == Phase.Dialing ? ++_dialTicks : ++_silentTicks) > _options.HandshakeTicksMax)
         {
-            End(refused: false, _phase == Phase.Dialing ? "connection timed out" : "handshake timed out");
+            End(rejected: false, _phase == Phase.Dialing ? "connection timed out" : "handshake timed out");
         }
     }
 
     /// <summary>Closes the session at the request of the <c>PeerHub</c>.</summary>
-    public void End(string why) => End(refused: false, why);
+    public void End(string why) => End(rejected: false, why);
 
     private void TickUp()
     {
@@ -222,14 +222,14 @@ internal sealed class PeerSession : IPeerConnectionHandler
         _hasEchoed = false;
         if (_silentTicks > _options.SilenceTicksMax)
         {
-            End(refused: false, "timed out waiting for data from the peer");
+            End(rejected: false, "timed out waiting for data from the peer");
         }
         else if (Hello!.FeatureLevel < _options.LevelInForce())
         {
             // Disconnect a peer that does not support the cluster's feature level. The peer learns the reason when its
             // next handshake is rejected.
             End(
-                refused: false,
+                rejected: false,
                 $"the peer supports feature level {Hello.FeatureLevel}, but the cluster uses a higher one");
         }
         else
@@ -279,7 +279,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
             // its own Accept frame, which completes our handshake, and then reject ours.
             case Phase.AwaitingHello when kind == PeerFrameKind.Refuse && IsDialed:
             case Phase.AwaitingVerdict or Phase.Up when kind == PeerFrameKind.Refuse:
-                OnRefuse(body);
+                OnReject(body);
                 break;
             case Phase.Up when kind is not (PeerFrameKind.Hello or PeerFrameKind.Accept):
                 OnTalk(kind, body);
@@ -305,15 +305,15 @@ internal sealed class PeerSession : IPeerConnectionHandler
             return;
         }
 
-        if (_hub.CheckHello(this, hello) is { } refusal)
+        if (_hub.CheckHello(this, hello) is { } rejection)
         {
-            Refuse(refusal);
+            Reject(rejection);
             return;
         }
 
         if (!IsDialed)
         {
-            SayHello();
+            SendHello();
         }
 
         if (TryEnter(Phase.AwaitingVerdict))
@@ -332,7 +332,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
         else if (!IsDialed)
         {
-            SayHello();
+            SendHello();
         }
 
         End("the connection was only a probe");
@@ -340,13 +340,13 @@ internal sealed class PeerSession : IPeerConnectionHandler
 
     private void OnAccept(ReadOnlySpan<byte> body)
     {
-        if (!Promises.TryReadAccept(body, out var told))
+        if (!Promises.TryReadAccept(body, out var reported))
         {
             EndForGarbage("a malformed Accept frame");
         }
-        else if (_hub.CheckPromises(this, _known, told) is { } refusal)
+        else if (_hub.CheckPromises(this, _known, reported) is { } rejection)
         {
-            Refuse(refusal);
+            Reject(rejection);
         }
         else if (TryEnter(Phase.Up))
         {
@@ -357,15 +357,15 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
-    private void OnRefuse(ReadOnlySpan<byte> body)
+    private void OnReject(ReadOnlySpan<byte> body)
     {
-        if (!HandshakeRejection.TryRead(body, out var refusal))
+        if (!HandshakeRejection.TryRead(body, out var rejection))
         {
             EndForGarbage("a malformed Refuse frame");
             return;
         }
 
-        EndForRefusal(refusal, byPeer: true);
+        EndForRejection(rejection, byPeer: true);
     }
 
     private void OnTalk(PeerFrameKind kind, ReadOnlySpan<byte> body)
@@ -381,7 +381,7 @@ internal sealed class PeerSession : IPeerConnectionHandler
             case PeerFrameKind.KeepAlive:
                 break;
             case PeerFrameKind.FrameRefused:
-                OnFrameRefused(body);
+                OnFrameRejected(body);
                 break;
             case PeerFrameKind.TwinSeen:
                 OnTwinSeen(body);
@@ -431,9 +431,9 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
-    private void OnFrameRefused(ReadOnlySpan<byte> body)
+    private void OnFrameRejected(ReadOnlySpan<byte> body)
     {
-        if (!_hub.TryTakeRefusal(this, body))
+        if (!_hub.TryTakeRejection(this, body))
         {
             EndForGarbage("a malformed FrameRefused frame");
         }
@@ -463,27 +463,27 @@ internal sealed class PeerSession : IPeerConnectionHandler
         }
     }
 
-    private void Refuse(HandshakeRejection refusal)
+    private void Reject(HandshakeRejection rejection)
     {
         var buffer = new PeerBuffer();
-        refusal.Write(buffer);
+        rejection.Write(buffer);
         TrySend(buffer.Written);
-        EndForRefusal(refusal, byPeer: false);
+        EndForRejection(rejection, byPeer: false);
     }
 
-    private void EndForRefusal(HandshakeRejection refusal, bool byPeer)
+    private void EndForRejection(HandshakeRejection rejection, bool byPeer)
     {
-        WasRefused = !refusal.MayPass;
-        _hub.OnRefused(this, refusal, byPeer);
-        End(refused: false, refusal switch
+        WasRejected = !rejection.MayPass;
+        _hub.OnRejected(this, rejection, byPeer);
+        End(rejected: false, rejection switch
         {
             { IsOfAnother: true } => "a different member responds at that address",
-            { MayPass: true } => refusal.Words,
-            _ => IsInquiry ? refusal.Words : "the handshake was rejected",
+            { MayPass: true } => rejection.Words,
+            _ => IsInquiry ? rejection.Words : "the handshake was rejected",
         });
     }
 
-    private void SayHello()
+    private void SendHello()
     {
         _known = _hub.PromisesOf(IsDialed ? Dialed : Hello!.Member);
         var buffer = new PeerBuffer();
@@ -518,10 +518,10 @@ internal sealed class PeerSession : IPeerConnectionHandler
     private void EndForGarbage(string what)
     {
         _hub.OnGarbage(this, what);
-        End(refused: false, $"it sent {what}");
+        End(rejected: false, $"it sent {what}");
     }
 
-    private void End(bool refused, string why)
+    private void End(bool rejected, string why)
     {
         bool wasUp;
         lock (_gate)
@@ -532,12 +532,12 @@ internal sealed class PeerSession : IPeerConnectionHandler
             }
 
             wasUp = _phase == Phase.Up;
-            refused &= _phase == Phase.Dialing;
+            rejected &= _phase == Phase.Dialing;
             _phase = Phase.Ended;
         }
 
         _connection?.Close();
-        _hub.OnEnded(this, wasUp, refused, why);
+        _hub.OnEnded(this, wasUp, rejected, why);
     }
 
     // Moves the session to a new phase. Returns false if any thread has already ended the session.

@@ -54,12 +54,12 @@ internal sealed class Promises
     /// report for the first such Raft group, or null if there is none.
     /// </summary>
     /// <param name="known">The earlier reports.</param>
-    /// <param name="told">The current reports. Groups that are missing here are not checked.</param>
-    public static Promise? FindBroken(Promise[] known, Promise[] told)
+    /// <param name="reported">The current reports. Groups that are missing here are not checked.</param>
+    public static Promise? FindBroken(Promise[] known, Promise[] reported)
     {
         foreach (var before in known)
         {
-            if (Array.Exists(told, now => now.Group == before.Group && now.Durable < before.Durable))
+            if (Array.Exists(reported, now => now.Group == before.Group && now.Durable < before.Durable))
             {
                 return before;
             }

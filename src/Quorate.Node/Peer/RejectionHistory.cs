@@ -19,7 +19,7 @@ internal sealed class RejectionHistory
     private readonly List<(NodeId Member, UInt128 Directory, RefusedBecause Because)> _known = [];
     private int _garbageLines;
     private int _garbageTicks;
-    private long _garbageUntold;
+    private long _garbageUnreported;
     private int _httpTicksLeft;
 
     /// <summary>Records a rejection. Returns true if it has not been logged yet.</summary>
@@ -52,7 +52,7 @@ internal sealed class RejectionHistory
             return true;
         }
 
-        _garbageUntold++;
+        _garbageUnreported++;
         return false;
     }
 
@@ -76,8 +76,8 @@ internal sealed class RejectionHistory
             return 0;
         }
 
-        var untold = _garbageUntold;
-        (_garbageTicks, _garbageLines, _garbageUntold) = (0, 0, 0);
-        return untold;
+        var unreported = _garbageUnreported;
+        (_garbageTicks, _garbageLines, _garbageUnreported) = (0, 0, 0);
+        return unreported;
     }
 }

@@ -74,19 +74,19 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
             batch.Index = index;
             if (_applied >= index)
             {
-                TellAll(batch, new ReadOutcome(true, null, index), completions);
+                CompleteAll(batch, new ReadOutcome(true, null, index), completions);
             }
         }
     }
 
     /// <summary>Fails the reads of a rejected read index request.</summary>
-    public void Refused(ReadId id, RefusalReason reason, Completions completions)
+    public void Rejected(ReadId id, RefusalReason reason, Completions completions)
     {
         lock (_gate)
         {
             if (Find(id) is { } batch)
             {
-                TellAll(batch, new ReadOutcome(false, reason, LogIndex.Zero), completions);
+                CompleteAll(batch, new ReadOutcome(false, reason, LogIndex.Zero), completions);
             }
         }
     }
@@ -101,7 +101,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
             {
                 if (_batches[i].Index is { } index && index <= _applied)
                 {
-                    TellAll(_batches[i], new ReadOutcome(true, null, index), completions);
+                    CompleteAll(_batches[i], new ReadOutcome(true, null, index), completions);
                 }
             }
         }
@@ -110,7 +110,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
     /// <summary>
     /// Rejects the reads that are waiting for their index to be applied, because apply cannot make progress.
     /// </summary>
-    public void RefuseUnapplied(RefusalReason reason, Completions completions)
+    public void RejectUnapplied(RefusalReason reason, Completions completions)
     {
         lock (_gate)
         {
@@ -118,7 +118,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
             {
                 if (_batches[i].Index is not null)
                 {
-                    TellAll(_batches[i], new ReadOutcome(false, reason, LogIndex.Zero), completions);
+                    CompleteAll(_batches[i], new ReadOutcome(false, reason, LogIndex.Zero), completions);
                 }
             }
         }
@@ -134,7 +134,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
                 var batch = _batches[i];
                 if (batch.EarliestDeadline <= tick)
                 {
-                    TellDue(batch, tick, completions);
+                    CompleteDue(batch, tick, completions);
                 }
             }
         }
@@ -148,7 +148,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
             while (_batches.Count > 0)
             {
                 var outcome = new ReadOutcome(false, RefusalReason.ShuttingDown, LogIndex.Zero);
-                TellAll(_batches[^1], outcome, completions);
+                CompleteAll(_batches[^1], outcome, completions);
             }
         }
     }
@@ -166,7 +166,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
         return null;
     }
 
-    private void TellDue(Batch batch, long tick, Completions completions)
+    private void CompleteDue(Batch batch, long tick, Completions completions)
     {
         var kept = 0;
         batch.EarliestDeadline = long.MaxValue;
@@ -191,7 +191,7 @@ internal sealed class PendingReads(LogIndex applied, int readsMax)
         }
     }
 
-    private void TellAll(Batch batch, in ReadOutcome outcome, Completions completions)
+    private void CompleteAll(Batch batch, in ReadOutcome outcome, Completions completions)
     {
         foreach (var read in batch.Reads)
         {

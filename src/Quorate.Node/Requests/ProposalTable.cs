@@ -81,13 +81,13 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
     }
 
     /// <summary>Completes a proposal as "not done", because it was rejected or never sent.</summary>
-    public void Refuse(in ProposalId id, RefusalReason reason, Completions completions)
+    public void Reject(in ProposalId id, RefusalReason reason, Completions completions)
     {
         lock (_gate)
         {
             if (_bySequence.TryGetValue(id.Sequence, out var pending))
             {
-                Tell(pending, ProposeOutcome.NotDone(reason), completions);
+                Complete(pending, ProposeOutcome.NotDone(reason), completions);
             }
         }
     }
@@ -115,7 +115,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         lock (_gate)
         {
             _deadlines.Advance(tick, _scratch);
-            TellScratch(completions);
+            CompleteScratch(completions);
         }
     }
 
@@ -132,7 +132,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
                     && pending.ForwardTerm != Term.Zero
                     && pending.ForwardTerm < current,
                 _scratch);
-            TellScratch(completions);
+            CompleteScratch(completions);
         }
     }
 
@@ -145,7 +145,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         {
             _deadlines.RemoveWhere(
                 pending => pending.At != EntryId.Zero && pending.At.Index <= upTo, _scratch);
-            TellScratch(completions);
+            CompleteScratch(completions);
         }
     }
 
@@ -155,7 +155,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         lock (_gate)
         {
             _deadlines.RemoveWhere(_ => true, _scratch);
-            TellScratch(completions);
+            CompleteScratch(completions);
         }
     }
 
@@ -175,15 +175,15 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
                 if (IsOurs(header.Proposal) && _bySequence.TryGetValue(header.Proposal.Sequence, out var ours))
                 {
                     results[i].Pending?.Attach(state.OpenView());
-                    Tell(ours, ProposeOutcome.Done(results[i], header.Id), completions);
+                    Complete(ours, ProposeOutcome.Done(results[i], header.Id), completions);
                 }
 
-                TellReplaced(header.Id, completions);
+                CompleteReplaced(header.Id, completions);
             }
         }
     }
 
-    private void TellReplaced(EntryId applied, Completions completions)
+    private void CompleteReplaced(EntryId applied, Completions completions)
     {
         var placed = _byIndex.GetValueOrDefault(applied.Index.Value);
         while (placed is not null)
@@ -191,24 +191,24 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
             var next = placed.SamePlace;
             if (placed.At.Term != applied.Term)
             {
-                Tell(placed, ProposeOutcome.NotDone(refused: null), completions);
+                Complete(placed, ProposeOutcome.NotDone(refused: null), completions);
             }
 
             placed = next;
         }
     }
 
-    private void TellScratch(Completions completions)
+    private void CompleteScratch(Completions completions)
     {
         foreach (var pending in _scratch)
         {
-            Tell(pending, ProposeOutcome.Unknown(), completions);
+            Complete(pending, ProposeOutcome.Unknown(), completions);
         }
 
         _scratch.Clear();
     }
 
-    private void Tell(Pending pending, in ProposeOutcome outcome, Completions completions)
+    private void Complete(Pending pending, in ProposeOutcome outcome, Completions completions)
     {
         completions.Add(pending.Waiter!, outcome);
         Remove(pending);

@@ -204,7 +204,7 @@ internal sealed class SnapshotCoordinator : IDisposable
 
         if (worked)
         {
-            _facts.Tell(_store.Snapshots.TakeFacts());
+            _facts.Log(_store.Snapshots.TakeFacts());
         }
 
         return worked;

@@ -73,13 +73,13 @@ internal sealed class SnapshotReceiver(
         }
         catch (DiskFullException full)
         {
-            facts.SnapshotHadNoRoom(full);
+            facts.SnapshotHadNoSpace(full);
             Reject(chunk);
         }
         catch (StateFormatException unknown)
         {
             // This node cannot load the snapshot. Reject it before it is recorded in the log and replaces the state.
-            facts.SnapshotRefused(_metadata!, unknown);
+            facts.SnapshotRejected(_metadata!, unknown);
             Reject(chunk);
         }
         catch (DamageException damage)

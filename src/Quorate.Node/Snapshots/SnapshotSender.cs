@@ -23,7 +23,7 @@ internal sealed class SnapshotSender(
 
     public void Begin(SnapshotToSend request)
     {
-        End(_transfers.Find(transfer => transfer.To == request.To), succeeded: false, tell: false);
+        End(_transfers.Find(transfer => transfer.To == request.To), succeeded: false, notify: false);
         _transfers.Add(new Transfer(request));
     }
 
@@ -172,7 +172,7 @@ internal sealed class SnapshotSender(
         return null;
     }
 
-    private void End(Transfer? transfer, bool succeeded, bool tell = true)
+    private void End(Transfer? transfer, bool succeeded, bool notify = true)
     {
         if (transfer is null)
         {
@@ -181,7 +181,7 @@ internal sealed class SnapshotSender(
 
         _transfers.Remove(transfer);
         transfer.Source?.Dispose();
-        if (tell)
+        if (notify)
         {
             inbox.Post(new NodeInput.SnapshotSent(transfer.To, transfer.Id.Last, succeeded));
         }

@@ -170,7 +170,7 @@ internal sealed class SnapshotTaker(
         // Log only the first failure, however often the checkpoint is retried.
         if (_rewriteBackOff.Failures == 0)
         {
-            facts.SnapshotHadNoRoom(full);
+            facts.SnapshotHadNoSpace(full);
         }
 
         Fail();

@@ -37,7 +37,7 @@ internal sealed class SharedPump : IThreadPoolWorkItem
     /// </param>
     public void Signal(bool mayPumpHere)
     {
-        if (TryTellWhoIsInside())
+        if (TrySignalOwner())
         {
             return;
         }
@@ -132,14 +132,14 @@ internal sealed class SharedPump : IThreadPoolWorkItem
                 return true;
             }
 
-            if (TryTellWhoIsInside())
+            if (TrySignalOwner())
             {
                 return false;
             }
         }
     }
 
-    private bool TryTellWhoIsInside() => Interlocked.CompareExchange(ref _state, BusyAndSignalled, Busy) != Idle;
+    private bool TrySignalOwner() => Interlocked.CompareExchange(ref _state, BusyAndSignalled, Busy) != Idle;
 
     // Marks the pump as idle. If a signal arrived while it was busy, clears the signal and returns false instead; the
     // caller must then look for more work.
@@ -147,7 +147,7 @@ internal sealed class SharedPump : IThreadPoolWorkItem
     {
         if (Interlocked.CompareExchange(ref _state, Idle, Busy) == Busy)
         {
-            TellLeft();
+            SignalExit();
             return true;
         }
 
@@ -158,10 +158,10 @@ internal sealed class SharedPump : IThreadPoolWorkItem
     private void Leave()
     {
         Interlocked.Exchange(ref _state, Idle);
-        TellLeft();
+        SignalExit();
     }
 
-    private void TellLeft()
+    private void SignalExit()
     {
         if (_stopping)
         {

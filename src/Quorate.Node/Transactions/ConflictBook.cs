@@ -67,7 +67,7 @@ public sealed class ConflictBook
     }
 
     /// <inheritdoc cref="IApplySink.CommitJudged"/>
-    internal void OnCommitJudged(string label, in ApplyResult result, bool hasWritten)
+    internal void OnCommitDecided(string label, in ApplyResult result, bool hasWritten)
     {
         if (result.Conflict is { } conflict)
         {

@@ -22,7 +22,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     private readonly NodeMetrics _metrics;
     private readonly ILogDisk _disk;
     private bool _writing;
-    private volatile bool _noRoom;
+    private volatile bool _noSpace;
     private DiskWrite? _stalled;
     private int _stalledTicks;
     private long _syncs;
@@ -49,7 +49,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     public long WritingBytes => Volatile.Read(ref _writing) ? Volatile.Read(ref _submittedBytes) : 0;
 
     /// <summary>Writes are waiting for free disk space: proposals are rejected until there is some.</summary>
-    public bool NoSpace => _noRoom && _wal.NoRoom;
+    public bool NoSpace => _noSpace && _wal.NoRoom;
 
     /// <summary>Guards the log and the queues of all groups.</summary>
     internal Lock Gate { get; } = new();
@@ -76,7 +76,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
         lock (Gate)
         {
             _wal.Written(write);
-            (_writing, _noRoom, _stalled) = (false, false, null);
+            (_writing, _noSpace, _stalled) = (false, false, null);
             Interlocked.Increment(ref _syncs);
             _metrics.Synced(write.Records, write.Bytes, _submittedAt);
             foreach (var (group, upTo) in write.HandOvers)
@@ -122,7 +122,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     {
         lock (Gate)
         {
-            if (_noRoom)
+            if (_noSpace)
             {
                 TryStart();
             }
@@ -156,8 +156,8 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
             return;
         }
 
-        _noRoom = !_wal.TryFrame(_batches, out var write);
-        if (!_noRoom)
+        _noSpace = !_wal.TryFrame(_batches, out var write);
+        if (!_noSpace)
         {
             Submit(write!);
         }
@@ -180,7 +180,7 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
             // Reject proposals only if a Raft group has a write waiting for disk space. A leader with a full disk
             // transfers leadership only when such a write is overdue. So if only an idle log's empty frame has failed,
             // the leader must accept a proposal, or it would never start that transfer.
-            _noRoom = _groups.Exists(static group => group.HasWrites);
+            _noSpace = _groups.Exists(static group => group.HasWrites);
             if (++_stalledTicks == RetryTicks)
             {
                 Submit(stalled);

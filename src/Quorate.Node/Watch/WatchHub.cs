@@ -330,7 +330,7 @@ public sealed class WatchHub
         {
             requests.ForEach(static request => request());
             var worked = _dispatcher.Step(view);
-            AnswerQuestions();
+            ServeProgressRequests();
             TrimHistory();
             return worked || requests.Count > 0;
         }
@@ -341,7 +341,7 @@ public sealed class WatchHub
         }
     }
 
-    private void AnswerQuestions()
+    private void ServeProgressRequests()
     {
         var next = _dispatcher.Next;
         while (_questions.TryPeek(out var question) && question.At < next)
@@ -349,7 +349,7 @@ public sealed class WatchHub
             _questions.Dequeue();
             if (question.Watchers.All(watcher => !watcher.IsBehind && watcher.Query.From < next))
             {
-                Answer(question, new Revision(next - 1));
+                SendProgress(question, new Revision(next - 1));
             }
             else if (question.Watchers.FirstOrDefault(static watcher => watcher.IsBehind)?.Pending
                 is [.., { AfterDelivery.Count: < DeferredQuestionsMax } newest])
@@ -362,7 +362,7 @@ public sealed class WatchHub
     // Answers a progress request with the revision that delivery has reached. A notification for a whole stream
     // promises that all of its watchers have reached that revision. Check and send under one lock, so that a new
     // watcher, which may be behind, cannot be added in between.
-    private void Answer(Question question, Revision reached)
+    private void SendProgress(Question question, Revision reached)
     {
         lock (_gate)
         {

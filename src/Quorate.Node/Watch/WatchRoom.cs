@@ -47,9 +47,9 @@ public sealed class WatchRoom(long max)
         lock (_gate)
         {
             _taken -= size;
-            var hasRoomAgain = _taken <= _fullAt / 2;
-            _fullAt = hasRoomAgain ? null : _fullAt;
-            return hasRoomAgain;
+            var hasSpaceAgain = _taken <= _fullAt / 2;
+            _fullAt = hasSpaceAgain ? null : _fullAt;
+            return hasSpaceAgain;
         }
     }
 }

@@ -23,7 +23,7 @@ internal static class ApiHandlers
                 RejectStream = OverBudget.ResponseTo,
                 RejectBody = static rejection => new OverBudgetException(rejection),
             },
-            OverBudget.SendAsync, ErrorBody, strays.Judge);
+            OverBudget.SendAsync, ErrorBody, strays.RejectHandshake);
 
     private static byte[] ErrorBody(int status)
     {

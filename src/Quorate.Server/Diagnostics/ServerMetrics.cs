@@ -50,7 +50,7 @@ internal sealed class ServerMetrics : IDisposable
     }
 
     /// <summary>Records a completed HTTP request.</summary>
-    public void RequestAnswered(string route, int status, TimeSpan elapsed)
+    public void RequestCompleted(string route, int status, TimeSpan elapsed)
     {
         if (_requestDuration.Enabled)
         {

@@ -76,7 +76,7 @@ internal sealed class NodeProcess : IAsyncDisposable
             MeasureDisk = settings.InMemory ? null : () => DiskRoom.Measure(settings.DataDirectory),
             MemoryLimitBytes = options.MemoryLimitBytes ?? ProcessMemory.FindLimitBytes(),
             Transport = options.WrapTransport?.Invoke(transport) ?? transport,
-            AnswerToHttp = StrayClients.AnswerAtPeerPort(settings),
+            AnswerToHttp = StrayClients.RespondAtPeerPort(settings),
             Random = new CryptoRandom(),
             Completions = new PoolCompletions(Environment.ProcessorCount),
             RunBoth = SideBySide.Run,

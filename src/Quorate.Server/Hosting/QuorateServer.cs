@@ -17,7 +17,7 @@ namespace Quorate.Server;
 /// </summary>
 public sealed class QuorateServer : INodeControl, IAsyncDisposable
 {
-    private static readonly TimeSpan LastAnswers = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
     private readonly ServerOptions _options;
     private readonly MemberOptions _settings;
     private readonly ILogger _logger;
@@ -195,7 +195,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     public async ValueTask DisposeAsync() => await StopAsync();
 
     /// <inheritdoc/>
-    string INodeControl.JoinAnswer => _asker?.Answer ?? "";
+    string INodeControl.JoinResponse => _asker?.LastResponse ?? "";
 
     /// <inheritdoc/>
     OutgoingConnections INodeControl.Outgoing => new(_tls);
@@ -335,7 +335,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
 
         // Fail the requests that still wait for the member, and give them a moment to send their responses.
         await _node.StopLoopsAsync();
-        cut.CancelAfter(LastAnswers);
+        cut.CancelAfter(FlushTimeout);
         await drained;
         _listener?.Dispose();
         _metricsListener?.Dispose();

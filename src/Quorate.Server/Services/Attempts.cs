@@ -14,7 +14,7 @@ internal interface IAttempt<TOutcome>
     /// <summary>
     /// Whether the attempt definitely had no effect. The reason is null if a new leader discarded the entry.
     /// </summary>
-    bool WasRefused(in TOutcome outcome, out RefusalReason? why);
+    bool WasRejected(in TOutcome outcome, out RefusalReason? why);
 }
 
 /// <summary>
@@ -54,7 +54,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         TAttempt attempt, TOutcome outcome, CallOptions options)
         where TAttempt : struct, IAttempt<TOutcome>
     {
-        while (attempt.WasRefused(outcome, out var why) && await MayAskAgainAsync(why, options))
+        while (attempt.WasRejected(outcome, out var why) && await MayAskAgainAsync(why, options))
         {
             outcome = await attempt.OnceAsync(member, options.Deadline.Left);
         }
@@ -102,10 +102,10 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
 
     // Returns whether to retry. It pauses before a retry to leave time for an election, because the known leader may be
     // down or transferring leadership.
-    private async ValueTask<bool> MayAskAgainAsync(RefusalReason? refused, CallOptions options)
+    private async ValueTask<bool> MayAskAgainAsync(RefusalReason? rejected, CallOptions options)
     {
         if (options.Wait - options.Deadline.Elapsed <= TimeSpan.Zero
-            || !(MayPass(refused) || (options.WaitsForRoom && refused == RefusalReason.Overloaded)))
+            || !(MayPass(rejected) || (options.WaitsForSpace && rejected == RefusalReason.Overloaded)))
         {
             return false;
         }
@@ -113,7 +113,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         // The request needs a feature that the cluster has not enabled, which can last for a whole rolling upgrade.
         // Stop retrying shortly before the deadline, so that the caller gets that error rather than a timeout with an
         // unknown outcome.
-        if (refused == RefusalReason.FeatureLevel && options.Deadline.Left <= options.Deadline.Elapsed / 4)
+        if (rejected == RefusalReason.FeatureLevel && options.Deadline.Left <= options.Deadline.Elapsed / 4)
         {
             return false;
         }
@@ -123,7 +123,7 @@ internal sealed class Attempts(IHostedMember member, TimeProvider time, Cancella
         return !stopping.IsCancellationRequested;
     }
 
-    private static bool MayPass(RefusalReason? refused) => refused is null
+    private static bool MayPass(RefusalReason? rejected) => rejected is null
         or RefusalReason.NoLeader or RefusalReason.NotLeader
         or RefusalReason.Transferring or RefusalReason.Joining
 

@@ -13,7 +13,7 @@ internal sealed record CallOptions(Deadline Deadline, Caller Caller)
     /// Whether the call is also retried when it is rejected because the member is overloaded. Set for requests that
     /// must survive heavy write load, such as lease renewals.
     /// </summary>
-    public bool WaitsForRoom { get; init; }
+    public bool WaitsForSpace { get; init; }
 
     /// <summary>How fresh a read must be.</summary>
     public ReadLevel Level { get; init; }

@@ -7,7 +7,7 @@ internal interface INodeControl
     /// The latest response to this node's join request, such as <c>127.0.0.1:2379 says: ...</c>; empty if it is not
     /// joining.
     /// </summary>
-    string JoinAnswer { get; }
+    string JoinResponse { get; }
 
     /// <summary>Connects to the client URLs of other nodes.</summary>
     OutgoingConnections Outgoing => new(tls: null);

@@ -17,17 +17,17 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
     /// Adds the cause to a failure that is due to a missing leader or quorum, or to a lack of space. This does not
     /// change what the failure says about whether the request took effect.
     /// </summary>
-    public Failure Explain(Failure refusal)
+    public Failure Explain(Failure rejection)
     {
         var status = member.Status;
-        if (refusal.Code == FailureCode.NoSpace)
+        if (rejection.Code == FailureCode.NoSpace)
         {
-            return refusal with { Message = NoRoom(status) };
+            return rejection with { Message = NoSpace(status) };
         }
 
-        if (refusal.Code == FailureCode.QuotaExceeded && status.Memory?.ShortMember is { } id)
+        if (rejection.Code == FailureCode.QuotaExceeded && status.Memory?.ShortMember is { } id)
         {
-            return refusal with
+            return rejection with
             {
                 Message =
                     $"{ErrorTexts.NoSpace}; \"{LeaderInfo.NameOf(status, id)}\" is nearly out of memory: "
@@ -35,9 +35,9 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             };
         }
 
-        if (refusal.Code == FailureCode.QuotaExceeded && status.IsShortOfRoom)
+        if (rejection.Code == FailureCode.QuotaExceeded && status.IsShortOfRoom)
         {
-            return refusal with
+            return rejection with
             {
                 Message =
                     $"{ErrorTexts.NoSpace}; the disk of \"{status.Name}\" is nearly full: free some space or lower "
@@ -45,20 +45,20 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             };
         }
 
-        if (refusal.Code == FailureCode.Timeout && status.NoSpace)
+        if (rejection.Code == FailureCode.Timeout && status.NoSpace)
         {
-            return refusal with { Message = $"{refusal.Message}: {NoRoom(status)}" };
+            return rejection with { Message = $"{rejection.Message}: {NoSpace(status)}" };
         }
 
-        if (!refusal.IsForWantOfQuorum || Of(status) is not { } outage)
+        if (!rejection.IsForWantOfQuorum || Of(status) is not { } outage)
         {
-            return refusal;
+            return rejection;
         }
 
-        return refusal with
+        return rejection with
         {
-            Message = refusal.Effect == Effect.Unknown ? $"{refusal.Message}: {outage.Words}" : outage.Words,
-            Reason = outage.Word ?? refusal.Reason,
+            Message = rejection.Effect == Effect.Unknown ? $"{rejection.Message}: {outage.Words}" : outage.Words,
+            Reason = outage.Word ?? rejection.Reason,
         };
     }
 
@@ -90,15 +90,15 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
         _ => null,
     };
 
-    private static string NoRoom(MemberStatus status) =>
+    private static string NoSpace(MemberStatus status) =>
         $"the disk of \"{status.Name}\" is full: free some space, or use another member";
 
     private string OfNoCluster(string name)
     {
-        var answer = joining();
-        if (answer.Length > 0)
+        var response = joining();
+        if (response.Length > 0)
         {
-            return $"\"{name}\" is not a member of a cluster yet and is trying to join one: {answer}";
+            return $"\"{name}\" is not a member of a cluster yet and is trying to join one: {response}";
         }
 
         // The startup flags list other members, so do not suggest starting a new cluster. Clients would end up divided

@@ -99,8 +99,8 @@ internal sealed class Proposer(
         }
 
         monitor.Proposed(proposal.Valid.Command, outcome, options);
-        return Failures.Of(outcome) is { } refused
-            ? causes.Note(refused, options.Deadline.Elapsed)
+        return Failures.Of(outcome) is { } rejected
+            ? causes.Note(rejected, options.Deadline.Elapsed)
             : outcome.Result;
     }
 
@@ -122,7 +122,7 @@ internal sealed class Proposer(
         public ValueTask<ProposeOutcome> OnceAsync(IHostedMember member, TimeSpan timeout) =>
             member.ProposeDeferredAsync(proposal.Encode(member), timeout);
 
-        public bool WasRefused(in ProposeOutcome outcome, out RefusalReason? why)
+        public bool WasRejected(in ProposeOutcome outcome, out RefusalReason? why)
         {
             why = outcome.Refused;
             return outcome.Kind == OutcomeKind.NotDone;

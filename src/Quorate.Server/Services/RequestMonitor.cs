@@ -79,7 +79,7 @@ internal sealed class RequestMonitor(
         if (isLogged || IsTraced)
         {
             var steps = StepsOf("commit", outcome.At.Index, deadline.StartedAt, now);
-            Tell(
+            Report(
                 isLogged ? Describe(command, keys) : null, caller, steps,
                 outcome.IsDone ? null : Failures.Of(outcome));
         }
@@ -113,7 +113,7 @@ internal sealed class RequestMonitor(
         if (isLogged || IsTraced)
         {
             var steps = StepsOf("read index", outcome.Index, options.Deadline.StartedAt, now);
-            Tell(isLogged ? Describe("read", keys) : null, options.Caller, steps, Failures.Of(outcome));
+            Report(isLogged ? Describe("read", keys) : null, options.Caller, steps, Failures.Of(outcome));
         }
     }
 
@@ -197,7 +197,7 @@ internal sealed class RequestMonitor(
         ];
     }
 
-    private void Tell(string? logAs, Caller caller, Step[] steps, Failure? refused)
+    private void Report(string? logAs, Caller caller, Step[] steps, Failure? rejected)
     {
         var whole = steps[0] with { Ended = steps[^1].Ended };
         if (member.Metrics.Timeline.FindLongestSync(steps[0].Began, steps[0].Ended) is var (began, ended))
@@ -209,7 +209,7 @@ internal sealed class RequestMonitor(
         {
             var waits = string.Join(", ", steps.Select(step => $"{step.Label} {MsOf(step)} ms"));
             logger.SlowRequest(
-                logAs, MsOf(whole), refused is null ? waits : $"{waits}; {outages.Explain(refused).Message}",
+                logAs, MsOf(whole), rejected is null ? waits : $"{waits}; {outages.Explain(rejected).Message}",
                 NameOf(caller));
         }
 

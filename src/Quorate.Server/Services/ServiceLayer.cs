@@ -47,7 +47,7 @@ internal sealed class ServiceLayer : IDisposable
         var attempts = new Attempts(member, time, _stopping.Token);
         var commands = new CommandBounds(options.Limits.RequestBytes, options.Limits.TxnOperations);
         var bounds = new KvBounds(commands, settings.HasDefaultQuota ? member.Status.QuotaBytes : settings.QuotaBytes);
-        var outages = new Outages(member, settings, () => node.JoinAnswer);
+        var outages = new Outages(member, settings, () => node.JoinResponse);
         Load = new LoadTracker(time);
         Rejections = new LimitRejections(Load);
         Monitor = new RequestMonitor(member, outages, Rejections, options.SlowRequest, time, logger);

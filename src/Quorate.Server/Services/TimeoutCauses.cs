@@ -7,9 +7,9 @@ namespace Quorate.Server.Services;
 internal sealed class TimeoutCauses(IHostedMember member, MemberOptions settings)
 {
     /// <summary>Adds the likely cause to a timeout. Other failures are returned unchanged.</summary>
-    public Failure Note(Failure refusal, TimeSpan waited) => refusal.Code == FailureCode.Timeout
-        ? refusal with { Cause = Find(member.Raft, settings.Ticks(waited)) }
-        : refusal;
+    public Failure Note(Failure rejection, TimeSpan waited) => rejection.Code == FailureCode.Timeout
+        ? rejection with { Cause = Find(member.Raft, settings.Ticks(waited)) }
+        : rejection;
 
     // Blames a leader failure if the current term began less than two election timeouts after the request started.
     // Replacing a leader can take that long, so the old leader was probably already down when the request started.

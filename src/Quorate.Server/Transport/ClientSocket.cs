@@ -10,7 +10,7 @@ namespace Quorate.Server;
 internal sealed class ClientSocket : DefaultConnectionContext
 {
     // Enough bytes to distinguish the HTTP/2 preface from every HTTP/1.1 method.
-    private const int TellingBytes = 4;
+    private const int SniffBytes = 4;
     private const int LastReadsMax = 64;
 
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
@@ -48,7 +48,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         limit.CancelAfter(timeout);
-        var first = new byte[TellingBytes];
+        var first = new byte[SniffBytes];
         try
         {
             while (await Socket.ReceiveAsync(first, SocketFlags.Peek, limit.Token) is var count and > 0)
@@ -91,7 +91,7 @@ internal sealed class ClientSocket : DefaultConnectionContext
         limit.CancelAfter(timeout);
         try
         {
-            var first = new byte[TellingBytes];
+            var first = new byte[SniffBytes];
             await Tls.ReadExactlyAsync(first, limit.Token);
             return (Http2Connection.Preface.StartsWith(first) ? ClientProtocol.Http2 : ClientProtocol.Http1, first);
         }

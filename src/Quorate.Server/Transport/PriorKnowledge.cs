@@ -67,7 +67,7 @@ internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationPro
         while (true)
         {
             var read = await input.ReadAsync(cancellationToken);
-            var (matches, isKnown) = Judge(read.Buffer);
+            var (matches, isKnown) = MatchPreface(read.Buffer);
             isKnown |= read.IsCompleted;
 
             // Mark the bytes as examined only if more are needed, because the next read then waits for new bytes.
@@ -79,7 +79,7 @@ internal sealed class PriorKnowledge : ITlsConnectionFeature, ITlsApplicationPro
         }
     }
 
-    private static (bool Matches, bool IsKnown) Judge(in ReadOnlySequence<byte> buffer)
+    private static (bool Matches, bool IsKnown) MatchPreface(in ReadOnlySequence<byte> buffer)
     {
         Span<byte> first = stackalloc byte[Preface.Length];
         var length = (int)Math.Min(buffer.Length, first.Length);

@@ -38,7 +38,7 @@ internal static class UnixSocket
 
         try
         {
-            if (file is { Exists: true, Length: 0, LinkTarget: null } && !CanOpen(file) && IsRefused(endPoint))
+            if (file is { Exists: true, Length: 0, LinkTarget: null } && !CanOpen(file) && IsRejected(endPoint))
             {
                 file.Delete();
             }
@@ -63,7 +63,7 @@ internal static class UnixSocket
         }
     }
 
-    private static bool IsRefused(UnixDomainSocketEndPoint endPoint)
+    private static bool IsRejected(UnixDomainSocketEndPoint endPoint)
     {
         using var probe = Create();
         try

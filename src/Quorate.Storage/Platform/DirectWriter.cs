@@ -22,7 +22,7 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
 
     private readonly Lock _gate = new();
     private SafeFileHandle? _direct;
-    private bool _isRefused;
+    private bool _isRejected;
 
     /// <summary>Why writes fell back to the page cache on Linux; null if they did not, or on other systems.</summary>
     public string? FallbackReason { get; private set; }
@@ -57,7 +57,7 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
         {
             // Some file systems accept O_DIRECT when opening a file, and then reject the write.
             FallbackReason = $"a write with O_DIRECT failed: {Marshal.GetPInvokeErrorMessage(InvalidArgument)}";
-            Volatile.Write(ref _isRefused, true);
+            Volatile.Write(ref _isRejected, true);
             return false;
         }
         finally
@@ -77,10 +77,10 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
 
         var skipped = (int)(offset % PageBytes);
         var length = (skipped + target.Length + PageBytes - 1) / PageBytes * PageBytes;
-        var room = new byte[length + PageBytes];
-        fixed (byte* address = room)
+        var space = new byte[length + PageBytes];
+        fixed (byte* address = space)
         {
-            var pages = room.AsSpan(PageBytes - (int)((nuint)address % PageBytes), length);
+            var pages = space.AsSpan(PageBytes - (int)((nuint)address % PageBytes), length);
             try
             {
                 return RandomAccess.Read(direct, pages, offset - skipped) >= skipped + target.Length
@@ -98,17 +98,17 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
     {
         lock (_gate)
         {
-            _isRefused = true;
+            _isRejected = true;
             _direct?.Dispose();
         }
     }
 
     private static unsafe void Write(
-        SafeFileHandle direct, long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers, byte[] room)
+        SafeFileHandle direct, long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers, byte[] space)
     {
-        fixed (byte* address = room)
+        fixed (byte* address = space)
         {
-            var pages = room.AsSpan(PageBytes - (int)((nuint)address % PageBytes));
+            var pages = space.AsSpan(PageBytes - (int)((nuint)address % PageBytes));
             var length = 0;
             foreach (var buffer in buffers)
             {
@@ -124,14 +124,14 @@ internal sealed partial class DirectWriter(SafeFileHandle file) : IDisposable
     {
         lock (_gate)
         {
-            if (_direct is null && !_isRefused)
+            if (_direct is null && !_isRejected)
             {
                 _direct = Reopen(WriteOnly, out var reason);
-                _isRefused = _direct is null;
+                _isRejected = _direct is null;
                 FallbackReason = reason;
             }
 
-            return _isRefused ? null : _direct;
+            return _isRejected ? null : _direct;
         }
     }
 

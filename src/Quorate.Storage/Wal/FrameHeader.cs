@@ -211,13 +211,13 @@ internal readonly record struct FrameHeader
         && Start >= Block
         && Size <= segmentLength - Offset;
 
-    private bool HasSensibleParts(long room)
+    private bool HasSensibleParts(long space)
     {
         var last = -1L;
         foreach (ref readonly var part in Parts.Span)
         {
-            room -= part.RecordBytes;
-            if (part.Group.Value <= last || part.RecordBytes < 0 || room < 0)
+            space -= part.RecordBytes;
+            if (part.Group.Value <= last || part.RecordBytes < 0 || space < 0)
             {
                 return false;
             }

@@ -20,7 +20,7 @@ internal sealed class SegmentMaker : IDisposable
     private readonly Queue<WalSegment> _prepared;
     private int _waitingBytes;
     private bool _unfitLeaves;
-    private volatile DiskFullException? _refused;
+    private volatile DiskFullException? _rejected;
 
     private ulong _nextId;
     private WalSegment? _leaving;
@@ -44,10 +44,10 @@ internal sealed class SegmentMaker : IDisposable
     }
 
     /// <summary>Whether the disk was full at the last attempt to create a segment.</summary>
-    public bool NoRoom => _refused is not null;
+    public bool NoSpace => _rejected is not null;
 
     /// <summary>The disk-full error of the last attempt to create a segment, or null.</summary>
-    public DiskFullException? Refused => _refused;
+    public DiskFullException? Rejected => _rejected;
 
     /// <summary>
     /// The disk space that new segments may take; null unless space is low. While it is set, only one segment is
@@ -75,7 +75,7 @@ internal sealed class SegmentMaker : IDisposable
     /// Whether the creation or deletion of a WAL segment file is incomplete. This includes a creation that failed
     /// because the disk was full. Background thread only.
     /// </summary>
-    public bool HasUnfinishedFile => _leaving is not null || _making is not null || NoRoom;
+    public bool HasUnfinishedFile => _leaving is not null || _making is not null || NoSpace;
 
     /// <summary>Whether a prepared segment is available.</summary>
     public bool HasPrepared
@@ -124,12 +124,12 @@ internal sealed class SegmentMaker : IDisposable
         {
             LinkWantedAt = null;
             Abandon();
-            if (!NoRoom)
+            if (!NoSpace)
             {
                 _facts.Add(new StorageFact.NoRoom(fault.Path));
             }
 
-            _refused = fault;
+            _rejected = fault;
 
             return false;
         }
@@ -359,9 +359,9 @@ internal sealed class SegmentMaker : IDisposable
             _prepared.Enqueue(segment);
         }
 
-        if (NoRoom)
+        if (NoSpace)
         {
-            _refused = null;
+            _rejected = null;
             _facts.Add(new StorageFact.RoomAgain());
         }
     }

@@ -62,7 +62,7 @@ public sealed class Wal : IDisposable
     /// Whether the disk was full at the last attempt to prepare a segment or, on a copy-on-write file system, to write
     /// to one. The node rejects writes meanwhile; every <see cref="PumpBackground"/> tries again.
     /// </summary>
-    public bool NoRoom => _maker.NoRoom || _isFrameStalled || _postponed is not null;
+    public bool NoRoom => _maker.NoSpace || _isFrameStalled || _postponed is not null;
 
     /// <summary>
     /// Whether the caller should write a seal (a frame without records) when the log is idle. A seal proves that the
@@ -341,7 +341,7 @@ public sealed class Wal : IDisposable
         {
             maker.Dispose();
             slots.Dispose();
-            throw new DiskFullException(directory, maker.Refused);
+            throw new DiskFullException(directory, maker.Rejected);
         }
 
         return first;

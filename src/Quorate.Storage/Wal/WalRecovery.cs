@@ -73,7 +73,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
 
         var tail = FollowChain(slots.Newest);
         RequireSkippedIsCovered(slots.Newest);
-        JudgeTail(tail, slots.Newest);
+        ValidateTail(tail, slots.Newest);
         SyncLaterSegments();
         RemoveUnfinished();
         return Result(slots, ProveDurable(slots));
@@ -278,7 +278,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     /// </summary>
     /// <param name="behind">What was found after the last valid frame.</param>
     /// <param name="slotIsLater">Whether the slots file names a frame after the last valid one.</param>
-    private static LogEnd JudgeEnd(TailKind behind, bool slotIsLater) => (behind, slotIsLater) switch
+    private static LogEnd ClassifyEnd(TailKind behind, bool slotIsLater) => (behind, slotIsLater) switch
     {
         (TailKind.Nothing, false) => LogEnd.Whole,
         (TailKind.Remains, false) => LogEnd.Torn,
@@ -289,9 +289,9 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         _ => throw new InvariantViolationException("there is nothing else that can stand there"),
     };
 
-    private void JudgeTail(Tail tail, SlotState slot)
+    private void ValidateTail(Tail tail, SlotState slot)
     {
-        switch (JudgeEnd(tail.Kind, slotIsLater: slot.Number > _end.Number))
+        switch (ClassifyEnd(tail.Kind, slotIsLater: slot.Number > _end.Number))
         {
             case LogEnd.Torn:
                 _facts.Add(new StorageFact.WalTailCut(tail.Path, tail.Offset, _end.Number + 1));

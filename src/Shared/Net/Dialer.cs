@@ -118,7 +118,7 @@ internal sealed class Dialer(
 
         throw new DialException(string.Join(", ", failed.Select(static one => one.Failure)), failed[0].Error)
         {
-            IsRefused = failed.TrueForAll(static one => one.IsRefused),
+            IsRefused = failed.TrueForAll(static one => one.IsRejected),
         };
     }
 
@@ -149,7 +149,7 @@ internal sealed class Dialer(
     private sealed record Attempt(EndPoint Remote, Socket? Socket, Exception? Error)
     {
         // A graceful shutdown deletes the socket file, so a missing file counts as a refused connection.
-        public bool IsRefused =>
+        public bool IsRejected =>
             HasNoFile || Error is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
 
         public string Failure => HasNoFile ? "the socket file does not exist"

@@ -41,7 +41,7 @@ public sealed class CheckCommandTests(RealNode node) : IClassFixture<RealNode>
         }
 
         tally.Add(TimeSpan.FromMilliseconds(lastMs), error);
-        var lines = tally.JudgeSpeed(rate, TimeSpan.FromSeconds(1));
+        var lines = tally.EvaluateSpeed(rate, TimeSpan.FromSeconds(1));
 
         Assert.Contains(line, lines);
         Assert.Equal(verdict, lines[^1]);

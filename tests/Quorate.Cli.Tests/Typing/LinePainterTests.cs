@@ -64,7 +64,7 @@ public sealed class LinePainterTests
     [InlineData("日本語日本語", 6, "語日本語", 8)]
     public void A_long_line_shows_the_part_around_the_cursor(string text, int cursor, string seen, int column)
     {
-        var window = LinePainter.Window(text, cursor, room: 10);
+        var window = LinePainter.Window(text, cursor, space: 10);
 
         Assert.Equal((seen, column), (text[window.Seen], window.Column));
     }

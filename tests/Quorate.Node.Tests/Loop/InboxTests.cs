@@ -95,7 +95,7 @@ public sealed class InboxTests
 
         Assert.True(inbox.TryTake(_turn));
 
-        Assert.Equal([false, true], _turn.Forwards.Select(frame => frame.IsRefused));
+        Assert.Equal([false, true], _turn.Forwards.Select(frame => frame.IsRejected));
         Assert.Single(_turn.Frames);
         Assert.True(PeerCodec.TryDecode(_turn.Forwards[1].Body, out var refused));
         var kept = Assert.IsType<Message.ForwardedProposals>(refused.Message);

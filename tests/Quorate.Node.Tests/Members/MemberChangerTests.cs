@@ -57,7 +57,7 @@ public sealed class MemberChangerTests
 
         var plan = Changer().Plan(Add("n4"), found, NewId);
 
-        Assert.Equal(why, plan.Refused);
+        Assert.Equal(why, plan.Rejected);
         Assert.Contains(words, plan.Words, StringComparison.Ordinal);
         Assert.Null(plan.Target);
     }
@@ -69,7 +69,7 @@ public sealed class MemberChangerTests
 
         var plan = Changer().Plan(new MemberChange.Add("n3", ["http://127.0.0.1:3"], false), found, NewId);
 
-        Assert.Equal((null, null, new NodeId(3)), (plan.Target, plan.Refused, plan.Member));
+        Assert.Equal((null, null, new NodeId(3)), (plan.Target, plan.Rejected, plan.Member));
     }
 
     [Fact]
@@ -103,23 +103,23 @@ public sealed class MemberChangerTests
         // This update gives member 2 two URLs: a new one and member 3's. It must be rejected although member 2 has
         // responded, because that response may have come from the new URL rather than from member 3's.
         var both = new MemberChange.Update(new NodeId(2), ["http://127.0.0.1:4", "http://127.0.0.1:3"]);
-        Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(both, found, NewId).Refused);
+        Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(both, found, NewId).Rejected);
 
         var other = Found(NodeState.Member, Cluster, member: 3, directory: 300);
         var wrong = new MemberChange.Update(new NodeId(2), ["http://127.0.0.1:3"]);
-        Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(wrong, other, NewId).Refused);
+        Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(wrong, other, NewId).Rejected);
     }
 
     [Fact]
     public void Names_and_urls_must_be_unique()
     {
-        Assert.Equal(ChangeRefusal.NameTaken, Changer().Plan(Add("n3"), Found(), NewId).Refused);
+        Assert.Equal(ChangeRefusal.NameTaken, Changer().Plan(Add("n3"), Found(), NewId).Rejected);
         var twice = new MemberChange.Add("n4", ["http://127.0.0.1:3"], false);
-        Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(twice, Found(), NewId).Refused);
+        Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(twice, Found(), NewId).Rejected);
         var announce = new MemberChange.Announce(["http://127.0.0.1:3"], false);
-        Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(announce, null, NewId).Refused);
+        Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(announce, null, NewId).Rejected);
         var member = Found(NodeState.Member, Cluster, member: 3, directory: 300);
-        Assert.Equal(ChangeRefusal.NameTaken, Changer().Plan(Add("n4"), member, NewId).Refused);
+        Assert.Equal(ChangeRefusal.NameTaken, Changer().Plan(Add("n4"), member, NewId).Rejected);
     }
 
     // Member n3 was wiped. An operator tries to add it again, or to update its URL, instead of replacing it.
@@ -153,7 +153,7 @@ public sealed class MemberChangerTests
     {
         var meant = new MemberChange.Add("n4", [Url4], false) { Directory = 401 };
 
-        Assert.Equal(ChangeRefusal.OtherDirectory, Changer().Plan(meant, Found(), NewId).Refused);
+        Assert.Equal(ChangeRefusal.OtherDirectory, Changer().Plan(meant, Found(), NewId).Rejected);
         Assert.NotNull(Changer().Plan(meant with { Directory = 400 }, Found(), NewId).Target);
     }
 
@@ -178,7 +178,7 @@ public sealed class MemberChangerTests
         Assert.False(announced.IsVoter(NewId) || announced.IsLearner(NewId));
         var changer = new MemberChanger(Cluster, announced);
         Assert.Equal(
-            ChangeRefusal.NotCaughtUp, changer.Plan(new MemberChange.Promote(NewId), null, default).Refused);
+            ChangeRefusal.NotCaughtUp, changer.Plan(new MemberChange.Promote(NewId), null, default).Rejected);
 
         var contact = changer.PlanContact(Roster.Of(announced).Find(NewId)!, Found(name: "late"));
         Assert.True(contact.Target!.IsLearner(NewId));
@@ -194,7 +194,7 @@ public sealed class MemberChangerTests
 
         var plan = new MemberChanger(Cluster, first).Plan(second, Found(directory: 500), new NodeId(100));
 
-        Assert.Equal(ChangeRefusal.ChangeUnderWay, plan.Refused);
+        Assert.Equal(ChangeRefusal.ChangeUnderWay, plan.Rejected);
         Assert.Contains("\"n4\"", plan.Words, StringComparison.Ordinal);
     }
 
@@ -207,11 +207,11 @@ public sealed class MemberChangerTests
 
         Assert.Equal(("n3", new NodeId(3)), NameAndReplaced(Roster.Of(plan.Target!).Find(NewId)!));
         var again = new MemberChanger(Cluster, plan.Target!).Plan(replace, Found(), new NodeId(100));
-        Assert.Equal((null, null, NewId), (again.Target, again.Refused, again.Member));
+        Assert.Equal((null, null, NewId), (again.Target, again.Rejected, again.Member));
         var others = new MemberChange.Replace(new NodeId(3), "n2", ["http://127.0.0.1:3"]);
-        Assert.Equal(ChangeRefusal.NameTaken, Changer().Plan(others, Found(), NewId).Refused);
+        Assert.Equal(ChangeRefusal.NameTaken, Changer().Plan(others, Found(), NewId).Rejected);
         var elsewhere = new MemberChange.Replace(new NodeId(3), "n3", ["http://127.0.0.1:2"]);
-        Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(elsewhere, Found(), NewId).Refused);
+        Assert.Equal(ChangeRefusal.UrlTaken, Changer().Plan(elsewhere, Found(), NewId).Rejected);
     }
 
     [Fact]
@@ -263,7 +263,7 @@ public sealed class MemberChangerTests
 
             var plan = Changer().Plan(replace, found, NewId);
 
-            Assert.Equal(ChangeRefusal.UrlTaken, plan.Refused);
+            Assert.Equal(ChangeRefusal.UrlTaken, plan.Rejected);
             Assert.Contains("cannot replace another member", plan.Words, StringComparison.Ordinal);
         }
     }
@@ -285,12 +285,12 @@ public sealed class MemberChangerTests
     public void Promoting_an_existing_voter_or_removing_the_last_voter_is_rejected()
     {
         var promote = Changer().Plan(new MemberChange.Promote(new NodeId(3)), null, default);
-        Assert.Equal(ChangeRefusal.NotALearner, promote.Refused);
+        Assert.Equal(ChangeRefusal.NotALearner, promote.Rejected);
 
         var only = new MemberInfo(new NodeId(1), "n1", ["http://127.0.0.1:1"]) { Directory = 100 };
         var alone = new ClusterConfig([only.Id], attachment: new Roster([only], []).ToBytes());
         var remove = new MemberChanger(Cluster, alone).Plan(new MemberChange.Remove(only.Id), null, default);
-        Assert.Equal(ChangeRefusal.LastVoter, remove.Refused);
+        Assert.Equal(ChangeRefusal.LastVoter, remove.Rejected);
     }
 
     [Fact]
@@ -299,7 +299,7 @@ public sealed class MemberChangerTests
         var removed = Changer().Plan(new MemberChange.Remove(new NodeId(3)), null, default).Target!;
 
         var again = new MemberChanger(Cluster, removed).Plan(new MemberChange.Remove(new NodeId(3)), null, default);
-        Assert.Equal(ChangeRefusal.NoSuchMember, again.Refused);
+        Assert.Equal(ChangeRefusal.NoSuchMember, again.Rejected);
         Assert.Contains("already been removed", again.Words, StringComparison.Ordinal);
         Assert.Contains(
             "the members are", Changer().Plan(new MemberChange.Remove(new NodeId(55)), null, default).Words,
@@ -315,8 +315,8 @@ public sealed class MemberChangerTests
         var wiped = Changer().Plan(update, Found(NodeState.Member, Cluster, member: 3), default);
         var same = Changer().Plan(update, Found(NodeState.Member, Cluster, member: 3, directory: 300), default);
 
-        Assert.Equal(ChangeRefusal.OtherCluster, stranger.Refused);
-        Assert.Equal(ChangeRefusal.OtherDirectory, wiped.Refused);
+        Assert.Equal(ChangeRefusal.OtherCluster, stranger.Rejected);
+        Assert.Equal(ChangeRefusal.OtherDirectory, wiped.Rejected);
         Assert.Equal([Url4], Roster.Of(same.Target!).Find(new NodeId(3))!.PeerUrls);
     }
 

@@ -47,7 +47,7 @@ public sealed class PeerCodecChangesTests
         {
             var body = BodyOf(answer);
 
-            Assert.True(PeerCodec.TryReadChangeAnswer(body, out var read));
+            Assert.True(PeerCodec.TryReadChangeResponse(body, out var read));
 
             Assert.Equal(answer, read);
         }
@@ -58,7 +58,7 @@ public sealed class PeerCodecChangesTests
     {
         var answer = Samples.Answer with { Words = "a\nb\0" + string.Concat(Enumerable.Repeat("🌳", 1000)) };
 
-        Assert.True(PeerCodec.TryReadChangeAnswer(BodyOf(answer), out var read));
+        Assert.True(PeerCodec.TryReadChangeResponse(BodyOf(answer), out var read));
 
         Assert.StartsWith("ab🌳", read.Words, StringComparison.Ordinal);
         Assert.InRange(Encoding.UTF8.GetByteCount(read.Words), 1000, ChangeAnswer.WordsBytesMax);
@@ -117,11 +117,11 @@ public sealed class PeerCodecChangesTests
             var body = BodyOf(answer);
             for (var cut = 0; cut < body.Length; cut++)
             {
-                Assert.False(PeerCodec.TryReadChangeAnswer(body.AsSpan(0, cut), out var none), $"cut {cut}");
+                Assert.False(PeerCodec.TryReadChangeResponse(body.AsSpan(0, cut), out var none), $"cut {cut}");
                 Assert.Null(none);
             }
 
-            Assert.False(PeerCodec.TryReadChangeAnswer([.. body, 0], out _));
+            Assert.False(PeerCodec.TryReadChangeResponse([.. body, 0], out _));
         }
     }
 
@@ -206,7 +206,7 @@ public sealed class PeerCodecChangesTests
         body[VerdictAt] = (byte)verdict;
         body[VerdictAt + 1] = why;
 
-        Assert.False(PeerCodec.TryReadChangeAnswer(body, out _));
+        Assert.False(PeerCodec.TryReadChangeResponse(body, out _));
     }
 
     // A newer version may reject a membership change for a reason that this version does not know. The response must
@@ -216,7 +216,7 @@ public sealed class PeerCodecChangesTests
     {
         var body = BodyOf(Samples.Answer with { Refused = (ChangeRefusal)200 });
 
-        Assert.True(PeerCodec.TryReadChangeAnswer(body, out var read));
+        Assert.True(PeerCodec.TryReadChangeResponse(body, out var read));
 
         Assert.Equal((ChangeVerdict.Refused, (ChangeRefusal)200), (read.Verdict, read.Refused!.Value));
     }
@@ -237,7 +237,7 @@ public sealed class PeerCodecChangesTests
         buffer => Assert.True(PeerCodec.TryWriteChange(buffer, Samples.Other, Samples.Self, request))));
 
     private static byte[] BodyOf(ChangeAnswer answer) => Samples.BodyOf(Samples.Written(
-        buffer => Assert.True(PeerCodec.TryWriteChangeAnswer(buffer, Samples.Other, Samples.Self, answer))));
+        buffer => Assert.True(PeerCodec.TryWriteChangeResponse(buffer, Samples.Other, Samples.Self, answer))));
 
     private static bool ReadsAny(byte[] body)
     {
@@ -252,9 +252,9 @@ public sealed class PeerCodecChangesTests
             isRead = true;
         }
 
-        if (PeerCodec.TryReadChangeAnswer(body, out var answer))
+        if (PeerCodec.TryReadChangeResponse(body, out var answer))
         {
-            Assert.True(PeerCodec.TryReadChangeAnswer(BodyOf(answer), out var read));
+            Assert.True(PeerCodec.TryReadChangeResponse(BodyOf(answer), out var read));
             Assert.Equal(answer, read);
             isRead = true;
         }

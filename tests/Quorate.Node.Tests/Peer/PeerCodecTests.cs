@@ -250,7 +250,7 @@ public sealed class PeerCodecTests
             PeerFrameKind.SnapshotChunk => PeerCodec.TryReadChunk(body, out _),
             PeerFrameKind.SnapshotAck => PeerCodec.TryReadAck(body, out _),
             PeerFrameKind.ChangeRequest => PeerCodec.TryReadChange(body, out _),
-            PeerFrameKind.ChangeAnswer => PeerCodec.TryReadChangeAnswer(body, out _),
+            PeerFrameKind.ChangeAnswer => PeerCodec.TryReadChangeResponse(body, out _),
             _ => PeerCodec.TryDecode(body, out _),
         };
     }

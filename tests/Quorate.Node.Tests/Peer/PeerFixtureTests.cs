@@ -60,7 +60,7 @@ public sealed class PeerFixtureTests
             ["snapshot-chunk"] = Good(to => PeerCodec.TryWriteChunk(to, Samples.Other, Samples.Self, Samples.Chunk())),
             ["snapshot-ack"] = Good(to => PeerCodec.TryWriteAck(to, Samples.Other, Samples.Self, Samples.Ack)),
             ["change-answer"] = Good(
-                to => PeerCodec.TryWriteChangeAnswer(to, Samples.Other, Samples.Self, Samples.Answer)),
+                to => PeerCodec.TryWriteChangeResponse(to, Samples.Other, Samples.Self, Samples.Answer)),
             ["frame-refused"] = Samples.Written(
                 new FrameRefusal(99, new GroupId(7), FrameRefused.UnknownKind).Write),
             ["twin-seen"] = Samples.Written(new TwinSeen(77, "10.0.0.3:2380").Write),
@@ -113,8 +113,8 @@ public sealed class PeerFixtureTests
             && PeerCodec.TryWriteAck(to, Samples.Other, Samples.Self, ack)),
         PeerFrameKind.ChangeRequest => Good(to => PeerCodec.TryReadChange(body, out var request)
             && PeerCodec.TryWriteChange(to, Samples.Other, Samples.Self, request)),
-        PeerFrameKind.ChangeAnswer => Good(to => PeerCodec.TryReadChangeAnswer(body, out var answer)
-            && PeerCodec.TryWriteChangeAnswer(to, Samples.Other, Samples.Self, answer)),
+        PeerFrameKind.ChangeAnswer => Good(to => PeerCodec.TryReadChangeResponse(body, out var answer)
+            && PeerCodec.TryWriteChangeResponse(to, Samples.Other, Samples.Self, answer)),
         PeerFrameKind.Accept => Promises.TryReadAccept(body, out var promises)
             ? Samples.Written(buffer => Promises.WriteAccept(buffer, promises))
             : [],

@@ -117,7 +117,7 @@ internal static class Samples
                 buffer, Other, Self, new ChangeRequest(Proposal(9), change, Force: true, 5000)))));
         }
 
-        frames.Add(Written(buffer => Assert.True(PeerCodec.TryWriteChangeAnswer(buffer, Other, Self, Answer))));
+        frames.Add(Written(buffer => Assert.True(PeerCodec.TryWriteChangeResponse(buffer, Other, Self, Answer))));
         frames.Add(Written(LongHello().Write));
         frames.Add(Written(new HandshakeRejection(RefusedBecause.Misdirected, "a met b").Write));
         return frames;

@@ -15,7 +15,7 @@ public sealed class CompletionsTests
         _completions.Add(new Waiter(_told), ChangeOutcome.NotDone(ChangeRefusal.LastVoter, "it is the last voter"));
         Assert.Empty(_told);
 
-        _completions.Tell();
+        _completions.Dispatch();
 
         Assert.Equal(["transfer UnderWay", "leave True", "change LastVoter"], _told);
     }
@@ -25,8 +25,8 @@ public sealed class CompletionsTests
     {
         _completions.Add(left => _told.Add($"leave {left}"), false);
 
-        _completions.Tell();
-        _completions.Tell();
+        _completions.Dispatch();
+        _completions.Dispatch();
 
         Assert.Single(_told);
     }

@@ -15,11 +15,11 @@ public sealed class PendingReadsTests
 
         _reads.Confirmed(id, new LogIndex(7), _completions);
         _reads.Applied(new LogIndex(6), _completions);
-        _completions.Tell();
+        _completions.Dispatch();
         Assert.Null(waiter.Told);
 
         _reads.Applied(new LogIndex(7), _completions);
-        _completions.Tell();
+        _completions.Dispatch();
         Assert.True(waiter.Told!.Value.Confirmed);
     }
 
@@ -30,7 +30,7 @@ public sealed class PendingReadsTests
         _reads.Applied(new LogIndex(9), _completions);
 
         _reads.Confirmed(Begin([new ReadRequest(100, waiter)]), new LogIndex(7), _completions);
-        _completions.Tell();
+        _completions.Dispatch();
 
         Assert.True(waiter.Told!.Value.Confirmed);
     }
@@ -41,7 +41,7 @@ public sealed class PendingReadsTests
         var waiter = new Waiter();
 
         _reads.Confirmed(Begin([new ReadRequest(100, waiter)]), new LogIndex(4), _completions);
-        _completions.Tell();
+        _completions.Dispatch();
 
         Assert.True(waiter.Told!.Value.Confirmed);
     }
@@ -51,8 +51,8 @@ public sealed class PendingReadsTests
     {
         var waiter = new Waiter();
 
-        _reads.Refused(Begin([new ReadRequest(100, waiter)]), RefusalReason.NoLeader, _completions);
-        _completions.Tell();
+        _reads.Rejected(Begin([new ReadRequest(100, waiter)]), RefusalReason.NoLeader, _completions);
+        _completions.Dispatch();
 
         Assert.Equal(RefusalReason.NoLeader, waiter.Told!.Value.Refused);
     }
@@ -80,7 +80,7 @@ public sealed class PendingReadsTests
 
         _reads.Advance(tick: 5, _completions);
         _reads.Confirmed(id, LogIndex.Zero, _completions);
-        _completions.Tell();
+        _completions.Dispatch();
 
         Assert.False(hasty.Told!.Value.Confirmed);
         Assert.Null(hasty.Told.Value.Refused);
@@ -94,7 +94,7 @@ public sealed class PendingReadsTests
         _reads.Confirmed(Begin([new ReadRequest(100, waiter)]), new LogIndex(7), _completions);
 
         _reads.Advance(tick: 100, _completions);
-        _completions.Tell();
+        _completions.Dispatch();
 
         Assert.Equal(new ReadOutcome(Confirmed: false, Refused: null, new LogIndex(7)), waiter.Told);
     }

@@ -65,11 +65,11 @@ public sealed class ProposalTableTests
         _table.Add(waiter, deadlineTick: 5);
 
         _table.Advance(tick: 4, _completions);
-        _completions.Tell();
+        _completions.Dispatch();
         Assert.Null(waiter.Told);
 
         _table.Advance(tick: 5, _completions);
-        _completions.Tell();
+        _completions.Dispatch();
         Assert.Equal("unknown", waiter.Told);
     }
 
@@ -82,7 +82,7 @@ public sealed class ProposalTableTests
         _table.Placed(_table.Add(above, deadlineTick: 100), At(11, 5));
 
         _table.SnapshotPassed(new LogIndex(10), _completions);
-        _completions.Tell();
+        _completions.Dispatch();
 
         Assert.Equal("unknown", below.Told);
         Assert.Null(above.Told);
@@ -101,7 +101,7 @@ public sealed class ProposalTableTests
         _table.Forwarded(_table.Add(current, deadlineTick: 100), new Term(6));
 
         _table.ForwardsLost(new Term(6), _completions);
-        _completions.Tell();
+        _completions.Dispatch();
 
         Assert.Equal("unknown", lost.Told);
         Assert.Null(arrived.Told);
@@ -114,10 +114,10 @@ public sealed class ProposalTableTests
         var waiter = new Waiter();
         var id = _table.Add(waiter, deadlineTick: 1);
 
-        _table.Refuse(id, RefusalReason.NotLeader, _completions);
-        _table.Refuse(id, RefusalReason.NoLeader, _completions);
+        _table.Reject(id, RefusalReason.NotLeader, _completions);
+        _table.Reject(id, RefusalReason.NoLeader, _completions);
         _table.Advance(tick: 10, _completions);
-        _completions.Tell();
+        _completions.Dispatch();
 
         Assert.Equal("not done: NotLeader", waiter.Told);
         Assert.Equal(1, waiter.Times);
@@ -155,7 +155,7 @@ public sealed class ProposalTableTests
     {
         using var state = new StateInUse(new StateMachine(new StateMachineOptions()));
         _table.CompleteBatch([header], new ApplyResult[1], state, _completions);
-        _completions.Tell();
+        _completions.Dispatch();
     }
 
     private sealed class Waiter : IProposalWaiter

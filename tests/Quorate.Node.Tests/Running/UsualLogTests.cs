@@ -70,10 +70,10 @@ public sealed partial class UsualLogTests
         var one = new MemberInfo(new NodeId(0x8e9e05c5), "n1", ["http://127.0.0.1:2380"]);
         var teller = new GroupLogger(log, new NodeMetrics(null), [one]);
 
-        teller.Tell(new RaftFact.LogTruncated(new LogIndex(1041), new LogIndex(1041)));
-        teller.Tell(new RaftFact.LogTruncated(new LogIndex(7), new LogIndex(9)));
-        teller.Tell(new RaftFact.SteppedDown(RaftRole.Leader, new Term(5), $"{one.Id} is in t5"));
-        teller.Tell(new RaftFact.MessageRejected(one.Id, "AppendResponse", $"{new NodeId(0xabc)} leads this term"));
+        teller.Log(new RaftFact.LogTruncated(new LogIndex(1041), new LogIndex(1041)));
+        teller.Log(new RaftFact.LogTruncated(new LogIndex(7), new LogIndex(9)));
+        teller.Log(new RaftFact.SteppedDown(RaftRole.Leader, new Term(5), $"{one.Id} is in t5"));
+        teller.Log(new RaftFact.MessageRejected(one.Id, "AppendResponse", $"{new NodeId(0xabc)} leads this term"));
 
         Assert.Equal(
             [
@@ -113,7 +113,7 @@ public sealed partial class UsualLogTests
     {
         var log = new LineLogger();
 
-        new StorageLogger(log, new NodeMetrics(null)).Tell(
+        new StorageLogger(log, new NodeMetrics(null)).Log(
             [new StorageFact.WalTailCut("/data/wal/1", 4096, 17), new StorageFact.UnknownFile("/data/notes")]);
 
         Assert.Equal(

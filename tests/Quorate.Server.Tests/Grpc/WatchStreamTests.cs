@@ -19,13 +19,13 @@ public sealed class WatchStreamTests
         var writing = stream.WriteAllAsync(client, answer => answer.ToMessage(), ends.Token);
 
         var taken = 0;
-        while (stream.HasRoomAsync(ends.Token).IsCompleted)
+        while (stream.HasSpaceAsync(ends.Token).IsCompleted)
         {
             stream.Take(Create("a"));
             taken++;
         }
 
-        var room = stream.HasRoomAsync(ends.Token);
+        var room = stream.HasSpaceAsync(ends.Token);
         Assert.InRange(taken, 100, 10_000);
         Assert.False(room.IsCompleted);
         await client.TakeAsync(taken);

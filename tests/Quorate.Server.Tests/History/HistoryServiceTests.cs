@@ -127,7 +127,7 @@ public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<Secure
 
     private async Task KeepAsync(string prefix) => Assert.Null((await node.Node.Server.Services.Kv.WriteAsync(
         Mvcc.PolicyCommand.ForPrefix(Bytes(prefix).Memory, keepHistorySeconds: 86_400),
-        new(Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1)), Caller.Node))).Refused);
+        new(Deadline.After(TimeProvider.System, TimeSpan.FromMinutes(1)), Caller.Node))).Rejected);
 
     private async Task<long> WriteAsync(params string[] keys)
     {

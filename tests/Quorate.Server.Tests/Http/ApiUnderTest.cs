@@ -61,7 +61,7 @@ internal sealed class ApiUnderTest : INodeControl, IAsyncDisposable
     public List<string> StopsAskedBy { get; } = [];
 
     /// <summary>The response to the node's join request.</summary>
-    public string JoinAnswer { get; set; } = "";
+    public string JoinResponse { get; set; } = "";
 
     public void BeginStop(string askedBy)
     {

@@ -18,19 +18,19 @@ public sealed class JoinAskerTests : IDisposable
     public JoinAskerTests() => Become(NodeState.Unconfigured);
 
     [Theory]
-    [InlineData(200, "", JoinAnswerKind.Accepted, "yes")]
-    [InlineData(503, "{\"message\":\"no leader\",\"retryable\":true}", JoinAnswerKind.NotYet, "no leader")]
-    [InlineData(502, "<html>", JoinAnswerKind.NotYet, "HTTP status 502")]
-    [InlineData(409, "{\"message\":\"taken\",\"retryable\":false}", JoinAnswerKind.Refused, "taken")]
-    [InlineData(409, "{\"message\":\"busy\",\"retryable\":true}", JoinAnswerKind.NotYet, "busy")]
-    [InlineData(409, "{\"message\":\"?\",\"refusal\":\"unreachable\"}", JoinAnswerKind.Unreachable, "?")]
-    [InlineData(404, "[1]", JoinAnswerKind.Refused, "HTTP status 404")]
-    [InlineData(400, "{\"message\":7,\"retryable\":\"x\"}", JoinAnswerKind.Refused, "HTTP status 400")]
+    [InlineData(200, "", JoinResponseKind.Accepted, "yes")]
+    [InlineData(503, "{\"message\":\"no leader\",\"retryable\":true}", JoinResponseKind.NotYet, "no leader")]
+    [InlineData(502, "<html>", JoinResponseKind.NotYet, "HTTP status 502")]
+    [InlineData(409, "{\"message\":\"taken\",\"retryable\":false}", JoinResponseKind.Rejected, "taken")]
+    [InlineData(409, "{\"message\":\"busy\",\"retryable\":true}", JoinResponseKind.NotYet, "busy")]
+    [InlineData(409, "{\"message\":\"?\",\"refusal\":\"unreachable\"}", JoinResponseKind.Unreachable, "?")]
+    [InlineData(404, "[1]", JoinResponseKind.Rejected, "HTTP status 404")]
+    [InlineData(400, "{\"message\":7,\"retryable\":\"x\"}", JoinResponseKind.Rejected, "HTTP status 400")]
     public void Join_response_is_classified_from_its_http_status_and_body(
         int status, string body, object kind, string words) =>
         Assert.Equal(
-            new JoinAnswer((JoinAnswerKind)kind, words),
-            JoinCall.Judge((HttpStatusCode)status, Encoding.UTF8.GetBytes(body)));
+            new JoinResponse((JoinResponseKind)kind, words),
+            JoinCall.Classify((HttpStatusCode)status, Encoding.UTF8.GetBytes(body)));
 
     [Theory]
     [InlineData("host:11000", "http://host:11000/join")]

@@ -22,9 +22,9 @@ public sealed class AdminGuardTests
             Deadline.After(TimeProvider.System, TimeSpan.FromSeconds(5)),
             new Caller(isWebPage ? credentials.FromWebPage() : credentials));
 
-        var outcome = await api.Services.Kv.CompactAsync(new CompactCommand(), waitsForRoom: false, options);
+        var outcome = await api.Services.Kv.CompactAsync(new CompactCommand(), waitsForSpace: false, options);
 
-        Assert.Equal(refusal, outcome.Refused?.Code);
+        Assert.Equal(refusal, outcome.Rejected?.Code);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class AttemptsTests
     {
         public ValueTask<long> OnceAsync(IHostedMember member, TimeSpan timeout) => new(++clock.Seconds);
 
-        public bool WasRefused(in long outcome, out RefusalReason? why)
+        public bool WasRejected(in long outcome, out RefusalReason? why)
         {
             why = RefusalReason.FeatureLevel;
             return true;

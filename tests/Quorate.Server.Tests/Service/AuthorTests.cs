@@ -27,7 +27,7 @@ public sealed class AuthorTests
         var (caller, limit) = (new Caller(new Credentials(IPAddress.Loopback)), TimeSpan.FromMinutes(1));
         var first = node.Server.Services.Kv.WriteAsync(
             new PutCommand("first"u8.ToArray(), default), new(Deadline.After(clock, limit), caller) { Wait = limit });
-        Assert.Null((await first.AsTask().WaitAsync(limit)).Refused);
+        Assert.Null((await first.AsTask().WaitAsync(limit)).Rejected);
         await node.PostAsync("/key", """{"a":"1"}""");
         await node.PostAsync("/v3/lease/grant", """{"ID":1,"TTL":600}""");
         await node.PostAsync("/v3/lock/lock", """{"name":"bA==","lease":1}""");

@@ -58,14 +58,14 @@ public sealed class IsolationLevelTests : IAsyncLifetime
         _api.Member.Append(Put("c"), term: 4);
         _api.Member.ApplyLog();
 
-        Assert.Equal(isReplaced ? FailureCode.BasisLost : null, (await confirmed).Refused?.Code);
+        Assert.Equal(isReplaced ? FailureCode.BasisLost : null, (await confirmed).Rejected?.Code);
         Assert.Equal(read, await ReadAsync(basis));
     }
 
     [Fact]
     public async Task Bounded_staleness_transaction_is_rejected_unless_a_quorum_was_reached_recently()
     {
-        Assert.NotNull((await BeginAsync(IsolationLevel.BoundedStaleness, HourMs)).Refused);
+        Assert.NotNull((await BeginAsync(IsolationLevel.BoundedStaleness, HourMs)).Rejected);
         _hasMajority = true;
         var first = await BeginAsync(IsolationLevel.BoundedStaleness, HourMs);
         _hasMajority = false;
@@ -73,9 +73,9 @@ public sealed class IsolationLevelTests : IAsyncLifetime
 
         Assert.Equal(IsolationLevel.Linearizable, first.Value.Level);
         Assert.Equal(IsolationLevel.BoundedStaleness, second.Value.Level);
-        Assert.NotNull((await BeginAsync(IsolationLevel.Linearizable)).Refused);
+        Assert.NotNull((await BeginAsync(IsolationLevel.Linearizable)).Rejected);
         await Nodes.Eventually.HoldsAsync(
-            async () => (await BeginAsync(IsolationLevel.BoundedStaleness, ageMs: 1)).Refused is not null);
+            async () => (await BeginAsync(IsolationLevel.BoundedStaleness, ageMs: 1)).Rejected is not null);
         Assert.Empty(_api.Member.Proposed);
     }
 
@@ -87,7 +87,7 @@ public sealed class IsolationLevelTests : IAsyncLifetime
 
         _api.Member.ApplyLog();
 
-        Assert.Equal(FailureCode.Behind, hasty.Refused?.Code);
+        Assert.Equal(FailureCode.Behind, hasty.Rejected?.Code);
         Assert.Equal("ab", await ReadAsync((await patient).Value.Basis));
     }
 

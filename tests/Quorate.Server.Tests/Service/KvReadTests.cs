@@ -54,7 +54,7 @@ public sealed class KvReadTests
 
         Assert.Equal((new Revision(3), new Revision(3)), (newest.Value.Hash.Revision, newest.Value.Current));
         Assert.NotEqual(newest.Value.Hash.Hash, older.Value.Hash.Hash);
-        Assert.Equal(FailureCode.FutureRevision, future.Refused?.Code);
+        Assert.Equal(FailureCode.FutureRevision, future.Rejected?.Code);
     }
 
     private static CallOptions Now() => new(Deadline.After(TimeProvider.System, TimeSpan.FromSeconds(10)), Caller.Node);

@@ -17,7 +17,7 @@ public sealed class RestartingMemberTests
 
         var outcome = await api.Services.Kv.GetAsync([1], Options());
 
-        Assert.Equal((FailureCode.NoLeader, true), (outcome.Refused!.Code, outcome.Refused.Retryable));
+        Assert.Equal((FailureCode.NoLeader, true), (outcome.Rejected!.Code, outcome.Rejected.Retryable));
     }
 
     [Fact]
@@ -28,8 +28,8 @@ public sealed class RestartingMemberTests
 
         var change = new Quorate.Node.MemberChange.Promote(new Quorate.Raft.NodeId(FakeMember.Other));
 
-        Assert.Null((await api.Services.Cluster.ChangeAsync(change, force: false, Options())).Refused);
-        Assert.Null((await api.Services.Cluster.ElectAsync(Options())).Refused);
+        Assert.Null((await api.Services.Cluster.ChangeAsync(change, force: false, Options())).Rejected);
+        Assert.Null((await api.Services.Cluster.ElectAsync(Options())).Rejected);
     }
 
     [Fact]

@@ -116,7 +116,7 @@ public sealed class UnavailableNodeTests
         api.Member.Propose = static () => ProposeOutcome.NotDone(RefusalReason.Unconfigured);
 
         var answer = await api.PostAsync("/key", """{"a":"1"}""");
-        api.JoinAnswer = "127.0.0.1:9 says: \"n1\" has that name";
+        api.JoinResponse = "127.0.0.1:9 says: \"n1\" has that name";
         var asking = await api.PostAsync("/key", """{"a":"1"}""");
 
         Assert.Equal("unconfigured", answer.Code);

@@ -123,7 +123,7 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
             CheckAuthor(done.Revision.Value, options.Caller);
         }
 
-        return outcome.Refused;
+        return outcome.Rejected;
     }
 
     private Task<Failure?> EditAsync(SimServer server, KeyEdit edit, string editor) => server.CallAsync(

@@ -218,7 +218,7 @@ internal sealed class ServiceClients(SimCluster cluster, int count, SimRandom ra
 
     private Task<Failure?> WriteAsync(SimServer server, Login login, Command command) => server.CallAsync(
         login, command,
-        async caller => (await server.Services.Kv.WriteAsync(command, DrawOptions(server, caller))).Refused);
+        async caller => (await server.Services.Kv.WriteAsync(command, DrawOptions(server, caller))).Rejected);
 
     private Task<Failure?> ReadAsync(
         SimServer server, Login login, ServerOperation operation, Func<ServiceRead, Task<Failure?>> read) =>

@@ -65,7 +65,7 @@ internal sealed class ServiceRead(AccessChecker checker, SimServer server, Login
         using (view)
         {
             var read = await server.Services.Kv.Values.RunAsync(true, view, LookUp, options);
-            return Check(read.Refused, "a view", prefix);
+            return Check(read.Rejected, "a view", prefix);
         }
 
         Outcome<int> LookUp(ReadView open)

@@ -41,7 +41,7 @@ internal sealed class SimServer : INodeControl
 
     public ulong Applied => Host.Member.Machine.Applied.Index;
 
-    public string JoinAnswer => "";
+    public string JoinResponse => "";
 
     public void BeginStop(string askedBy) => throw new SimulatorException("no simulated client stops a node");
 

@@ -130,7 +130,7 @@ internal sealed class TenantClients(SimCluster cluster, int greedyCount, SimRand
         var (put, kind) = (Put($"{prefix}{random.Below(3)}"), random.Below(8));
         var copy = new KeyEdit.Copy(put.Key, Bytes($"{prefix}0"), IsPrefix: false, IsMove: true, Overwrites: true);
         server.Executor.Start(async () => Check(
-            (await server.Services.Edits.RunAsync(copy, isDryRun: false, default, OptionsAt(server))).Refused,
+            (await server.Services.Edits.RunAsync(copy, isDryRun: false, default, OptionsAt(server))).Rejected,
             mayExceed: true));
         Command command = kind switch
         {
@@ -149,7 +149,7 @@ internal sealed class TenantClients(SimCluster cluster, int greedyCount, SimRand
     }
 
     private void Send(SimServer server, Command command, bool mayExceed = false) => server.Executor.Start(async () =>
-        Check((await server.Services.Kv.WriteAsync(command, OptionsAt(server))).Refused, mayExceed));
+        Check((await server.Services.Kv.WriteAsync(command, OptionsAt(server))).Rejected, mayExceed));
 
     // Sends a command until it is applied or is rejected for space, and returns its error.
     private Failure? Complete(SimNode node, Command command)
@@ -160,7 +160,7 @@ internal sealed class TenantClients(SimCluster cluster, int greedyCount, SimRand
         {
             while (!isDone)
             {
-                error = (await server.Services.Kv.WriteAsync(command, OptionsAt(server))).Refused;
+                error = (await server.Services.Kv.WriteAsync(command, OptionsAt(server))).Rejected;
                 isDone = error is null or { Result: not null }
                     or { Code: FailureCode.QuotaExceeded or FailureCode.LimitExceeded or FailureCode.Compacted };
                 await Task.Delay(TimeSpan.FromMilliseconds(10), server.Executor.Time);

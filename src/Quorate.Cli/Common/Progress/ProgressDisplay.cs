@@ -26,7 +26,7 @@ internal sealed class ProgressDisplay(CliContext context, string? unit = null) :
     private TimeSpan Now => context.Time.GetElapsedTime(_started);
 
     // The usable width. A line that wraps could not be redrawn in place.
-    private int Room => Math.Max(1, context.WindowSize().Columns - 1);
+    private int Width => Math.Max(1, context.WindowSize().Columns - 1);
 
     private bool IsDue => !context.ErrorsAreJson
         && (_shownAt is not { } last || Now - last >= (context.CanDraw ? DrawPause : LinePause));
@@ -54,11 +54,11 @@ internal sealed class ProgressDisplay(CliContext context, string? unit = null) :
         var share = Math.Clamp((double)done / all, 0, 1);
         var left = done < all && _rate.TimeFor(all - done) is { } time ? $", {SpanText.Rounded(time)} left" : "";
         var figures = $"{(int)(share * 100)} % of {Amount(all)}{rate}{left}{suffix}";
-        Show($"{title}: {Bar(share, Room - $"{title}: [] {figures}".Length)}{figures}");
+        Show($"{title}: {Bar(share, Width - $"{title}: [] {figures}".Length)}{figures}");
     }
 
     /// <summary>Shows a sentence in place of figures, such as what the work is waiting for.</summary>
-    public void Say(string text)
+    public void ShowText(string text)
     {
         if (IsDue)
         {
@@ -79,10 +79,10 @@ internal sealed class ProgressDisplay(CliContext context, string? unit = null) :
 
     private string Amount(long count) => unit is null ? SizeText.Of(count) : $"{count} {unit}";
 
-    private string Bar(double share, int room)
+    private string Bar(double share, int space)
     {
         // The bar takes a quarter of the line, so that its width stays fixed while the numbers next to it change.
-        var width = Math.Min(room, Math.Min(BarMax, Room / 4));
+        var width = Math.Min(space, Math.Min(BarMax, Width / 4));
         return context.CanDraw && width >= BarMin
             ? $"[{new string('#', (int)(share * width)).PadRight(width, '-')}] "
             : "";
@@ -94,7 +94,7 @@ internal sealed class ProgressDisplay(CliContext context, string? unit = null) :
         var line = TablePrinter.Printable(text);
         if (context.CanDraw)
         {
-            Draw(line[..Math.Min(line.Length, Room)]);
+            Draw(line[..Math.Min(line.Length, Width)]);
         }
         else
         {

@@ -67,21 +67,21 @@ internal sealed class LinePainter(CliContext context, Func<string, LineStyle[]?>
     }
 
     /// <summary>
-    /// Returns the part of the text that is visible in fewer than <paramref name="room"/> columns, and the cursor's
+    /// Returns the part of the text that is visible in fewer than <paramref name="space"/> columns, and the cursor's
     /// column. In a long line, the text before the cursor gets at least two thirds of the width.
     /// </summary>
-    internal static (Range Seen, int Column) Window(string text, int cursor, int room)
+    internal static (Range Seen, int Column) Window(string text, int cursor, int space)
     {
         var (before, behind) = (Characters(text[..cursor]), Characters(text[cursor..]));
-        var kept = Math.Min(behind.Sum(one => one.GetCellWidth()), room / 3);
+        var kept = Math.Min(behind.Sum(one => one.GetCellWidth()), space / 3);
         var (start, column) = (before.Count, 0);
-        while (start > 0 && column + before[start - 1].GetCellWidth() < room - kept)
+        while (start > 0 && column + before[start - 1].GetCellWidth() < space - kept)
         {
             column += before[--start].GetCellWidth();
         }
 
         var (end, width) = (0, column);
-        while (end < behind.Count && width + behind[end].GetCellWidth() < room)
+        while (end < behind.Count && width + behind[end].GetCellWidth() < space)
         {
             width += behind[end++].GetCellWidth();
         }

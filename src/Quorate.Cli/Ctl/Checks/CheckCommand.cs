@@ -91,7 +91,7 @@ internal static class CheckCommand
         var run = new PutRun(call, prefix, keyBytes: 256, valueBytes: 1024);
         var puts = (long)(load.PutsPerSecond * duration.TotalSeconds);
         var tally = await run.RunAsync(load.Writers, puts, duration, stop);
-        return tally.JudgeSpeed(load.PutsPerSecond, run.Elapsed);
+        return tally.EvaluateSpeed(load.PutsPerSecond, run.Elapsed);
     }
 
     private static async Task<string[]> CheckMemoryAsync(

@@ -39,7 +39,7 @@ internal sealed class PutStatistics
         : [];
 
     /// <summary>The lines of <c>check perf</c>, of which the last is PASS or FAIL.</summary>
-    public string[] JudgeSpeed(int putsPerSecond, TimeSpan elapsed)
+    public string[] EvaluateSpeed(int putsPerSecond, TimeSpan elapsed)
     {
         var (rate, count) = (Done / elapsed.TotalSeconds, Math.Max(Done, 1));
         var deviation = Math.Sqrt(Math.Max(0, (_squares / count) - Math.Pow(_sum / count, 2)));

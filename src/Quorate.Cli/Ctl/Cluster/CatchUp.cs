@@ -55,7 +55,7 @@ internal sealed class CatchUp(ClientCall call)
         }
         catch (QuorateException e) when (!e.IsRejection)
         {
-            progress.Say($"{id}: waiting: {e.Message}");
+            progress.ShowText($"{id}: waiting: {e.Message}");
             return null;
         }
 
@@ -105,7 +105,7 @@ internal sealed class CatchUp(ClientCall call)
         }
         else
         {
-            progress.Say($"{title}: catching up");
+            progress.ShowText($"{title}: catching up");
         }
     }
 }

@@ -37,12 +37,12 @@ internal static class ClusterJson
 
     /// <summary>Formats the leader. etcdctl has no equivalent command.</summary>
     public static async Task<string> LeaderAsync(
-        ClientCall call, LeaderInfo answer, CancellationToken cancellationToken)
+        ClientCall call, LeaderInfo response, CancellationToken cancellationToken)
     {
-        var node = await call.IdentifyAsync(answer.Header.Endpoint, cancellationToken);
-        return Write(answer.Header, node, json =>
+        var node = await call.IdentifyAsync(response.Header.Endpoint, cancellationToken);
+        return Write(response.Header, node, json =>
         {
-            if (answer.Leader is { } leader)
+            if (response.Leader is { } leader)
             {
                 json.WritePropertyName("leader");
                 Write(json, leader);
@@ -63,10 +63,10 @@ internal static class ClusterJson
     });
 
     /// <summary>Formats alarms like <c>etcdctl alarm list</c>.</summary>
-    public static string Alarms(AlarmList answer, NodeStatus? node) => Write(answer.Header, node, json =>
+    public static string Alarms(AlarmList response, NodeStatus? node) => Write(response.Header, node, json =>
     {
         json.WriteStartArray("alarms");
-        foreach (var alarm in answer.Alarms)
+        foreach (var alarm in response.Alarms)
         {
             json.WriteStartObject();
             json.WriteNumber("memberID", LowHalf(alarm.MemberId));

@@ -12,17 +12,17 @@ internal static class JoiningMember
     /// the membership change.
     /// </summary>
     public static async Task<MemberChange> KnownAsync(
-        ClientCall call, MemberChange answer, IReadOnlyList<string> urls, CancellationToken cancellationToken)
+        ClientCall call, MemberChange response, IReadOnlyList<string> urls, CancellationToken cancellationToken)
     {
-        if (answer.Member is not null)
+        if (response.Member is not null)
         {
-            return answer;
+            return response;
         }
 
         var list = await call.ListMembersAsync(cancellationToken);
         var member = list.Members.FirstOrDefault(
             member => member.PeerUrls.Intersect(urls, StringComparer.Ordinal).Any());
-        return answer with
+        return response with
         {
             Member = member ?? throw new QuorateException(
                 QuorateErrorReason.OutcomeUnknown,

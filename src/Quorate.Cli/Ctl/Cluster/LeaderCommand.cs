@@ -20,8 +20,8 @@ internal static class LeaderCommand
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (_, call, cancellationToken) =>
         {
-            var answer = await call.GetLeaderAsync(cancellationToken);
-            await PrintAsync(call, answer, cancellationToken);
+            var response = await call.GetLeaderAsync(cancellationToken);
+            await PrintAsync(call, response, cancellationToken);
             return ExitCodes.Ok;
         });
         return command;
@@ -50,11 +50,12 @@ internal static class LeaderCommand
         ClientCommand.SetBody(command, options, context, async (_, call, cancellationToken) =>
         {
             var before = (await call.GetLeaderAsync(cancellationToken)).Leader;
-            var answer = await call.ChangeLeaderAsync(
+            var response = await call.ChangeLeaderAsync(
                 admin => admin.StepDownAsync(followRedirect: true, cancellationToken),
                 isAboutThisNode: false, cancellationToken);
             await PrintHandOverAsync(
-                call, answer, $"{before!.DisplayName} stepped down{NewLeaderText(answer.Leader)}", cancellationToken);
+                call, response, $"{before!.DisplayName} stepped down{NewLeaderText(response.Leader)}",
+                cancellationToken);
             return ExitCodes.Ok;
         });
         return command;
@@ -78,13 +79,13 @@ internal static class LeaderCommand
             var list = await at.ListMembersAsync(cancellationToken);
             var member = list.FindNamed(target) ?? throw NoSuchMember(target, list);
             var before = list.Members.FirstOrDefault(other => other.IsLeader);
-            var answer = await at.ChangeLeaderAsync(
+            var response = await at.ChangeLeaderAsync(
                 admin => admin.TransferLeadershipAsync(member.Id, cancellationToken),
                 isAboutThisNode: false, cancellationToken);
             var words = before?.Id == member.Id
                 ? $"{nameOf(member)} is already the leader"
                 : $"Leadership transferred {(before is null ? "" : $"from {nameOf(before)} ")}to {nameOf(member)}";
-            await PrintHandOverAsync(at, answer, words, cancellationToken);
+            await PrintHandOverAsync(at, response, words, cancellationToken);
             return ExitCodes.Ok;
         });
         return command;
@@ -99,22 +100,22 @@ internal static class LeaderCommand
     };
 
     private static async Task PrintHandOverAsync(
-        ClientCall call, LeaderInfo answer, string words, CancellationToken cancellationToken) =>
+        ClientCall call, LeaderInfo response, string words, CancellationToken cancellationToken) =>
         call.Context.Out.WriteLine(call.WantsJson
-            ? await ClusterJson.LeaderAsync(call, answer, cancellationToken)
+            ? await ClusterJson.LeaderAsync(call, response, cancellationToken)
             : words);
 
-    private static async Task PrintAsync(ClientCall call, LeaderInfo answer, CancellationToken cancellationToken)
+    private static async Task PrintAsync(ClientCall call, LeaderInfo response, CancellationToken cancellationToken)
     {
-        var leader = answer.Leader!;
+        var leader = response.Leader!;
         if (call.WantsJson)
         {
-            call.Context.Out.WriteLine(await ClusterJson.LeaderAsync(call, answer, cancellationToken));
+            call.Context.Out.WriteLine(await ClusterJson.LeaderAsync(call, response, cancellationToken));
         }
         else if (call.WantsTable)
         {
             var row = new TableRow(
-                leader.Name, leader.Id, $"{answer.Header.Term}", PeerUrls.ToAddresses(leader.PeerUrls),
+                leader.Name, leader.Id, $"{response.Header.Term}", PeerUrls.ToAddresses(leader.PeerUrls),
                 PeerUrls.ToAddresses(leader.ClientUrls));
             call.Print(Columns, [row]);
         }

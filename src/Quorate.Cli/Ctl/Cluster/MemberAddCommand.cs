@@ -45,23 +45,23 @@ internal static class MemberAddCommand
             StaysLearner = learner,
             Announce = announce,
         };
-        var answer = await call.ChangeMembersAsync(
+        var response = await call.ChangeMembersAsync(
             admin => admin.AddMemberAsync(request, parsed.GetValue(parts.Force), cancellationToken), cancellationToken);
-        answer = await JoiningMember.KnownAsync(call, answer, urls, cancellationToken);
+        response = await JoiningMember.KnownAsync(call, response, urls, cancellationToken);
         if (!call.WantsJson)
         {
-            await MemberPrinter.PrintDoneAsync(call, answer, "added to", cancellationToken);
+            await MemberPrinter.PrintDoneAsync(call, response, "added to", cancellationToken);
         }
 
         // There is nothing to wait for if the member stays a learner or has not been started yet.
-        if (parts.CatchUp.Waits(parsed) && !learner && !announce && answer.Member is { IsVoter: false } member)
+        if (parts.CatchUp.Waits(parsed) && !learner && !announce && response.Member is { IsVoter: false } member)
         {
             await JoiningMember.AwaitVoteAsync(call, member, null, parts.CatchUp.Limit(parsed), cancellationToken);
         }
 
         if (call.WantsJson)
         {
-            await MemberPrinter.PrintDoneAsync(call, answer, "added to", cancellationToken);
+            await MemberPrinter.PrintDoneAsync(call, response, "added to", cancellationToken);
         }
         else if (announce)
         {

@@ -105,9 +105,9 @@ internal static class MemberCommand
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
-            var answer = await call.ChangeMembersAsync(
+            var response = await call.ChangeMembersAsync(
                 admin => change(parsed, admin, cancellationToken), cancellationToken);
-            await MemberPrinter.PrintDoneAsync(call, answer, deed, cancellationToken);
+            await MemberPrinter.PrintDoneAsync(call, response, deed, cancellationToken);
             return ExitCodes.Ok;
         });
         return command;

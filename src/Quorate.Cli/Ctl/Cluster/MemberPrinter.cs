@@ -54,19 +54,19 @@ internal static class MemberPrinter
     /// Confirms a change like etcdctl: <c>Member ID added to cluster ID</c>, or the member list in JSON.
     /// </summary>
     public static async Task PrintDoneAsync(
-        ClientCall call, MemberChange answer, string deed, CancellationToken cancellationToken)
+        ClientCall call, MemberChange response, string deed, CancellationToken cancellationToken)
     {
         if (call.WantsJson)
         {
             var list = await call.ListMembersAsync(cancellationToken);
             call.Context.Out.WriteLine(
-                await ClusterJson.MembersAsync(call, list, answer.Member, cancellationToken));
+                await ClusterJson.MembersAsync(call, list, response.Member, cancellationToken));
             return;
         }
 
-        var node = await call.IdentifyAsync(answer.Header.Endpoint, cancellationToken);
+        var node = await call.IdentifyAsync(response.Header.Endpoint, cancellationToken);
         call.Context.Out.WriteLine(
-            $"Member {answer.Member?.Id} {deed} cluster {node?.ClusterId ?? "unknown"}");
+            $"Member {response.Member?.Id} {deed} cluster {node?.ClusterId ?? "unknown"}");
     }
 
     /// <summary>

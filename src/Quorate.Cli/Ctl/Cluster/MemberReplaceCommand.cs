@@ -49,23 +49,23 @@ internal static class MemberReplaceCommand
         // The old member is named by its id from here on, since the new one may take over its name.
         var list = await call.ListMembersAsync(cancellationToken);
         var leaving = list.FindNamed(old)?.Id ?? old;
-        var answer = await call.ChangeMembersAsync(
+        var response = await call.ChangeMembersAsync(
             admin => admin.ReplaceMemberAsync(leaving, request, force, cancellationToken), cancellationToken);
-        answer = await JoiningMember.KnownAsync(call, answer, request.PeerUrls, cancellationToken);
+        response = await JoiningMember.KnownAsync(call, response, request.PeerUrls, cancellationToken);
         var deed = $"takes the place of {TerminalText.Escape(leaving)} in";
         if (!call.WantsJson)
         {
-            await MemberPrinter.PrintDoneAsync(call, answer, deed, cancellationToken);
+            await MemberPrinter.PrintDoneAsync(call, response, deed, cancellationToken);
         }
 
         if (limit is { } time)
         {
-            await JoiningMember.AwaitVoteAsync(call, answer.Member!, leaving, time, cancellationToken);
+            await JoiningMember.AwaitVoteAsync(call, response.Member!, leaving, time, cancellationToken);
         }
 
         if (call.WantsJson)
         {
-            await MemberPrinter.PrintDoneAsync(call, answer, deed, cancellationToken);
+            await MemberPrinter.PrintDoneAsync(call, response, deed, cancellationToken);
         }
     }
 }

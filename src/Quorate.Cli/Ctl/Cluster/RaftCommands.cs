@@ -55,10 +55,10 @@ internal static class RaftCommands
         return new RaftVerb(command, async (parsed, call, cancellationToken) =>
         {
             var named = parsed.GetRequiredValue(identity);
-            var answer = await call.ChangeMembersAsync(
+            var response = await call.ChangeMembersAsync(
                 admin => admin.RemoveMemberAsync(named, force: false, cancellationToken), cancellationToken);
             await PrintAsync(
-                call, answer, $"Removed \"{TablePrinter.Printable(answer.Member?.NameOrId ?? named)}\"",
+                call, response, $"Removed \"{TablePrinter.Printable(response.Member?.NameOrId ?? named)}\"",
                 cancellationToken);
             return ExitCodes.Ok;
         })
@@ -108,7 +108,7 @@ internal static class RaftCommands
         var list = await call.Client.Admin.GetMembersAsync(node.Endpoint, cancellationToken);
         var known = list.Members.FirstOrDefault(member => member.Name == identity);
         var isThere = known?.PeerUrls.Contains(url, StringComparer.Ordinal) == true;
-        var answer = await call.ChangeMembersAsync(
+        var response = await call.ChangeMembersAsync(
             admin => known is null || isThere
                 ? admin.AddMemberAsync(new() { Name = identity, PeerUrls = [url] }, force: false, cancellationToken)
                 : admin.UpdateMemberAsync(known.Id, [url], force: false, cancellationToken),
@@ -116,10 +116,10 @@ internal static class RaftCommands
         var (named, at) = (TablePrinter.Printable(identity), TablePrinter.Printable(PeerUrls.ToAddress(url)));
         await PrintAsync(
             call,
-            answer,
+            response,
             isThere ? $"\"{named}\" is already a member at {at}"
                 : known is not null ? $"Moved \"{named}\" to {at}"
-                : $"Added \"{named}\" at {at}{Later(answer.Member)}",
+                : $"Added \"{named}\" at {at}{Later(response.Member)}",
             cancellationToken);
     }
 
@@ -127,10 +127,10 @@ internal static class RaftCommands
         member is { IsVoter: false } ? "; it votes once it has caught up" : "";
 
     private static async Task PrintAsync(
-        ClientCall call, MemberChange answer, string words, CancellationToken cancellationToken) =>
+        ClientCall call, MemberChange response, string words, CancellationToken cancellationToken) =>
         call.Context.Out.WriteLine(call.WantsJson
             ? await ClusterJson.MembersAsync(
-                call, await call.ListMembersAsync(cancellationToken), answer.Member, cancellationToken)
+                call, await call.ListMembersAsync(cancellationToken), response.Member, cancellationToken)
             : words);
 
     private static RaftVerb Acting(
@@ -144,9 +144,9 @@ internal static class RaftCommands
         {
             try
             {
-                var answer = await act(call, cancellationToken);
+                var response = await act(call, cancellationToken);
                 call.Context.Out.WriteLine(call.WantsJson
-                    ? await ClusterJson.LeaderAsync(call, answer, cancellationToken)
+                    ? await ClusterJson.LeaderAsync(call, response, cancellationToken)
                     : done);
                 return ExitCodes.Ok;
             }

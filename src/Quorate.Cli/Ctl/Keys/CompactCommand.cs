@@ -32,10 +32,10 @@ internal static class CompactCommand
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
             var oldest = parsed.GetValue(revision) ?? await NewestAsync(call, cancellationToken);
-            var answer = await call.AskAsync(
+            var response = await call.AskAsync(
                 client => client.Kv.CompactAsync(oldest, parsed.GetValue(physical), cancellationToken),
                 cancellationToken);
-            call.NewPrinter().PrintCompacted(answer, oldest);
+            call.NewPrinter().PrintCompacted(response, oldest);
             return ExitCodes.Ok;
         });
         return command;
@@ -44,8 +44,8 @@ internal static class CompactCommand
     // Every response header has the current revision, so any read will do.
     private static async Task<long> NewestAsync(ClientCall call, CancellationToken cancellationToken)
     {
-        var answer = await call.AskAsync(
+        var response = await call.AskAsync(
             client => client.Kv.GetAsync(new byte[1], cancellationToken: cancellationToken), cancellationToken);
-        return answer.Header.Revision;
+        return response.Header.Revision;
     }
 }

@@ -74,7 +74,7 @@ internal sealed class KeyOptions
             command.Options.Add(_all);
         }
 
-        command.Validators.Add(Refuse);
+        command.Validators.Add(Reject);
     }
 
     /// <summary>Whether the KEY argument was omitted. It is optional only for the <c>watch</c> command.</summary>
@@ -96,7 +96,7 @@ internal sealed class KeyOptions
             : KeyRange.Between(key, end);
     }
 
-    private void Refuse(CommandResult result)
+    private void Reject(CommandResult result)
     {
         if (FaultIn(result) is { } fault)
         {

@@ -24,15 +24,15 @@ internal static class TxnConflictsCommand
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (_, call, cancellationToken) =>
         {
-            var answer = await call.AskAsync(
+            var response = await call.AskAsync(
                 client => client.Transactions.GetConflictsAsync(cancellationToken), cancellationToken);
             if (call.WantsJson)
             {
-                PrintJson(context.RawOut, answer);
+                PrintJson(context.RawOut, response);
             }
             else
             {
-                PrintTables(call, answer);
+                PrintTables(call, response);
             }
 
             return ExitCodes.Ok;
@@ -40,35 +40,35 @@ internal static class TxnConflictsCommand
         return command;
     }
 
-    private static void PrintTables(ClientCall call, ConflictsAnswer answer)
+    private static void PrintTables(ClientCall call, ConflictsAnswer response)
     {
         var (output, text) = (call.Context.Out, ByteNotation.Text);
         output.WriteLine(
-            $"{Plural.Of(answer.Conflicts, "conflict")} and {Plural.Of(answer.Commits, "commit")} since the member at "
-            + $"{answer.Header.Endpoint} started");
-        if (answer.Conflicts == 0)
+            $"{Plural.Of(response.Conflicts, "conflict")} and {Plural.Of(response.Commits, "commit")} "
+            + $"since the member at {response.Header.Endpoint} started");
+        if (response.Conflicts == 0)
         {
             return;
         }
 
         output.WriteLine();
-        call.Print(PrefixColumns, [.. answer.Prefixes.Select(count => new TableRow(
+        call.Print(PrefixColumns, [.. response.Prefixes.Select(count => new TableRow(
             count.Prefix.IsEmpty ? "(others)" : text.WordOf(count.Prefix), $"{count.Conflicts}"))]);
         output.WriteLine();
-        call.Print(RecentColumns, [.. answer.Recent.Select(one => new TableRow(
+        call.Print(RecentColumns, [.. response.Recent.Select(one => new TableRow(
             text.WordOf(one.Range), $"{one.BaseRevision}", text.WordOf(one.Key), one.IsDeleted ? "DELETE" : "PUT",
             $"{one.Revision}", one.Label, one.WinnerLabel))]);
     }
 
-    private static void PrintJson(Stream output, ConflictsAnswer answer)
+    private static void PrintJson(Stream output, ConflictsAnswer response)
     {
         using var json = new Utf8JsonWriter(output, EtcdJson.Form);
         json.WriteStartObject();
-        EtcdJson.WriteHeader(json, answer.Header);
-        json.WriteNumber("commits", answer.Commits);
-        json.WriteNumber("conflicts", answer.Conflicts);
+        EtcdJson.WriteHeader(json, response.Header);
+        json.WriteNumber("commits", response.Commits);
+        json.WriteNumber("conflicts", response.Conflicts);
         json.WriteStartArray("prefixes");
-        foreach (var (prefix, conflicts) in answer.Prefixes)
+        foreach (var (prefix, conflicts) in response.Prefixes)
         {
             json.WriteStartObject();
             json.WriteBase64String("prefix", prefix.Span);
@@ -78,7 +78,7 @@ internal static class TxnConflictsCommand
 
         json.WriteEndArray();
         json.WriteStartArray("recent");
-        foreach (var conflict in answer.Recent)
+        foreach (var conflict in response.Recent)
         {
             Write(json, conflict);
         }

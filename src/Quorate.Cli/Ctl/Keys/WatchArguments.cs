@@ -20,7 +20,7 @@ internal sealed class WatchArguments
 
     private readonly Option<bool> _previous = new("--prev-kv") { Description = "Also print the previous value." };
 
-    private readonly Option<bool> _tellsProgress = new("--progress-notify")
+    private readonly Option<bool> _reportsProgress = new("--progress-notify")
     {
         Description = "Periodically print the current revision while there are no changes.",
     };
@@ -47,7 +47,7 @@ internal sealed class WatchArguments
         _keys.AddTo(command);
         command.Options.Add(_revision);
         command.Options.Add(_previous);
-        command.Options.Add(_tellsProgress);
+        command.Options.Add(_reportsProgress);
         command.Options.Add(_command);
     }
 
@@ -61,7 +61,7 @@ internal sealed class WatchArguments
         {
             StartRevision = parsed.GetValue(_revision),
             ReturnPrevious = parsed.GetValue(_previous),
-            TellProgress = parsed.GetValue(_tellsProgress),
+            TellProgress = parsed.GetValue(_reportsProgress),
         },
         parsed.GetRequiredValue(_command));
 }

@@ -20,9 +20,9 @@ internal sealed class Watcher(ClientCall call)
     /// <exception cref="QuorateException">The watch has failed.</exception>
     public async Task RunAsync(WatchOrder order, CancellationToken cancellationToken)
     {
-        var answers = call.StreamAsync(
+        var responses = call.StreamAsync(
             client => client.Watch.WatchAsync(order.Keys, order.Options, cancellationToken), cancellationToken);
-        await foreach (var answer in answers)
+        await foreach (var response in responses)
         {
             if (call.Context.IsOutputClosed())
             {
@@ -31,23 +31,23 @@ internal sealed class Watcher(ClientCall call)
 
             lock (_gate)
             {
-                _printer.Print(answer);
+                _printer.Print(response);
             }
 
             if (order.Command.Count > 0)
             {
-                await RunForAsync(answer, order.Command, cancellationToken);
+                await RunForAsync(response, order.Command, cancellationToken);
             }
         }
     }
 
     private static async Task RunForAsync(
-        WatchAnswer answer, IReadOnlyList<string> command, CancellationToken cancellationToken)
+        WatchAnswer response, IReadOnlyList<string> command, CancellationToken cancellationToken)
     {
-        foreach (var change in answer.Events)
+        foreach (var change in response.Events)
         {
             var code = await ChildCommand.RunAsync(
-                command, Variables(answer, change), hasInput: false, cancellationToken);
+                command, Variables(response, change), hasInput: false, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
             if (code != 0)
             {
@@ -58,12 +58,12 @@ internal sealed class Watcher(ClientCall call)
 
     // As in etcdctl, the ETCD_WATCH_* variables are Go-quoted and report the response's revision. Quorate's own
     // variables are unquoted and report the event's revision.
-    private static IEnumerable<(string Name, string Value)> Variables(WatchAnswer answer, WatchEvent change)
+    private static IEnumerable<(string Name, string Value)> Variables(WatchAnswer response, WatchEvent change)
     {
         var type = change.Kind == WatchEventKind.Put ? "PUT" : "DELETE";
         (string, string?)[] all =
         [
-            ("ETCD_WATCH_REVISION", $"{answer.Header.Revision}"),
+            ("ETCD_WATCH_REVISION", $"{response.Header.Revision}"),
             ("ETCD_WATCH_EVENT_TYPE", $"\"{type}\""),
             ("ETCD_WATCH_KEY", GoText.Quote(change.Key.Span)),
             ("ETCD_WATCH_VALUE", GoText.Quote(change.Value.Span)),

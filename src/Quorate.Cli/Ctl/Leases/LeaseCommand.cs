@@ -43,9 +43,9 @@ internal static class LeaseCommand
         return WithBody(command, context, async (parsed, call, cancellationToken) =>
         {
             var id = parsed.GetValue(named);
-            var answer = await call.AskAsync(
+            var response = await call.AskAsync(
                 client => client.Lease.RevokeAsync(id, cancellationToken), cancellationToken);
-            call.NewPrinter().PrintRevoked(answer, id);
+            call.NewPrinter().PrintRevoked(response, id);
         });
     }
 
@@ -59,9 +59,9 @@ internal static class LeaseCommand
             var (id, wantsKeys) = (parsed.GetValue(named), parsed.GetValue(withKeys));
             try
             {
-                var answer = await call.AskAsync(
+                var response = await call.AskAsync(
                     client => client.Lease.GetAsync(id, wantsKeys, cancellationToken), cancellationToken);
-                call.NewPrinter().Print(answer, wantsKeys);
+                call.NewPrinter().Print(response, wantsKeys);
             }
             catch (QuorateException e) when (e.Code == NotFound)
             {
@@ -109,12 +109,12 @@ internal static class LeaseCommand
                 await Task.Delay(left / 2, call.Context.Time, cancellationToken);
 
                 // The lease survives a short outage, so retry while it has time left.
-                var answer = await Retry.RunAsync(
+                var response = await Retry.RunAsync(
                     () => call.AskAsync(client => client.Lease.RenewAsync(id, cancellationToken), cancellationToken),
                     fault => fault.IsRejection ? TimeSpan.Zero : left,
                     cancellationToken);
-                printer.PrintRenewed(answer);
-                left = answer.TimeToLive * 2 / 3;
+                printer.PrintRenewed(response);
+                left = response.TimeToLive * 2 / 3;
             }
             while (!once);
         }

@@ -59,16 +59,16 @@ internal static class ElectCommand
         {
             var leaders = call.StreamAsync(
                 client => client.Election.ObserveAsync(election, interruption.Token), interruption.Token);
-            await foreach (var answer in leaders)
+            await foreach (var response in leaders)
             {
                 if (call.Context.IsOutputClosed())
                 {
                     return;
                 }
 
-                if (answer.Leader is { } leader)
+                if (response.Leader is { } leader)
                 {
-                    printer.Print(new GetAnswer(answer.Header, [leader], Count: 1, More: false));
+                    printer.Print(new GetAnswer(response.Header, [leader], Count: 1, More: false));
                 }
             }
         }

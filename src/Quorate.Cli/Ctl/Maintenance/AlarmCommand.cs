@@ -32,16 +32,16 @@ internal static class AlarmCommand
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (_, call, cancellationToken) =>
         {
-            var answer = await ask(call, cancellationToken);
+            var response = await ask(call, cancellationToken);
             if (call.WantsJson)
             {
-                var node = await call.IdentifyAsync(answer.Header.Endpoint, cancellationToken);
-                call.Context.Out.WriteLine(ClusterJson.Alarms(answer, node));
+                var node = await call.IdentifyAsync(response.Header.Endpoint, cancellationToken);
+                call.Context.Out.WriteLine(ClusterJson.Alarms(response, node));
             }
             else if (call.Form == OutputFormat.Fields)
             {
-                var fields = await call.BeginFieldsAsync(answer.Header, cancellationToken);
-                foreach (var alarm in answer.Alarms)
+                var fields = await call.BeginFieldsAsync(response.Header, cancellationToken);
+                foreach (var alarm in response.Alarms)
                 {
                     fields.Print("MemberID", ClusterJson.LowHalf(alarm.MemberId));
                     fields.Print("AlarmType", alarm.Alarm);
@@ -50,7 +50,7 @@ internal static class AlarmCommand
             }
             else
             {
-                Print(call, answer.Alarms);
+                Print(call, response.Alarms);
             }
 
             return ExitCodes.Ok;

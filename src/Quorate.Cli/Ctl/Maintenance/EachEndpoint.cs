@@ -26,14 +26,14 @@ internal static class EachEndpoint
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
             var names = parsed.GetValue(cluster) ? await FindAllAsync(call, cancellationToken) : call.Client.Endpoints;
-            var (answers, faults) = (new T?[names.Count], new QuorateException?[names.Count]);
+            var (responses, faults) = (new T?[names.Count], new QuorateException?[names.Count]);
             var atOnce = new ParallelOptions { MaxDegreeOfParallelism = inTurn ? 1 : names.Count };
             await Parallel.ForAsync(0, names.Count, atOnce, async (i, _) =>
             {
                 try
                 {
                     await using var one = call.At(names[i]);
-                    answers[i] = await ask(parsed, one, names[i], cancellationToken);
+                    responses[i] = await ask(parsed, one, names[i], cancellationToken);
                 }
                 catch (QuorateException fault)
                 {
@@ -45,9 +45,9 @@ internal static class EachEndpoint
                 }
             });
 
-            print(call, [.. answers.OfType<T>()]);
+            print(call, [.. responses.OfType<T>()]);
             CommandError.PrintAll(context, [.. faults.OfType<QuorateException>()]);
-            return answers.Any(static answer => answer is null) ? ExitCodes.Error : ExitCodes.Ok;
+            return responses.Any(static response => response is null) ? ExitCodes.Error : ExitCodes.Ok;
         });
         return command;
     }

@@ -22,13 +22,13 @@ internal static class EndpointCommand
                 context,
                 static (_, call, name, token) =>
                     call.AskAsync(client => client.Maintenance.GetStatusAsync(name, token), token),
-                static (call, answers) => EndpointListings.Status.Print(call.Context, call.Form, answers)),
+                static (call, responses) => EndpointListings.Status.Print(call.Context, call.Form, responses)),
             EachEndpoint.Ask(
                 new Command("hashkv", "Show a hash of the key history of each endpoint.") { revision },
                 context,
                 (parsed, call, name, token) => call.AskAsync(
                     client => client.Maintenance.HashKvAsync(name, parsed.GetValue(revision), token), token),
-                static (call, answers) => EndpointListings.Hash.Print(call.Context, call.Form, answers)),
+                static (call, responses) => EndpointListings.Hash.Print(call.Context, call.Form, responses)),
         };
     }
 

@@ -38,7 +38,7 @@ internal static class EndpointListings
         },
         static (json, hash) =>
         {
-            BeginAnswer(json, "HashKV", hash.Header);
+            BeginResponse(json, "HashKV", hash.Header);
             json.WriteNumber("hash", hash.Hash);
             EtcdJson.WriteIfSet(json, "compact_revision", hash.CompactRevision);
             EtcdJson.WriteIfSet(json, "hash_revision", hash.HashRevision);
@@ -85,7 +85,7 @@ internal static class EndpointListings
 
     private static void WriteJson(Utf8JsonWriter json, StatusAnswer status)
     {
-        BeginAnswer(json, "Status", status.Header);
+        BeginResponse(json, "Status", status.Header);
         json.WriteString("version", status.Version);
         json.WriteNumber("dbSize", status.DbSizeBytes);
         EtcdJson.WriteIfSet(json, "leader", status.Leader);
@@ -104,7 +104,7 @@ internal static class EndpointListings
         json.WriteEndObject();
     }
 
-    private static void BeginAnswer(Utf8JsonWriter json, string name, AnswerHeader header)
+    private static void BeginResponse(Utf8JsonWriter json, string name, AnswerHeader header)
     {
         json.WriteString("Endpoint", header.Endpoint);
         json.WriteStartObject(name);

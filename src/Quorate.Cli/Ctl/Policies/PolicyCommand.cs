@@ -28,12 +28,12 @@ internal static class PolicyCommand
                 await ConfirmShorterAsync(subject, retention, parsed, call, cancellationToken);
             }
 
-            var answer = await call.AskAsync(
+            var response = await call.AskAsync(
                 client => subject.User is { } user
                     ? client.Policies.SetUserAsync(user, settings.ForUser(parsed), cancellationToken)
                     : client.Policies.SetPrefixAsync(subject.Prefix, settings.ForPrefix(parsed), cancellationToken),
                 cancellationToken);
-            PolicyPrinter.PrintChange(call, answer, $"Policy for {subject} updated");
+            PolicyPrinter.PrintChange(call, response, $"Policy for {subject} updated");
             if (subject.Warning is { } warning)
             {
                 call.Context.Error.WriteLine($"warning: {warning}");
@@ -76,13 +76,13 @@ internal static class PolicyCommand
         static async (subject, parsed, call, cancellationToken) =>
         {
             await ConfirmShorterAsync(subject, TimeSpan.Zero, parsed, call, cancellationToken);
-            var answer = await call.AskAsync(
+            var response = await call.AskAsync(
                 client => subject.User is { } user
                     ? client.Policies.DeleteUserAsync(user, cancellationToken)
                     : client.Policies.DeletePrefixAsync(subject.Prefix, cancellationToken),
                 cancellationToken);
             PolicyPrinter.PrintChange(
-                call, answer.Existed ? answer : throw NotFound(subject), $"Policy for {subject} deleted");
+                call, response.Existed ? response : throw NotFound(subject), $"Policy for {subject} deleted");
         });
 
     private static Command Define(

@@ -16,11 +16,11 @@ internal static class PolicyPrinter
     private static readonly TableColumn[] UserColumns =
         [new("user"), .. Numbers("max-requests/s", "watchers", "max-watchers", "leases", "max-leases")];
 
-    public static void PrintChange(ClientCall call, Answer answer, string line)
+    public static void PrintChange(ClientCall call, Answer response, string line)
     {
         if (call.WantsJson)
         {
-            PrintJson(call.Context.RawOut, answer);
+            PrintJson(call.Context.RawOut, response);
         }
         else
         {
@@ -76,12 +76,12 @@ internal static class PolicyPrinter
 
     private static string Count(long? count) => count is null ? NotSet : $"{count}";
 
-    private static void PrintJson(Stream output, Answer answer)
+    private static void PrintJson(Stream output, Answer response)
     {
         using var json = new Utf8JsonWriter(output, EtcdJson.Form);
         json.WriteStartObject();
-        EtcdJson.WriteHeader(json, answer.Header);
-        if (answer is PolicyListAnswer list)
+        EtcdJson.WriteHeader(json, response.Header);
+        if (response is PolicyListAnswer list)
         {
             Write(json, list);
         }

@@ -115,11 +115,11 @@ internal static class EtcdJson
     }
 
     /// <summary>Writes the response to a key operation as an object, standalone or within a transaction.</summary>
-    public static void WriteAnswer(Utf8JsonWriter json, Answer answer)
+    public static void WriteResponse(Utf8JsonWriter json, Answer response)
     {
         json.WriteStartObject();
-        WriteHeader(json, answer.Header);
-        switch (answer)
+        WriteHeader(json, response.Header);
+        switch (response)
         {
             case GetAnswer get:
                 WriteKeys(json, "kvs", get.KeyValues);
@@ -201,7 +201,7 @@ internal static class EtcdJson
                 DeleteAnswer => "ResponseDeleteRange",
                 _ => "ResponseTxn",
             });
-            WriteAnswer(json, step);
+            WriteResponse(json, step);
             json.WriteEndObject();
             json.WriteEndObject();
         }

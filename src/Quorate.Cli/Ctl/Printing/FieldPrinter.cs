@@ -31,39 +31,39 @@ internal sealed class FieldPrinter(TextWriter output) : ResponsePrinter
     }
 
     /// <inheritdoc/>
-    public override void Print(PutAnswer answer)
+    public override void Print(PutAnswer response)
     {
-        PrintHeader(answer.Header);
-        PrintPrevious(answer.Previous);
+        PrintHeader(response.Header);
+        PrintPrevious(response.Previous);
     }
 
     /// <inheritdoc/>
-    public override void Print(DeleteAnswer answer)
+    public override void Print(DeleteAnswer response)
     {
-        PrintHeader(answer.Header);
-        Print("Deleted", answer.Deleted);
-        foreach (var key in answer.Previous)
+        PrintHeader(response.Header);
+        Print("Deleted", response.Deleted);
+        foreach (var key in response.Previous)
         {
             PrintPrevious(key);
         }
     }
 
     /// <inheritdoc/>
-    public override void Print(TxnAnswer answer)
+    public override void Print(TxnAnswer response)
     {
-        PrintHeader(answer.Header);
-        Print("Succeeded", answer.Succeeded ? "true" : "false");
-        foreach (var step in answer.Answers)
+        PrintHeader(response.Header);
+        Print("Succeeded", response.Succeeded ? "true" : "false");
+        foreach (var step in response.Answers)
         {
             PrintStep(step);
         }
     }
 
     /// <inheritdoc/>
-    public override void Print(WatchAnswer answer)
+    public override void Print(WatchAnswer response)
     {
-        PrintHeader(answer.Header);
-        foreach (var change in answer.Events)
+        PrintHeader(response.Header);
+        foreach (var change in response.Events)
         {
             Print("Type", change.Kind == WatchEventKind.Put ? "PUT" : "DELETE");
             PrintPrevious(change.Previous);
@@ -72,40 +72,40 @@ internal sealed class FieldPrinter(TextWriter output) : ResponsePrinter
     }
 
     /// <inheritdoc/>
-    public override void PrintCompacted(Answer answer, long revision) => PrintHeader(answer.Header);
+    public override void PrintCompacted(Answer response, long revision) => PrintHeader(response.Header);
 
     /// <inheritdoc/>
-    public override void PrintGranted(LeaseAnswer answer)
+    public override void PrintGranted(LeaseAnswer response)
     {
-        PrintHeader(answer.Header);
-        Print("ID", answer.Id.Value);
-        Print("TTL", Seconds(answer.TimeToLive));
+        PrintHeader(response.Header);
+        Print("ID", response.Id.Value);
+        Print("TTL", Seconds(response.TimeToLive));
     }
 
     /// <inheritdoc/>
-    public override void PrintRenewed(LeaseAnswer answer) => PrintGranted(answer);
+    public override void PrintRenewed(LeaseAnswer response) => PrintGranted(response);
 
     /// <inheritdoc/>
-    public override void PrintRevoked(Answer answer, LeaseId id) => PrintHeader(answer.Header);
+    public override void PrintRevoked(Answer response, LeaseId id) => PrintHeader(response.Header);
 
     /// <inheritdoc/>
-    public override void Print(LeaseStatusAnswer answer, bool withKeys)
+    public override void Print(LeaseStatusAnswer response, bool withKeys)
     {
-        PrintHeader(answer.Header);
-        Print("ID", answer.Id.Value);
-        Print("TTL", Seconds(answer.Remaining));
-        Print("GrantedTTL", Seconds(answer.Granted));
-        foreach (var key in answer.Keys)
+        PrintHeader(response.Header);
+        Print("ID", response.Id.Value);
+        Print("TTL", Seconds(response.Remaining));
+        Print("GrantedTTL", Seconds(response.Granted));
+        foreach (var key in response.Keys)
         {
             Print("Key", GoText.Quote(key.Span));
         }
     }
 
     /// <inheritdoc/>
-    public override void Print(LeaseListAnswer answer)
+    public override void Print(LeaseListAnswer response)
     {
-        PrintHeader(answer.Header);
-        foreach (var id in answer.Ids)
+        PrintHeader(response.Header);
+        foreach (var id in response.Ids)
         {
             Print("ID", id.Value);
         }

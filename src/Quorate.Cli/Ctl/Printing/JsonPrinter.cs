@@ -48,27 +48,27 @@ internal sealed class JsonPrinter(Stream output) : ResponsePrinter
     }
 
     /// <inheritdoc/>
-    public override void Print(PutAnswer answer) => PrintAnswer(answer);
+    public override void Print(PutAnswer response) => PrintResponse(response);
 
     /// <inheritdoc/>
-    public override void Print(DeleteAnswer answer) => PrintAnswer(answer);
+    public override void Print(DeleteAnswer response) => PrintResponse(response);
 
     /// <inheritdoc/>
-    public override void Print(TxnAnswer answer) => PrintAnswer(answer);
+    public override void Print(TxnAnswer response) => PrintResponse(response);
 
     /// <inheritdoc/>
-    public override void PrintCompacted(Answer answer, long revision) => PrintAnswer(answer);
+    public override void PrintCompacted(Answer response, long revision) => PrintResponse(response);
 
     /// <inheritdoc/>
-    public override void PrintRevoked(Answer answer, LeaseId id) => PrintAnswer(answer);
+    public override void PrintRevoked(Answer response, LeaseId id) => PrintResponse(response);
 
     /// <inheritdoc/>
-    public override void Print(WatchAnswer answer)
+    public override void Print(WatchAnswer response)
     {
         _json.WriteStartObject();
-        EtcdJson.WriteHeader(_json, answer.Header, "Header");
+        EtcdJson.WriteHeader(_json, response.Header, "Header");
         _json.WriteStartArray("Events");
-        foreach (var change in answer.Events)
+        foreach (var change in response.Events)
         {
             PrintChange(change);
         }
@@ -82,21 +82,21 @@ internal sealed class JsonPrinter(Stream output) : ResponsePrinter
     }
 
     /// <inheritdoc/>
-    public override void PrintGranted(LeaseAnswer answer) => PrintLease(answer, isGrant: true);
+    public override void PrintGranted(LeaseAnswer response) => PrintLease(response, isGrant: true);
 
     /// <inheritdoc/>
-    public override void PrintRenewed(LeaseAnswer answer) => PrintLease(answer, isGrant: false);
+    public override void PrintRenewed(LeaseAnswer response) => PrintLease(response, isGrant: false);
 
     /// <inheritdoc/>
-    public override void Print(LeaseStatusAnswer answer, bool withKeys)
+    public override void Print(LeaseStatusAnswer response, bool withKeys)
     {
         _json.WriteStartObject();
-        EtcdJson.WriteHeaderFields(_json, answer.Header);
-        _json.WriteNumber("id", answer.Id.Value);
-        _json.WriteNumber("ttl", Seconds(answer.Remaining));
-        _json.WriteNumber("granted-ttl", Seconds(answer.Granted));
+        EtcdJson.WriteHeaderFields(_json, response.Header);
+        _json.WriteNumber("id", response.Id.Value);
+        _json.WriteNumber("ttl", Seconds(response.Remaining));
+        _json.WriteNumber("granted-ttl", Seconds(response.Granted));
         _json.WriteStartArray("keys");
-        foreach (var key in answer.Keys)
+        foreach (var key in response.Keys)
         {
             _json.WriteBase64StringValue(key.Span);
         }
@@ -107,12 +107,12 @@ internal sealed class JsonPrinter(Stream output) : ResponsePrinter
     }
 
     /// <inheritdoc/>
-    public override void Print(LeaseListAnswer answer)
+    public override void Print(LeaseListAnswer response)
     {
         _json.WriteStartObject();
-        EtcdJson.WriteHeaderFields(_json, answer.Header);
+        EtcdJson.WriteHeaderFields(_json, response.Header);
         _json.WriteStartArray("leases");
-        foreach (var id in answer.Ids)
+        foreach (var id in response.Ids)
         {
             _json.WriteStartObject();
             _json.WriteNumber("id", id.Value);
@@ -124,12 +124,12 @@ internal sealed class JsonPrinter(Stream output) : ResponsePrinter
         EndLine();
     }
 
-    private void PrintLease(LeaseAnswer answer, bool isGrant)
+    private void PrintLease(LeaseAnswer response, bool isGrant)
     {
         _json.WriteStartObject();
-        EtcdJson.WriteHeaderFields(_json, answer.Header);
-        _json.WriteNumber("ID", answer.Id.Value);
-        _json.WriteNumber("TTL", Seconds(answer.TimeToLive));
+        EtcdJson.WriteHeaderFields(_json, response.Header);
+        _json.WriteNumber("ID", response.Id.Value);
+        _json.WriteNumber("TTL", Seconds(response.TimeToLive));
         if (isGrant)
         {
             _json.WriteString("Error", "");
@@ -154,9 +154,9 @@ internal sealed class JsonPrinter(Stream output) : ResponsePrinter
         _json.WriteEndObject();
     }
 
-    private void PrintAnswer(Answer answer)
+    private void PrintResponse(Answer response)
     {
-        EtcdJson.WriteAnswer(_json, answer);
+        EtcdJson.WriteResponse(_json, response);
         EndLine();
     }
 

@@ -51,87 +51,87 @@ internal class LinePrinter(Stream output, KeyParts parts = KeyParts.All, bool is
     {
         if (parts == KeyParts.Count)
         {
-            Say($"{count}");
+            PrintLine($"{count}");
         }
     }
 
     /// <inheritdoc/>
-    public override void Print(PutAnswer answer)
+    public override void Print(PutAnswer response)
     {
-        Say("OK");
-        PrintPrevious(answer.Previous);
+        PrintLine("OK");
+        PrintPrevious(response.Previous);
     }
 
     /// <inheritdoc/>
-    public override void Print(DeleteAnswer answer)
+    public override void Print(DeleteAnswer response)
     {
-        Say($"{answer.Deleted}");
-        PrintKeys(answer.Previous);
+        PrintLine($"{response.Deleted}");
+        PrintKeys(response.Previous);
     }
 
     /// <inheritdoc/>
-    public override void Print(TxnAnswer answer)
+    public override void Print(TxnAnswer response)
     {
-        Say(answer.Succeeded ? "SUCCESS" : "FAILURE");
-        foreach (var step in answer.Answers)
+        PrintLine(response.Succeeded ? "SUCCESS" : "FAILURE");
+        foreach (var step in response.Answers)
         {
-            Say("");
+            PrintLine("");
             PrintStep(step);
         }
     }
 
     /// <inheritdoc/>
-    public override void Print(WatchAnswer answer)
+    public override void Print(WatchAnswer response)
     {
-        if (answer.Events.Count == 0)
+        if (response.Events.Count == 0)
         {
-            Say($"progress notify: {answer.Header.Revision}");
+            PrintLine($"progress notify: {response.Header.Revision}");
         }
 
-        foreach (var change in answer.Events)
+        foreach (var change in response.Events)
         {
-            Say(change.Kind == WatchEventKind.Put ? "PUT" : "DELETE");
+            PrintLine(change.Kind == WatchEventKind.Put ? "PUT" : "DELETE");
             PrintPrevious(change.Previous);
             PrintKeys([change.KeyValue]);
         }
     }
 
     /// <inheritdoc/>
-    public override void PrintCompacted(Answer answer, long revision) => Say($"compacted revision {revision}");
+    public override void PrintCompacted(Answer response, long revision) => PrintLine($"compacted revision {revision}");
 
     /// <inheritdoc/>
-    public override void PrintGranted(LeaseAnswer answer) =>
-        Say($"lease {answer.Id} granted with TTL({Seconds(answer.TimeToLive)}s)");
+    public override void PrintGranted(LeaseAnswer response) =>
+        PrintLine($"lease {response.Id} granted with TTL({Seconds(response.TimeToLive)}s)");
 
     /// <inheritdoc/>
-    public override void PrintRenewed(LeaseAnswer answer) =>
-        Say($"lease {answer.Id} keepalived with TTL({Seconds(answer.TimeToLive)})");
+    public override void PrintRenewed(LeaseAnswer response) =>
+        PrintLine($"lease {response.Id} keepalived with TTL({Seconds(response.TimeToLive)})");
 
     /// <inheritdoc/>
-    public override void PrintRevoked(Answer answer, LeaseId id) => Say($"lease {id} revoked");
+    public override void PrintRevoked(Answer response, LeaseId id) => PrintLine($"lease {id} revoked");
 
     /// <inheritdoc/>
-    public override void Print(LeaseStatusAnswer answer, bool withKeys)
+    public override void Print(LeaseStatusAnswer response, bool withKeys)
     {
-        var keys = withKeys ? $", attached keys([{TerminalText.Escape(string.Join(' ', answer.Keys))}])" : "";
-        Say(answer.Remaining < TimeSpan.Zero
-            ? $"lease {answer.Id} already expired"
-            : $"lease {answer.Id} granted with TTL({Seconds(answer.Granted)}s), "
-                + $"remaining({Seconds(answer.Remaining)}s){keys}");
+        var keys = withKeys ? $", attached keys([{TerminalText.Escape(string.Join(' ', response.Keys))}])" : "";
+        PrintLine(response.Remaining < TimeSpan.Zero
+            ? $"lease {response.Id} already expired"
+            : $"lease {response.Id} granted with TTL({Seconds(response.Granted)}s), "
+                + $"remaining({Seconds(response.Remaining)}s){keys}");
     }
 
     /// <inheritdoc/>
-    public override void Print(LeaseListAnswer answer)
+    public override void Print(LeaseListAnswer response)
     {
-        Say($"found {answer.Ids.Count} leases");
-        foreach (var id in answer.Ids)
+        PrintLine($"found {response.Ids.Count} leases");
+        foreach (var id in response.Ids)
         {
-            Say($"{id}");
+            PrintLine($"{id}");
         }
     }
 
     /// <summary>Prints a line of text.</summary>
-    protected void Say(string line)
+    protected void PrintLine(string line)
     {
         output.Write(Encoding.UTF8.GetBytes($"{line}\n"));
         output.Flush();

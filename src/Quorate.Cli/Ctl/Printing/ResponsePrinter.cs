@@ -19,38 +19,38 @@ internal abstract class ResponsePrinter
     /// <param name="more">Whether the limit has left keys out.</param>
     public abstract void EndKeys(long count, bool more);
 
-    public abstract void Print(PutAnswer answer);
+    public abstract void Print(PutAnswer response);
 
-    public abstract void Print(DeleteAnswer answer);
+    public abstract void Print(DeleteAnswer response);
 
-    public abstract void Print(TxnAnswer answer);
+    public abstract void Print(TxnAnswer response);
 
-    public abstract void Print(WatchAnswer answer);
+    public abstract void Print(WatchAnswer response);
 
     /// <summary>Prints the result of a compaction.</summary>
-    /// <param name="answer">The response.</param>
+    /// <param name="response">The response.</param>
     /// <param name="revision">The oldest revision that is left.</param>
-    public abstract void PrintCompacted(Answer answer, long revision);
+    public abstract void PrintCompacted(Answer response, long revision);
 
-    public abstract void PrintGranted(LeaseAnswer answer);
+    public abstract void PrintGranted(LeaseAnswer response);
 
-    public abstract void PrintRenewed(LeaseAnswer answer);
+    public abstract void PrintRenewed(LeaseAnswer response);
 
-    public abstract void PrintRevoked(Answer answer, LeaseId id);
+    public abstract void PrintRevoked(Answer response, LeaseId id);
 
     /// <summary>Prints a lease's time to live.</summary>
-    /// <param name="answer">The lease's status. The remaining time is negative if it has expired.</param>
+    /// <param name="response">The lease's status. The remaining time is negative if it has expired.</param>
     /// <param name="withKeys">Whether its keys were asked for.</param>
-    public abstract void Print(LeaseStatusAnswer answer, bool withKeys);
+    public abstract void Print(LeaseStatusAnswer response, bool withKeys);
 
-    public abstract void Print(LeaseListAnswer answer);
+    public abstract void Print(LeaseListAnswer response);
 
     /// <summary>Prints a complete range response.</summary>
-    public void Print(GetAnswer answer)
+    public void Print(GetAnswer response)
     {
-        BeginKeys(answer.Header);
-        PrintKeys(answer.KeyValues);
-        EndKeys(answer.Count, answer.More);
+        BeginKeys(response.Header);
+        PrintKeys(response.KeyValues);
+        EndKeys(response.Count, response.More);
     }
 
     /// <summary>Prints what one operation of a transaction did.</summary>

@@ -38,25 +38,25 @@ internal sealed class TerminalPrinter(ClientCall call, KeyParts parts = KeyParts
     }
 
     /// <inheritdoc/>
-    public override void Print(PutAnswer answer)
+    public override void Print(PutAnswer response)
     {
-        Say($"OK, revision {answer.Header.Revision}");
-        if (answer.Previous is { } previous)
+        PrintLine($"OK, revision {response.Header.Revision}");
+        if (response.Previous is { } previous)
         {
             PrintKeys([previous]);
         }
     }
 
     /// <inheritdoc/>
-    public override void Print(WatchAnswer answer)
+    public override void Print(WatchAnswer response)
     {
-        if (answer.Events.Count == 0)
+        if (response.Events.Count == 0)
         {
-            base.Print(answer);
+            base.Print(response);
             return;
         }
 
-        call.Print(ChangeColumns, [.. answer.Events.Select(Row)], withTitles: !_hasTitles);
+        call.Print(ChangeColumns, [.. response.Events.Select(Row)], withTitles: !_hasTitles);
         _hasTitles = true;
     }
 

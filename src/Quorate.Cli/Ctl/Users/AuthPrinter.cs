@@ -13,11 +13,11 @@ namespace Quorate.Cli.Ctl.Users;
 internal sealed class AuthPrinter(ClientCall call)
 {
     /// <summary>Prints the result of a change as one line. The parts are bytes, because keys may be binary.</summary>
-    public void PrintChange(Answer answer, params Bytes[] line) =>
-        Print(answer, static _ => { }, static _ => { }, () => Line(line));
+    public void PrintChange(Answer response, params Bytes[] line) =>
+        Print(response, static _ => { }, static _ => { }, () => Line(line));
 
-    public void PrintRevoked(Answer answer, string role, Bytes typedKey, KeyRange keys) => PrintChange(
-        answer,
+    public void PrintRevoked(Answer response, string role, Bytes typedKey, KeyRange keys) => PrintChange(
+        response,
         [
             .. keys.IsOneKey ? ["Permission of key ", typedKey] : Range("Permission of range ", typedKey, keys.End),
             $" is revoked from role {role}",
@@ -46,8 +46,8 @@ internal sealed class AuthPrinter(ClientCall call)
     }
 
     /// <summary>Prints a list of users or roles. The title is <c>Users</c> or <c>Roles</c>.</summary>
-    public void PrintList(Answer answer, string title, IReadOnlyList<string> names) => Print(
-        answer,
+    public void PrintList(Answer response, string title, IReadOnlyList<string> names) => Print(
+        response,
         json => EtcdJson.WriteTexts(json, title.ToLowerInvariant(), names),
         _ => PrintNamesField(title, names),
         () => names.ToList().ForEach(name => Line(name)));
@@ -165,20 +165,20 @@ internal sealed class AuthPrinter(ClientCall call)
     private void PrintNamesField(string title, IReadOnlyList<string> names) => call.Context.Out.WriteLine(
         string.Join(' ', names.Select(name => GoText.Quote(Encoding.UTF8.GetBytes(name))).Prepend($"\"{title}\" :")));
 
-    private void Print(Answer answer, Action<Utf8JsonWriter> json, Action<FieldPrinter> fields, Action lines)
+    private void Print(Answer response, Action<Utf8JsonWriter> json, Action<FieldPrinter> fields, Action lines)
     {
         if (call.WantsJson)
         {
             Line(EtcdJson.Object(writer =>
             {
-                EtcdJson.WriteHeader(writer, answer.Header);
+                EtcdJson.WriteHeader(writer, response.Header);
                 json(writer);
             }));
         }
         else if (call.Form == OutputFormat.Fields)
         {
             var printer = new FieldPrinter(call.Context.Out);
-            printer.PrintHeader(answer.Header);
+            printer.PrintHeader(response.Header);
             fields(printer);
         }
         else

@@ -91,8 +91,8 @@ internal static class RoleCommand
         return AuthCall.Define(command, context, async call =>
         {
             var range = keys.Read(call.Parsed);
-            var answer = await call.AskAsync((auth, token) => auth.RevokePermissionAsync(call[role], range, token));
-            call.Printer.PrintRevoked(answer, call[role], ArgumentBytes.Of(keys.KeyOf(call.Parsed)), range);
+            var response = await call.AskAsync((auth, token) => auth.RevokePermissionAsync(call[role], range, token));
+            call.Printer.PrintRevoked(response, call[role], ArgumentBytes.Of(keys.KeyOf(call.Parsed)), range);
         });
     }
 }

@@ -59,10 +59,10 @@ internal sealed class RestoreOptions
     {
         var name = parsed.GetRequiredValue(_name).Trim();
         var given = parsed.GetValue(_urls);
-        Refuse(_urls, UrlList.TryParse(given ?? SettingTable.DefaultPeerUrl, out var urls));
+        Reject(_urls, UrlList.TryParse(given ?? SettingTable.DefaultPeerUrl, out var urls));
         IReadOnlyList<StartMember> lines = [new(name, urls)];
-        Refuse(_list, parsed.GetValue(_list) is { } list ? StartList.TryParse(list, out lines) : null);
-        Refuse(_bump, parsed.GetValue(_bump) > 0 == parsed.GetValue(_compacted)
+        Reject(_list, parsed.GetValue(_list) is { } list ? StartList.TryParse(list, out lines) : null);
+        Reject(_bump, parsed.GetValue(_bump) > 0 == parsed.GetValue(_compacted)
             ? null
             : $"and {_compacted.Name} must be used together: otherwise watchers would silently miss changes");
         var own = lines.FirstOrDefault(line => line.Name == name)?.PeerUrls ?? urls;
@@ -86,7 +86,7 @@ internal sealed class RestoreOptions
             throw CommandException.Usage(fault);
         }
 
-        Refuse(_urls, given is null || own.ToHashSet().SetEquals(urls)
+        Reject(_urls, given is null || own.ToHashSet().SetEquals(urls)
             ? null
             : $"differs from {_list.Name}, which has {name} at {string.Join(',', own)}");
         return member;
@@ -97,9 +97,9 @@ internal sealed class RestoreOptions
     {
         var (first, last) = (backup.OldestRevision.Value, backup.Revision.Value);
         var (point, hasRevision) = (parsed.GetValue(_at), parsed.GetResult(_revision) is not null);
-        Refuse(_at, point is not null && hasRevision ? $"and {_revision.Name} cannot be used together" : null);
+        Reject(_at, point is not null && hasRevision ? $"and {_revision.Name} cannot be used together" : null);
         var at = hasRevision ? parsed.GetValue(_revision) : Resolve(point ?? HistoryPoint.Now, backup, context);
-        Refuse(hasRevision ? _revision : _at, at >= first && at <= last
+        Reject(hasRevision ? _revision : _at, at >= first && at <= last
             ? null
             : $"{at} is not in this snapshot, which holds revisions {first} to {last}");
         var state = backup.ToState(new Revision(at));
@@ -111,7 +111,7 @@ internal sealed class RestoreOptions
             return state;
         }
 
-        Refuse(_bump, bump <= most ? null : $"must be at most {most}");
+        Reject(_bump, bump <= most ? null : $"must be at most {most}");
         return state.BumpTo(new Revision(last + bump));
     }
 
@@ -127,7 +127,7 @@ internal sealed class RestoreOptions
         var (oldest, newest) = (backup.OldestRevision.Value, backup.Revision.Value);
         var times = backup.Times.Where(one => one.Revision >= oldest);
         var (first, last) = (times.FirstOrDefault(), times.LastOrDefault());
-        Refuse(_at, first.Revision == 0 ? $"needs a revision from {oldest} to {newest}: the snapshot has no times"
+        Reject(_at, first.Revision == 0 ? $"needs a revision from {oldest} to {newest}: the snapshot has no times"
             : unixMs < first.UnixMs ? $"'{point}' is not in this snapshot, whose times begin at {Show(first.UnixMs)}"
             : null);
         var found = unixMs >= last.UnixMs ? last with { Revision = newest } : times.Last(one => one.UnixMs <= unixMs);
@@ -146,7 +146,7 @@ internal sealed class RestoreOptions
         DefaultValueFactory = usual is null ? null : _ => usual,
     };
 
-    private static void Refuse(Option option, string? fault)
+    private static void Reject(Option option, string? fault)
     {
         if (fault is not null)
         {

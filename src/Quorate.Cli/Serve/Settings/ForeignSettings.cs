@@ -19,7 +19,7 @@ internal sealed class ForeignSettings
         [
             .. given.Where(static one => one.Setting.Demand is not null && one.Setting.Asks(one.Text))
                 .GroupBy(static one => one.Setting.Demand!, static one => one.Source)
-                .Select(static group => Refuse(group.Key, [.. group])),
+                .Select(static group => Reject(group.Key, [.. group])),
         ];
         var warned = Array.FindAll(given, static one => one.Setting.Warning is not null && one.Setting.Asks(one.Text));
         Warnings = [.. warned.Select(static one => $"Ignoring {one.Source} '{one.Text}'. {one.Setting.Warning}")];
@@ -36,6 +36,6 @@ internal sealed class ForeignSettings
     /// <inheritdoc cref="ServeSettings.Unused"/>
     public IReadOnlyList<string> Unused { get; }
 
-    private static string Refuse(ForeignDemand demand, IReadOnlyList<string> sources) =>
+    private static string Reject(ForeignDemand demand, IReadOnlyList<string> sources) =>
         $"{string.Join(", ", sources)} {(sources.Count == 1 ? "asks" : "ask")} for {demand.What}: {demand.Remedy}";
 }

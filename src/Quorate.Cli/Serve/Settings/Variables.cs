@@ -32,7 +32,7 @@ internal sealed class Variables
             .ToArray();
         Faults =
         [
-            .. unknown.Where(name => IsOwn(name) && !OfOthers.Contains(name)).Select(name => Refuse(name, known)),
+            .. unknown.Where(name => IsOwn(name) && !OfOthers.Contains(name)).Select(name => Reject(name, known)),
         ];
         Notes =
         [
@@ -87,7 +87,7 @@ internal sealed class Variables
         || (name.EndsWith("_PORT", StringComparison.Ordinal) && value.Contains("://", StringComparison.Ordinal))
         || (name.Contains("_PORT_", StringComparison.Ordinal) && name.Split('_').Any(Transports.Contains));
 
-    private static string Refuse(string name, string[] known)
+    private static string Reject(string name, string[] known)
     {
         var meant = Suggestion.For(name, known.Select(static setting => OwnPrefix + setting));
         return meant is null

@@ -43,7 +43,7 @@ internal sealed class PermazenSpelling : Spelling
     ];
 
     /// <summary>Validates <c>--session-mode</c>. Returns an error message, or null.</summary>
-    public static string? JudgeMode(string mode) => mode.Equals(OnlyMode, StringComparison.OrdinalIgnoreCase)
+    public static string? ValidateMode(string mode) => mode.Equals(OnlyMode, StringComparison.OrdinalIgnoreCase)
         ? null
         : $"--{SessionMode} '{mode}' is not supported; the only mode is {OnlyMode}";
 
@@ -74,12 +74,12 @@ internal sealed class PermazenSpelling : Spelling
             }
         }
 
-        if (Find(given, SessionMode) is { } mode && JudgeMode(mode.Text) is { } fault)
+        if (Find(given, SessionMode) is { } mode && ValidateMode(mode.Text) is { } fault)
         {
             draft.Fault(fault);
         }
 
-        RefuseStartList(given, draft);
+        RejectStartList(given, draft);
     }
 
     // As in Permazen, --raft-port overrides the port in --raft-address.

@@ -42,7 +42,7 @@ internal sealed class RaftdbSpelling : Spelling
         // runs for etcd's flags plus a positional data directory, and such a command line must not expose those
         // endpoints.
         draft.AllowsRemoteSetup = given.FirstOf(Flags) is not null;
-        RefuseStartList(given, draft);
+        RejectStartList(given, draft);
         if (given.Directory is ("help" or "version" or "serve" or "etcd" or "gateway" or "grpc-proxy") and var word
             && given.FirstOf(Flags) is null && !DirectoryChecks.IsInitialized(word))
         {

@@ -14,7 +14,7 @@ internal sealed class ServeStart
 
     // The settings that identify a node. Quorate also accepts the environment variables of another key/value store,
     // balsa, but ignores them if a flag or variable sets any of these settings.
-    private static readonly string[] SaysWhoItIs =
+    private static readonly string[] IdentitySettings =
         ["name", "data-dir", "listen-client-urls", "listen-peer-urls", "initial-cluster", SettingTable.ConfigFileFlag];
 
     private readonly EtcdSpelling _etcd = new();
@@ -164,11 +164,11 @@ internal sealed class ServeStart
 
         return raftdb is not null ? _raftdb
             : permazen is not null ? _permazen
-            : _balsa.FirstUsed(given) is not null && !IsSaidElsewhere(given) ? _balsa
+            : _balsa.FirstUsed(given) is not null && !IsIdentitySetElsewhere(given) ? _balsa
             : null;
     }
 
-    private bool IsSaidElsewhere(GivenFlags given) =>
-        given.FirstOf(AllFlags.Where(flag => SaysWhoItIs.Contains(flag.Name))) is not null
-        || SaysWhoItIs.Any(name => _variables.Any(layer => layer(name) is not null));
+    private bool IsIdentitySetElsewhere(GivenFlags given) =>
+        given.FirstOf(AllFlags.Where(flag => IdentitySettings.Contains(flag.Name))) is not null
+        || IdentitySettings.Any(name => _variables.Any(layer => layer(name) is not null));
 }

@@ -28,7 +28,7 @@ internal abstract class Spelling
     /// Records an error if one of etcd's initial cluster flags was given. Used by the flag styles in which a node
     /// starts alone or joins an existing cluster.
     /// </summary>
-    protected void RefuseStartList(GivenFlags given, SettingDraft draft)
+    protected void RejectStartList(GivenFlags given, SettingDraft draft)
     {
         if (given.FirstOf(EtcdSpelling.StartListFlags) is { } listed)
         {

@@ -125,9 +125,10 @@ internal sealed class RaftNarrator(string name)
 
     private TracedEvent? ExplainReplication(RaftFact fact, Func<NodeId, string> nameOf) => fact switch
     {
-        RaftFact.AppendRefused refused when IsNew(fact, refused.Leader, refused.Previous.Term) => new(
-            Log, $"{name} rejects an append because its log does not match at entry {refused.Previous.Index}.",
-            $"{nameOf(refused.Leader)} goes back to the last entry on which they agree and sends everything after it."),
+        RaftFact.AppendRefused rejected when IsNew(fact, rejected.Leader, rejected.Previous.Term) => new(
+            Log, $"{name} rejects an append because its log does not match at entry {rejected.Previous.Index}.",
+            $"{nameOf(rejected.Leader)} goes back to the last entry on which they agree and sends "
+            + "everything after it."),
         RaftFact.LogTruncated cut => new(
             Log, $"{name} discards {CoreText.OfEntries(cut.From, cut.To)}.",
             "The leader's log differs there and takes precedence. Only uncommitted entries are ever discarded."),

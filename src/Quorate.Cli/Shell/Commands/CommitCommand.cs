@@ -23,7 +23,7 @@ internal sealed class CommitCommand : ReplCommand
     public override async Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {
         var writes = session.Transactions.Require().WriteCount;
-        var answer = await session.Transactions.CommitAsync(cancellationToken);
-        session.Say($"Committed {Plural.Of(writes, "write")} at revision {answer.Revision}", LineStyle.Good);
+        var response = await session.Transactions.CommitAsync(cancellationToken);
+        session.PrintLine($"Committed {Plural.Of(writes, "write")} at revision {response.Revision}", LineStyle.Good);
     }
 }

@@ -61,7 +61,7 @@ internal sealed class KeysCommand : ReplCommand
 
             if (session.Lines.IsTyped)
             {
-                session.Say(Plural.Of(count, "key"), LineStyle.Dim);
+                session.PrintLine(Plural.Of(count, "key"), LineStyle.Dim);
             }
         }
     }

@@ -70,7 +70,7 @@ internal sealed class RangeCommand(KeyArguments keys) : ReplCommand
             count += part.Length;
         }
 
-        session.Say($"{Plural.Of(count, "key")} at revision {transaction.Basis?.Revision}", LineStyle.Dim);
+        session.PrintLine($"{Plural.Of(count, "key")} at revision {transaction.Basis?.Revision}", LineStyle.Dim);
 
         T[] Shown<T>(T[] cells) => options.KeysOnly ? [cells[0], .. cells[2..]] : cells;
     }

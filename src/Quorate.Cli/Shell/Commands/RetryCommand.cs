@@ -36,7 +36,7 @@ internal sealed class RetryCommand : ReplCommand
         {
             foreach (var step in steps)
             {
-                session.Say($"> {TablePrinter.Printable(step.Typed)}", LineStyle.Dim);
+                session.PrintLine($"> {TablePrinter.Printable(step.Typed)}", LineStyle.Dim);
                 await step.RunAsync(cancellationToken);
                 session.Transactions.Record(step);
             }

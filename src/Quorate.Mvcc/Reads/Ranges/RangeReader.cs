@@ -21,7 +21,7 @@ internal static class RangeReader
     public static RangeResult Read(
         in KvReader reader, in RangeQuery query, Revision current, Revision compact, IRangeSink sink)
     {
-        var error = Judge(query.Revision, current, compact);
+        var error = ValidateRevision(query.Revision, current, compact);
         if (error != ReadError.None)
         {
             return new RangeResult { Error = error, Revision = current };
@@ -34,7 +34,7 @@ internal static class RangeReader
     }
 
     /// <summary>Checks that a revision is readable. As in etcd, a read at the compact revision is allowed.</summary>
-    public static ReadError Judge(long revision, Revision current, Revision compact)
+    public static ReadError ValidateRevision(long revision, Revision current, Revision compact)
     {
         if (revision <= 0)
         {

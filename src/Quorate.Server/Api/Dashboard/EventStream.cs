@@ -33,7 +33,7 @@ internal sealed class EventStream(HttpContext http, CancellationToken closing) :
         {
             var body = http.Response.BodyWriter;
             Encoding.UTF8.GetBytes($"event: {type}\ndata: ", body);
-            using (var json = new Utf8JsonWriter(body, AnswerBuffer.Options))
+            using (var json = new Utf8JsonWriter(body, ResponseBuffer.Options))
             {
                 write(json);
             }

@@ -99,7 +99,7 @@ internal sealed class SampleEvents(
         .SelectMany(static method => new[] { method.Successes, method.Failures })
         .Concat(routes()
             .Where(static route => route.Name is "key" or "keys" or "range" or "txn" or "set" or "get" or "remove")
-            .Select(static route => route.Answered));
+            .Select(static route => route.Latency));
 
     private static void Write(Utf8JsonWriter json, Sample[] samples)
     {

@@ -141,9 +141,9 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
     /// <summary>
     /// Returns the value on success. Otherwise throws a gRPC error that includes this node's explanation of the cause.
     /// </summary>
-    public T Settle<T>(in Outcome<T> outcome) => outcome.TryGet(out var value, out var refused)
+    public T Settle<T>(in Outcome<T> outcome) => outcome.TryGet(out var value, out var rejected)
         ? value
-        : throw GrpcErrors.Of(services.Cluster.Explain(refused));
+        : throw GrpcErrors.Of(services.Cluster.Explain(rejected));
 
     private static bool WantsLeader(ServerCallContext context) =>
         context.RequestHeaders.GetValue(GrpcEdge.WantsLeader) == "true";

@@ -27,7 +27,7 @@ internal sealed class GrpcEdge(
         where TResponse : class
     {
         var rpc = RpcOf(method);
-        return (request, context) => AnswerAsync(method, rpc, request, context, handler);
+        return (request, context) => RespondAsync(method, rpc, request, context, handler);
     }
 
     /// <summary>Wraps a server-streaming handler.</summary>
@@ -98,7 +98,7 @@ internal sealed class GrpcEdge(
     /// Serves a unary call. It first starts tracking the call (<c>Begin</c>) and checks that it may be served
     /// (<c>AdmitAsync</c>). A caller that has already done both passes the call as <c>admitted</c>.
     /// </summary>
-    public async Task<TResponse> AnswerAsync<TRequest, TResponse>(
+    public async Task<TResponse> RespondAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, Rpc rpc, TRequest request, ServerCallContext context,
         UnaryServerMethod<TRequest, TResponse> handler, Call? admitted = null)
         where TRequest : class
@@ -164,7 +164,7 @@ internal sealed class GrpcEdge(
         End(call, code, exception as RpcException);
     }
 
-    private static RpcException Refused(StatusCode code, string words) => new(new Status(code, words));
+    private static RpcException Rejected(StatusCode code, string words) => new(new Status(code, words));
 
     private static bool MayWrite(in Call call) => call.Scope.Operation.Effect == OperationEffect.Mixed
         ? KeyNeed.Of(KvRequests.CommandOf(call.Request)!).Any(static need => need.IsWrite)
@@ -215,13 +215,13 @@ internal sealed class GrpcEdge(
         if (raft.Config.IsLearner(raft.Self) && !operation.ServedBy.HasFlag(ServedBy.AnyMember)
             && ReconfigRules.IsLearner(services.Cluster.Status, raft.Self))
         {
-            throw Refused(StatusCode.FailedPrecondition, "etcdserver: rpc not supported for learner");
+            throw Rejected(StatusCode.FailedPrecondition, "etcdserver: rpc not supported for learner");
         }
 
         var headers = context.RequestHeaders;
         if (!IsUtf8(headers.GetValue(ClientVersion)))
         {
-            throw Refused(StatusCode.InvalidArgument, "etcdserver: invalid client api version");
+            throw Rejected(StatusCode.InvalidArgument, "etcdserver: invalid client api version");
         }
 
         if (raft.Leader == NodeId.None && headers.GetValue(WantsLeader) == "true" && !services.Cluster.NeedsNoElection)
@@ -239,7 +239,7 @@ internal sealed class GrpcEdge(
             (context, request, sent), static of =>
                 RpcAudit.Describe(GrpcCallers.CredentialsOf(of.context), of.context.Method, of.request, of.sent));
         call.Stats.End(status, elapsed);
-        metrics.RequestAnswered(context.Method, (int)status, elapsed);
+        metrics.RequestCompleted(context.Method, (int)status, elapsed);
         if (call.Span is { Recorded: true } span)
         {
             span.SetTag("rpc.system", "grpc").SetTag("rpc.service", call.Stats.Service)

@@ -24,16 +24,16 @@ internal static class GrpcErrors
     private const string Ellipsis = "...";
 
     /// <summary>Converts a service layer failure to an exception.</summary>
-    public static RpcException Of(Failure refusal)
+    public static RpcException Of(Failure rejection)
     {
-        var (code, text) = refusal.Code switch
+        var (code, text) = rejection.Code switch
         {
-            _ when AdminErrors.Of(refusal.Reason) is { } admin => (admin.Code, Prefix + admin.Text),
-            _ when refusal.Reason == UserFailures.Uncoded => (StatusCode.Unknown, refusal.Message),
-            FailureCode.InvalidArgument => (StatusCode.InvalidArgument, refusal.Message),
+            _ when AdminErrors.Of(rejection.Reason) is { } admin => (admin.Code, Prefix + admin.Text),
+            _ when rejection.Reason == UserFailures.Uncoded => (StatusCode.Unknown, rejection.Message),
+            FailureCode.InvalidArgument => (StatusCode.InvalidArgument, rejection.Message),
             FailureCode.KeyNotFound => (StatusCode.InvalidArgument, ErrorTexts.Of(ApplyError.KeyNotFound)),
             FailureCode.TooLarge => (StatusCode.InvalidArgument, Prefix + "request is too large"),
-            FailureCode.Unauthenticated => AuthErrorOf(refusal),
+            FailureCode.Unauthenticated => AuthErrorOf(rejection),
             FailureCode.Forbidden => (StatusCode.PermissionDenied, Prefix + "permission denied"),
             FailureCode.LeaseNotFound => (StatusCode.NotFound, ErrorTexts.Of(ApplyError.LeaseNotFound)),
             FailureCode.LeaseExists => (StatusCode.FailedPrecondition, ErrorTexts.Of(ApplyError.LeaseExists)),
@@ -41,8 +41,8 @@ internal static class GrpcErrors
             FailureCode.Compacted => (StatusCode.OutOfRange, ErrorTexts.Of(ApplyError.Compacted)),
             FailureCode.FutureRevision => (StatusCode.OutOfRange, ErrorTexts.Of(ApplyError.FutureRevision)),
             FailureCode.QuotaExceeded or FailureCode.NoSpace => (StatusCode.ResourceExhausted, ErrorTexts.NoSpace),
-            FailureCode.LimitExceeded => (StatusCode.ResourceExhausted, refusal.Message),
-            FailureCode.MemoryExhausted => (StatusCode.ResourceExhausted, MemoryTextOf(refusal)),
+            FailureCode.LimitExceeded => (StatusCode.ResourceExhausted, rejection.Message),
+            FailureCode.MemoryExhausted => (StatusCode.ResourceExhausted, MemoryTextOf(rejection)),
             FailureCode.Corrupt => (StatusCode.DataLoss, ErrorTexts.Of(ApplyError.Corrupt)),
             FailureCode.Unreadable => (StatusCode.Unavailable, "quorate: this member cannot read a stored value"),
 
@@ -50,27 +50,27 @@ internal static class GrpcErrors
             FailureCode.Reserved => (StatusCode.Unavailable, ErrorTexts.Of(ApplyError.Reserved)),
             FailureCode.Behind => (StatusCode.Unavailable, "quorate: member behind"),
             FailureCode.BasisLost => (StatusCode.Aborted, "quorate: basis lost"),
-            _ when refusal.Reason == HistoryFailures.KeysChanged => (StatusCode.Aborted, refusal.Message),
-            _ when refusal.Reason == HistoryFailures.KeyExists => (StatusCode.AlreadyExists, refusal.Message),
-            _ when refusal.Reason == HistoryFailures.NoSource => (StatusCode.NotFound, refusal.Message),
-            _ when refusal.Result is { } result => (StatusCode.FailedPrecondition, ErrorTexts.Of(result.Error)),
+            _ when rejection.Reason == HistoryFailures.KeysChanged => (StatusCode.Aborted, rejection.Message),
+            _ when rejection.Reason == HistoryFailures.KeyExists => (StatusCode.AlreadyExists, rejection.Message),
+            _ when rejection.Reason == HistoryFailures.NoSource => (StatusCode.NotFound, rejection.Message),
+            _ when rejection.Result is { } result => (StatusCode.FailedPrecondition, ErrorTexts.Of(result.Error)),
 
             // etcd does not map these errors to a status code, so they are UNKNOWN.
-            FailureCode.NotHeld => (StatusCode.Unknown, refusal.Message),
-            FailureCode.TooManyRequests when refusal.Reason == Backlog.Reason =>
+            FailureCode.NotHeld => (StatusCode.Unknown, rejection.Message),
+            FailureCode.TooManyRequests when rejection.Reason == Backlog.Reason =>
                 (StatusCode.Unknown, Prefix + "too many requests"),
 
             FailureCode.TooManyRequests => (StatusCode.ResourceExhausted, Prefix + "too many requests"),
             FailureCode.NoLeader or FailureCode.Unconfigured => (StatusCode.Unavailable, Prefix + "no leader"),
             FailureCode.NotLeader => (StatusCode.Unavailable, Prefix + "leader changed"),
             FailureCode.ShuttingDown => (StatusCode.Unavailable, Prefix + "server stopped"),
-            FailureCode.Timeout => (StatusCode.Unavailable, TimedOut + CauseOf(refusal)),
-            FailureCode.Internal => (StatusCode.Internal, refusal.Message),
-            _ => (StatusCode.FailedPrecondition, refusal.Message),
+            FailureCode.Timeout => (StatusCode.Unavailable, TimedOut + CauseOf(rejection)),
+            FailureCode.Internal => (StatusCode.Internal, rejection.Message),
+            _ => (StatusCode.FailedPrecondition, rejection.Message),
         };
-        var trailers = text == refusal.Message ? Metadata.Empty : [new("quorate-message-bin", Utf8(refusal))];
+        var trailers = text == rejection.Message ? Metadata.Empty : [new("quorate-message-bin", Utf8(rejection))];
         var status = new Status(code, Shorten(text));
-        return refusal.Code == FailureCode.NoSpace
+        return rejection.Code == FailureCode.NoSpace
             ? new DiskFullException(status, trailers)
             : new RpcException(status, trailers);
     }
@@ -114,14 +114,14 @@ internal static class GrpcErrors
         : failure.Reason == AuthFailures.WrongPassword.Reason ? (StatusCode.InvalidArgument, WrongPassword)
         : (StatusCode.Unauthenticated, Prefix + "invalid auth token");
 
-    private static string MemoryTextOf(Failure refusal) => refusal switch
+    private static string MemoryTextOf(Failure rejection) => rejection switch
     {
         { Reason: ConnectionLimit.Reason } => "quorate: too many connections",
         { IsPartlyDone: true } => "quorate: write applied, but its response exceeds the memory budget",
         _ => "quorate: memory budget exceeded",
     };
 
-    private static string CauseOf(Failure refusal) => refusal.Cause switch
+    private static string CauseOf(Failure rejection) => rejection.Cause switch
     {
         TimeoutCause.LeaderFailed => ", possibly due to previous leader failure",
         TimeoutCause.ConnectionLost => ", possibly due to connection lost",
@@ -130,5 +130,5 @@ internal static class GrpcErrors
     };
 
     // Sent as a binary trailer, because the message may contain user-supplied names and text trailers must be ASCII.
-    private static byte[] Utf8(Failure refusal) => Encoding.UTF8.GetBytes(Shorten(refusal.Message));
+    private static byte[] Utf8(Failure rejection) => Encoding.UTF8.GetBytes(Shorten(rejection.Message));
 }

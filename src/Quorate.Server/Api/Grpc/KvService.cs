@@ -37,18 +37,18 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
         var direct = request.RangeEnd.IsEmpty ? null : context as DirectContext;
         for (var attempt = 1; ; attempt++)
         {
-            var answer = new EncodedRange(
+            var response = new EncodedRange(
                 direct is null ? long.MaxValue : LargeRange.BufferedBytesMax(direct.Memory), options.Memory);
-            var read = calls.Settle(await services.Kv.RangeWholeAsync(KvRequests.ToQuery(request), answer, options));
-            if (!answer.IsFull)
+            var read = calls.Settle(await services.Kv.RangeWholeAsync(KvRequests.ToQuery(request), response, options));
+            if (!response.IsFull)
             {
-                return End(answer, read.Revision, read.Count, read.More);
+                return End(response, read.Revision, read.Count, read.More);
             }
 
             options = options with { Unsent = null, IsConfirmed = true };
             if (direct is not null)
             {
-                answer.Clear();
+                response.Clear();
                 direct.Memory.Resize(0);
                 var sent = await new LargeRange(services.Kv, calls, direct, options)
                     .SendAsync(KvRequests.ToQuery(request));
@@ -59,7 +59,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
             // The response exceeded its memory reservation, so reserve more and read again. The range may have grown
             // meanwhile, so this can take several attempts.
             await (attempt < RangeAttemptsMax
-                ? ReserveAsync(answer.NeededBytes, options)
+                ? ReserveAsync(response.NeededBytes, options)
                 : throw GrpcErrors.Of(options.Memory!.Reject()));
         }
     }
@@ -112,7 +112,7 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     public override async Task<CompactionResponse> Compact(CompactionRequest request, ServerCallContext context)
     {
         var done = calls.Settle(await services.Kv.CompactAsync(
-            new CompactCommand(request.Revision), waitsForRoom: request.Physical, calls.OptionsOf(context)));
+            new CompactCommand(request.Revision), waitsForSpace: request.Physical, calls.OptionsOf(context)));
         return new CompactionResponse { Header = calls.HeaderAt(done.Revision) };
     }
 
@@ -144,17 +144,17 @@ internal sealed class KvService(ServiceLayer services, GrpcCalls calls) : KV.KVB
     private async ValueTask<EncodedRange> ReadPieceAsync(RangeReading reading, MemoryReservation? memory)
     {
         var piece = new EncodedRange(CommandLimits.BytesMax, memory);
-        if (!reading.IsOver && await reading.ReadNextAsync(piece) is { } refused)
+        if (!reading.IsOver && await reading.ReadNextAsync(piece) is { } rejected)
         {
-            throw GrpcErrors.Of(refused);
+            throw GrpcErrors.Of(rejected);
         }
 
         return reading.IsOver ? End(piece, reading.At.Revision, reading.Count ?? 0, reading.More) : piece;
     }
 
-    private EncodedRange End(EncodedRange answer, Revision revision, long count, bool more)
+    private EncodedRange End(EncodedRange response, Revision revision, long count, bool more)
     {
-        (answer.Rest.Header, answer.Rest.Count, answer.Rest.More) = (calls.HeaderAt(revision), count, more);
-        return answer;
+        (response.Rest.Header, response.Rest.Count, response.Rest.More) = (calls.HeaderAt(revision), count, more);
+        return response;
     }
 }

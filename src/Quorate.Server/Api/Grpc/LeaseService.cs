@@ -131,7 +131,7 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
         }
 
         var renewed = await local;
-        if (renewed.Refused is { Code: FailureCode.LeaseNotFound })
+        if (renewed.Rejected is { Code: FailureCode.LeaseNotFound })
         {
             return new LeaseKeepAliveResponse { Header = calls.HeaderNow(), ID = id };
         }
@@ -158,7 +158,7 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
     }
 
     private static bool IsServed(Task<Outcome<LeaseFound>> local) =>
-        local.IsCompleted && !(local.IsCompletedSuccessfully && local.Result.Refused == ServingGate.DiskStalled);
+        local.IsCompleted && !(local.IsCompletedSuccessfully && local.Result.Rejected == ServingGate.DiskStalled);
 
     // Forwards the renewal to the leader, which also helps a client that knows no other member. Returns null if only
     // the local attempt completes in time. If neither does, the stream ends, and its client continues elsewhere.

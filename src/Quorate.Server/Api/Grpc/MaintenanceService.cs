@@ -80,9 +80,9 @@ internal sealed class MaintenanceService(ServiceLayer services, GrpcCalls calls)
             AlarmAction.Deactivate => await services.Alarms.DisarmAsync(options, only: named),
             _ => Failure.Invalid($"unknown alarm action {request.Action}"),
         });
-        var told = alarms.Where(alarm => isAny || alarm.Kind == named.Kind)
+        var reported = alarms.Where(alarm => isAny || alarm.Kind == named.Kind)
             .Select(static alarm => new AlarmMember { MemberID = alarm.MemberId, Alarm = (AlarmType)alarm.Kind });
-        return new AlarmResponse { Header = calls.HeaderNow(), Alarms = { told } };
+        return new AlarmResponse { Header = calls.HeaderNow(), Alarms = { reported } };
     }
 
     /// <inheritdoc/>
@@ -100,7 +100,7 @@ internal sealed class MaintenanceService(ServiceLayer services, GrpcCalls calls)
     public override async Task<DowngradeResponse> Downgrade(DowngradeRequest request, ServerCallContext context)
     {
         var options = calls.OptionsOf(context);
-        var refused = request.Action switch
+        var rejected = request.Action switch
         {
             DowngradeAction.Validate => await services.Maintenance.CheckDowngradeAsync(request.Version, options),
             DowngradeAction.Enable => await services.Maintenance.EnableDowngradeAsync(request.Version, options),
@@ -108,7 +108,7 @@ internal sealed class MaintenanceService(ServiceLayer services, GrpcCalls calls)
             _ => Failure.Invalid($"unknown downgrade action {request.Action}"),
         };
         var version = MaintenanceCalls.ApiVersion.ToString(2);
-        return Unless(refused, new DowngradeResponse { Header = calls.HeaderNow(), Version = version });
+        return Unless(rejected, new DowngradeResponse { Header = calls.HeaderNow(), Version = version });
     }
 
     /// <inheritdoc/>
@@ -138,5 +138,5 @@ internal sealed class MaintenanceService(ServiceLayer services, GrpcCalls calls)
     private static string Describe(Alarm alarm) =>
         $"{(alarm.MemberId == 0 ? "" : $"memberID:{alarm.MemberId} ")}alarm:{$"{alarm.Kind}".ToUpperInvariant()} ";
 
-    private T Unless<T>(Failure? refused, T response) => refused is null ? response : calls.Settle<T>(refused);
+    private T Unless<T>(Failure? rejected, T response) => rejected is null ? response : calls.Settle<T>(rejected);
 }

@@ -120,7 +120,7 @@ internal sealed class TransactionService(ServiceLayer services, GrpcCalls calls)
 
     // Expected failures, such as conflicts, become a Verdict in a normal response instead of a gRPC error.
     private (Verdict Verdict, ApplyResult Result) Settle(in Outcome<ApplyResult> outcome) =>
-        outcome.Refused?.Result switch
+        outcome.Rejected?.Result switch
         {
             { Error: ApplyError.Conflict } result => (Verdict.Conflict, result),
             { Error: ApplyError.BaseCompacted } result => (Verdict.BaseCompacted, result),

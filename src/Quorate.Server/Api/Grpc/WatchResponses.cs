@@ -41,21 +41,21 @@ internal static class WatchResponses
         long id, WatchCreateRequest request, IReadOnlyList<WatchEvent> changes, ResponseHeader header,
         int fragmentBytes)
     {
-        var answer = new EncodedEvents(new WatchResponse { Header = header, WatchId = id }, changes.Count);
+        var response = new EncodedEvents(new WatchResponse { Header = header, WatchId = id }, changes.Count);
         for (var i = 0; i < changes.Count; i++)
         {
             var encoded = changes[i].EncodeOnce(request.PrevKv, Encode);
-            if (request.Fragment && answer.Count > 0 && answer.EventBytes + encoded.Length > fragmentBytes)
+            if (request.Fragment && response.Count > 0 && response.EventBytes + encoded.Length > fragmentBytes)
             {
-                answer.Rest.Fragment = true;
-                yield return answer;
-                answer = new EncodedEvents(new WatchResponse { Header = header, WatchId = id });
+                response.Rest.Fragment = true;
+                yield return response;
+                response = new EncodedEvents(new WatchResponse { Header = header, WatchId = id });
             }
 
-            answer.Add(encoded);
+            response.Add(encoded);
         }
 
-        yield return answer;
+        yield return response;
     }
 
     private static byte[] Encode(WatchEvent change, bool withBefore) => EncodedEvents.Encode(new Event

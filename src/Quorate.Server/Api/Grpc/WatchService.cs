@@ -26,7 +26,7 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
     public override Task Watch(
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream,
         ServerCallContext context) =>
-        ServeAsync(requestStream, responseStream, static answer => answer.ToMessage(), context);
+        ServeAsync(requestStream, responseStream, static response => response.ToMessage(), context);
 
     /// <summary>
     /// Serves one watch stream. <c>T</c> is the response type: a message object or its encoded bytes.
@@ -83,7 +83,7 @@ internal sealed class WatchService(ServiceLayer services, GrpcCalls calls, TimeP
         {
             while (await requests.MoveNext(cancellationToken))
             {
-                await stream.HasRoomAsync(cancellationToken);
+                await stream.HasSpaceAsync(cancellationToken);
                 if (await stream.AuthorizeAsync(requests.Current, cancellationToken) is { } denial)
                 {
                     RpcAudit.ForWatchers(services, context)(requests.Current, GrpcErrors.Of(denial).Status);

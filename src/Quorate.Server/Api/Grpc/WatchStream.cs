@@ -45,7 +45,7 @@ internal sealed class WatchStream(
     private readonly Channel<EncodedEvents> _queue =
         Channel.CreateUnbounded<EncodedEvents>(new UnboundedChannelOptions { SingleReader = true });
 
-    private readonly WatchRoom _room = new(QueuedBytesMax);
+    private readonly WatchRoom _space = new(QueuedBytesMax);
     private WatchMemory? _memory;
     private long _nextId;
     private bool _waitsForConnection;
@@ -90,7 +90,7 @@ internal sealed class WatchStream(
             _memory?.Add(-handedOver);
             await responses.WriteAsync(toMessage(answer), cancellationToken);
             _memory?.Add(handedOver - ChargeFor(answer));
-            if (_room.Return(bytes))
+            if (_space.Return(bytes))
             {
                 Volatile.Read(ref _waiting)?.TrySetResult();
                 session.Resume();
@@ -99,9 +99,9 @@ internal sealed class WatchStream(
     }
 
     /// <summary>Waits until the queue is not full.</summary>
-    public Task HasRoomAsync(CancellationToken cancellationToken)
+    public Task HasSpaceAsync(CancellationToken cancellationToken)
     {
-        if (!_room.IsFull(IsScarce))
+        if (!_space.IsFull(IsScarce))
         {
             return Task.CompletedTask;
         }
@@ -110,7 +110,7 @@ internal sealed class WatchStream(
         Volatile.Write(ref _waiting, waiting);
 
         // Check again, because the writer may have drained the queue before _waiting was set.
-        return _room.IsFull() ? waiting.Task.WaitAsync(cancellationToken) : Task.CompletedTask;
+        return _space.IsFull() ? waiting.Task.WaitAsync(cancellationToken) : Task.CompletedTask;
     }
 
     /// <summary>
@@ -132,7 +132,7 @@ internal sealed class WatchStream(
         }
 
         OpenMemory();
-        Refuse(GrpcErrors.ToCancelReason(denial));
+        Reject(GrpcErrors.ToCancelReason(denial));
         return denial;
     }
 
@@ -163,12 +163,12 @@ internal sealed class WatchStream(
     {
         foreach (var entry in Entries())
         {
-            if (entry.Request.ProgressNotify && !entry.WasTold)
+            if (entry.Request.ProgressNotify && !entry.HadEvents)
             {
                 session.RequestProgress([entry.Watcher], entry.Watcher);
             }
 
-            entry.WasTold = false;
+            entry.HadEvents = false;
         }
     }
 
@@ -223,7 +223,7 @@ internal sealed class WatchStream(
             return true;
         }
 
-        if (_room.IsFull(IsScarce) || WaitsForConnection())
+        if (_space.IsFull(IsScarce) || WaitsForConnection())
         {
             return false;
         }
@@ -243,7 +243,7 @@ internal sealed class WatchStream(
                 return false;
             }
 
-            entry.WasTold = true;
+            entry.HadEvents = true;
             foreach (var answer in answers)
             {
                 Enqueue(answer);
@@ -308,20 +308,20 @@ internal sealed class WatchStream(
     {
         if (WatchResponses.FindFault(request) is { } fault)
         {
-            Refuse(fault);
+            Reject(fault);
             return;
         }
 
         if (!session.Reserve().TryGet(out var slot, out var tooMany))
         {
-            Refuse(GrpcErrors.ToCancelReason(tooMany));
+            Reject(GrpcErrors.ToCancelReason(tooMany));
             return;
         }
 
         if (_memory?.TryAddWatcher(ChargeFor(request)) == false)
         {
             slot.Dispose();
-            Refuse(OverBudgetReason());
+            Reject(OverBudgetReason());
             return;
         }
 
@@ -331,7 +331,7 @@ internal sealed class WatchStream(
         {
             slot.Dispose();
             _memory?.RemoveWatcher(ChargeFor(request));
-            Refuse("mvcc: duplicate watch ID provided on the WatchStream");
+            Reject("mvcc: duplicate watch ID provided on the WatchStream");
             return;
         }
 
@@ -370,7 +370,7 @@ internal sealed class WatchStream(
 
     private long ChargeFor(EncodedEvents answer) => (SmallBytes + answer.EventBytes) * (_memory?.Weight ?? 0);
 
-    private void Refuse(string reason) => Send(new WatchResponse
+    private void Reject(string reason) => Send(new WatchResponse
     {
         Header = calls.HeaderNow(),
         WatchId = AllWatchers,
@@ -441,7 +441,7 @@ internal sealed class WatchStream(
 
     private void Enqueue(EncodedEvents answer)
     {
-        _room.Take(SmallBytes + answer.EventBytes);
+        _space.Take(SmallBytes + answer.EventBytes);
         unsent?.Queue(answer.EventBytes);
         calls.Monitor.EventsQueued(answer.Count);
         if (!_queue.Writer.TryWrite(answer))
@@ -487,6 +487,6 @@ internal sealed class WatchStream(
         public WatcherSlot Slot => slot;
 
         /// <summary>Whether the watcher has received events in this progress interval.</summary>
-        public volatile bool WasTold;
+        public volatile bool HadEvents;
     }
 }

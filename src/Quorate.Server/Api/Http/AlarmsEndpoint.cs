@@ -12,11 +12,11 @@ internal sealed class AlarmsEndpoint(AlarmCalls alarms, ClusterCalls cluster, Re
 {
     /// <summary>Lists the alarms that are raised.</summary>
     public async Task ListAsync(ClusterRequest request) =>
-        await AnswerAsync(request.Http, await alarms.ListAsync(request.Options));
+        await RespondAsync(request.Http, await alarms.ListAsync(request.Options));
 
     /// <summary>Disarms all alarms and returns them.</summary>
     public async Task DisarmAsync(ClusterRequest request) =>
-        await AnswerAsync(request.Http, await alarms.DisarmAsync(request.Options));
+        await RespondAsync(request.Http, await alarms.DisarmAsync(request.Options));
 
     /// <summary>etcd's name for an alarm.</summary>
     public static string NameOf(AlarmKind kind) => kind.ToString().ToUpperInvariant();
@@ -25,7 +25,7 @@ internal sealed class AlarmsEndpoint(AlarmCalls alarms, ClusterCalls cluster, Re
         raised.Select(alarm => new AlarmInfo(
             NameOf(alarm.Kind), $"{alarm.MemberId:x16}", LeaderInfo.NameOf(status, new NodeId(alarm.MemberId))));
 
-    private Task AnswerAsync(HttpContext http, Outcome<Alarm[]> outcome) => outcome.TryGet(out var all, out var error)
+    private Task RespondAsync(HttpContext http, Outcome<Alarm[]> outcome) => outcome.TryGet(out var all, out var error)
         ? responder.SendJsonAsync(http, new(Describe(cluster.Status, all)), AdminJson.Default.AlarmsBody, cluster.Raft)
         : responder.SendErrorAsync(http, error);
 }

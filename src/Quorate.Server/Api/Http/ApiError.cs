@@ -24,22 +24,22 @@ internal sealed record ApiError(int Status, string Code, string Message)
     public string? Allow { get; init; }
 
     /// <summary>Whether the response has a <c>Retry-After</c> header.</summary>
-    public bool SaysWhen => Status is 429 or 503 && (Retryable || Code != LimitExceeded);
+    public bool HasRetryAfter => Status is 429 or 503 && (Retryable || Code != LimitExceeded);
 
     /// <summary>Converts a service layer failure.</summary>
-    public static ApiError Of(Failure refusal)
+    public static ApiError Of(Failure rejection)
     {
-        var (status, code) = NumberOf(refusal.Code);
-        return new ApiError(status, code, refusal.Message)
+        var (status, code) = NumberOf(rejection.Code);
+        return new ApiError(status, code, rejection.Message)
         {
-            Retryable = refusal.Retryable,
-            Outcome = refusal.Effect switch
+            Retryable = rejection.Retryable,
+            Outcome = rejection.Effect switch
             {
                 Effect.Asks => null,
                 Effect.Unknown => "unknown",
                 _ => "not_done",
             },
-            Reason = refusal.Reason,
+            Reason = rejection.Reason,
         };
     }
 
@@ -64,7 +64,7 @@ internal sealed record ApiError(int Status, string Code, string Message)
     public byte[] ToJson()
     {
         using var bytes = new MemoryStream();
-        using (var json = new Utf8JsonWriter(bytes, AnswerBuffer.Options))
+        using (var json = new Utf8JsonWriter(bytes, ResponseBuffer.Options))
         {
             json.WriteStartObject();
             json.WriteString("code", Code);

@@ -28,7 +28,7 @@ internal sealed class CompactEndpoint(
             return;
         }
 
-        await writes.AnswerAsync(http, new CompactCommand(revision), query, call);
+        await writes.RespondAsync(http, new CompactCommand(revision), query, call);
     }
 
     private static bool TryRevision(ReadOnlySpan<byte> body, out long? revision)

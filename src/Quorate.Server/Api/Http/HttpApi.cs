@@ -96,7 +96,7 @@ internal sealed class HttpApi
         var sendingError = Task.CompletedTask;
         try
         {
-            await AnswerAsync(http, ref scope, out route);
+            await RespondAsync(http, ref scope, out route);
         }
         catch (Exception exception) when (IsCallerGone(http, exception))
         {
@@ -136,8 +136,8 @@ internal sealed class HttpApi
             _services, caller, RawTarget.Of(http).Length + (caller?.Usage.BodyBytes ?? 0),
             HttpAudit.ResultOf(status, http.Features.Get<ApiError>()), (http, route, status),
             static of => HttpAudit.Describe(of.http, of.route, of.status));
-        route?.Answered.Add(elapsed);
-        _metrics.RequestAnswered(route?.Name ?? "none", status, elapsed);
+        route?.Latency.Add(elapsed);
+        _metrics.RequestCompleted(route?.Name ?? "none", status, elapsed);
         if (span is { Recorded: true })
         {
             span.DisplayName = $"{http.Request.Method} {route?.Path}";
@@ -146,7 +146,7 @@ internal sealed class HttpApi
         }
     }
 
-    private Task AnswerAsync(HttpContext http, ref CallScope scope, out Route? route)
+    private Task RespondAsync(HttpContext http, ref CallScope scope, out Route? route)
     {
         route = null;
         if (_services.IsStopping)

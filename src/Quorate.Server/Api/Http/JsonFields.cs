@@ -107,7 +107,7 @@ internal sealed class JsonFields
 
         if (!value.TryGetInt64(out var number))
         {
-            Refuse($"the field \"{name}\" must be a 64-bit integer");
+            Reject($"the field \"{name}\" must be a 64-bit integer");
         }
 
         return number;
@@ -128,7 +128,7 @@ internal sealed class JsonFields
             items.Add(read(fields));
             if (fields.Fault is { } fault)
             {
-                Refuse($"{name}[{items.Count - 1}]: {fault}");
+                Reject($"{name}[{items.Count - 1}]: {fault}");
             }
         }
 
@@ -136,7 +136,7 @@ internal sealed class JsonFields
     }
 
     /// <summary>Records an error, unless there is an earlier one.</summary>
-    public void Refuse(string fault) => _fault ??= fault;
+    public void Reject(string fault) => _fault ??= fault;
 
     /// <summary>Reads a boolean field; false if it is absent.</summary>
     public bool Flag(string name)

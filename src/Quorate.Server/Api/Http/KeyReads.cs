@@ -18,9 +18,9 @@ internal sealed class KeyReads(
         + "application/octet-stream");
 
     /// <summary>Reads <paramref name="key"/> and sends the response.</summary>
-    public async Task AnswerAsync(HttpContext http, byte[] key, KeyQuery query, CallOptions options)
+    public async Task RespondAsync(HttpContext http, byte[] key, KeyQuery query, CallOptions options)
     {
-        if (query.Redirect && options.Level != ReadLevel.Stale && await redirects.AnsweredAsync(http, options))
+        if (query.Redirect && options.Level != ReadLevel.Stale && await redirects.TryRespondAsync(http, options))
         {
             return;
         }
@@ -36,9 +36,9 @@ internal sealed class KeyReads(
                 : memory.Reject();
         }
 
-        if (!outcome.TryGet(out var found, out var refused))
+        if (!outcome.TryGet(out var found, out var rejected))
         {
-            await redirects.RefuseAsync(http, refused);
+            await redirects.RejectAsync(http, rejected);
             return;
         }
 
@@ -110,7 +110,7 @@ internal sealed class KeyReads(
         return responder.SendAsync(http.Response, buffer);
     }
 
-    private static void WriteValue(AnswerBuffer buffer, ReadOnlySpan<byte> name, KeyQuery query, in Found found)
+    private static void WriteValue(ResponseBuffer buffer, ReadOnlySpan<byte> name, KeyQuery query, in Found found)
     {
         if (query.Base64)
         {
@@ -122,7 +122,7 @@ internal sealed class KeyReads(
         }
     }
 
-    private static void WriteDetails(AnswerBuffer buffer, in Found found)
+    private static void WriteDetails(ResponseBuffer buffer, in Found found)
     {
         var (json, at) = (buffer.Json, found.At);
         json.WriteNumber("createRevision"u8, found.Kv.CreateRevision.Value);

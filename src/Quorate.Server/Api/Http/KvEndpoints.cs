@@ -60,11 +60,11 @@ internal sealed class KvEndpoints(
 
     /// <summary><c>GET</c> of one key.</summary>
     public Task GetAsync(HttpContext http, byte[] key, KeyQuery query, CallOptions call) =>
-        reads.AnswerAsync(http, key, query, call);
+        reads.RespondAsync(http, key, query, call);
 
     /// <summary><c>DELETE</c> of one key.</summary>
     public Task DeleteAsync(HttpContext http, byte[] key, KeyQuery query, CallOptions call) =>
-        writes.AnswerAsync(http, new DeleteRangeCommand(key), query, call);
+        writes.RespondAsync(http, new DeleteRangeCommand(key), query, call);
 
     /// <summary><c>PUT</c> of one key.</summary>
     public async Task PutAsync(HttpContext http, byte[] key, KeyQuery query, CallOptions call)
@@ -83,7 +83,7 @@ internal sealed class KvEndpoints(
             return;
         }
 
-        await writes.AnswerAsync(http, new PutCommand(key, value), query, call);
+        await writes.RespondAsync(http, new PutCommand(key, value), query, call);
     }
 
     private async Task PostPairsAsync(HttpContext http, KeyQuery query, CallOptions call)
@@ -108,7 +108,7 @@ internal sealed class KvEndpoints(
             return;
         }
 
-        await writes.AnswerAsync(http, CommandOf(pairs), query, call with { MaxTxnOps = options.KeysMax });
+        await writes.RespondAsync(http, CommandOf(pairs), query, call with { MaxTxnOps = options.KeysMax });
     }
 
     private static bool IsRead(HttpContext http) =>

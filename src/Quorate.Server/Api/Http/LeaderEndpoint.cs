@@ -23,9 +23,9 @@ internal sealed class LeaderEndpoint(ClusterCalls cluster, Responder responder, 
             return;
         }
 
-        await (cluster.Find(to).TryGet(out var target, out var refused)
+        await (cluster.Find(to).TryGet(out var target, out var rejected)
             ? HandOverAsync(request, target.Id)
-            : responder.SendErrorAsync(request.Http, refused));
+            : responder.SendErrorAsync(request.Http, rejected));
     }
 
     /// <summary>Transfers leadership to the most up-to-date member.</summary>
@@ -33,13 +33,13 @@ internal sealed class LeaderEndpoint(ClusterCalls cluster, Responder responder, 
 
     /// <summary>Begins an election at this member.</summary>
     public async Task ElectAsync(ClusterRequest request) =>
-        await AnswerAsync(request.Http, await cluster.ElectAsync(request.Options));
+        await RespondAsync(request.Http, await cluster.ElectAsync(request.Options));
 
     private async Task HandOverAsync(ClusterRequest request, NodeId target)
     {
         if (cluster.LeadsHere)
         {
-            await AnswerAsync(request.Http, await cluster.TransferAsync(target, request.Options));
+            await RespondAsync(request.Http, await cluster.TransferAsync(target, request.Options));
         }
         else
         {
@@ -47,10 +47,10 @@ internal sealed class LeaderEndpoint(ClusterCalls cluster, Responder responder, 
         }
     }
 
-    private Task AnswerAsync(HttpContext http, Outcome<MemberStatus> outcome) =>
-        outcome.TryGet(out var status, out var refused)
+    private Task RespondAsync(HttpContext http, Outcome<MemberStatus> outcome) =>
+        outcome.TryGet(out var status, out var rejected)
             ? SendAsync(http, status)
-            : responder.SendErrorAsync(http, refused);
+            : responder.SendErrorAsync(http, rejected);
 
     private Task SendAsync(HttpContext http, MemberStatus status)
     {

@@ -58,13 +58,13 @@ internal sealed class MembersEndpoint(ClusterCalls cluster, Responder responder,
         MemberChange change = announce
             ? new MemberChange.Announce(urls, learner)
             : new MemberChange.Add(name, urls, learner);
-        await AnswerAsync(request.Http, await cluster.AddAsync(change, force, request.Options));
+        await RespondAsync(request.Http, await cluster.AddAsync(change, force, request.Options));
     }
 
     private Task WithMemberAsync(ClusterRequest request, Func<MemberInfo, Task> act) =>
-        cluster.Find(Uri.UnescapeDataString(request.Rest)).TryGet(out var member, out var refused)
+        cluster.Find(Uri.UnescapeDataString(request.Rest)).TryGet(out var member, out var rejected)
             ? act(member)
-            : responder.SendErrorAsync(request.Http, refused);
+            : responder.SendErrorAsync(request.Http, rejected);
 
     private async Task ReplaceAsync(ClusterRequest request, MemberInfo old)
     {
@@ -90,19 +90,19 @@ internal sealed class MembersEndpoint(ClusterCalls cluster, Responder responder,
     private async Task RemoveAsync(ClusterRequest request, MemberInfo member)
     {
         var outcome = await cluster.RemoveAsync(member, request.Force, request.Options);
-        await (outcome.TryGet(out var removed, out var refused)
+        await (outcome.TryGet(out var removed, out var rejected)
             ? SendAsync(request.Http, removed)
-            : responder.SendErrorAsync(request.Http, refused));
+            : responder.SendErrorAsync(request.Http, rejected));
     }
 
     private async Task ChangeAsync(ClusterRequest request, MemberChange change, bool force) =>
-        await AnswerAsync(request.Http, await cluster.ChangeAsync(change, force, request.Options));
+        await RespondAsync(request.Http, await cluster.ChangeAsync(change, force, request.Options));
 
-    private Task AnswerAsync(HttpContext http, Outcome<MemberInfo?> outcome)
+    private Task RespondAsync(HttpContext http, Outcome<MemberInfo?> outcome)
     {
-        if (!outcome.TryGet(out var member, out var refused))
+        if (!outcome.TryGet(out var member, out var rejected))
         {
-            return responder.SendErrorAsync(http, refused!);
+            return responder.SendErrorAsync(http, rejected!);
         }
 
         return member is null ? responder.SendNothingAsync(http.Response) : SendAsync(http, member);

@@ -53,7 +53,7 @@ internal static class PercentDecoder
         faultAt = 0;
         while (faultAt < text.Length)
         {
-            var fault = Judge(text[faultAt..], out var taken);
+            var fault = Validate(text[faultAt..], out var taken);
             if (fault != PercentFault.None && !(takesZeros && fault == PercentFault.Zero && taken > 1))
             {
                 return fault;
@@ -66,7 +66,7 @@ internal static class PercentDecoder
         return PercentFault.None;
     }
 
-    private static PercentFault Judge(ReadOnlySpan<char> text, out int taken)
+    private static PercentFault Validate(ReadOnlySpan<char> text, out int taken)
     {
         taken = 1;
         if (text[0] != '%')

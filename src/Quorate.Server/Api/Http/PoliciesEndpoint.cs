@@ -28,7 +28,7 @@ internal sealed class PoliciesEndpoint(PolicyCalls policies, ClusterCalls cluste
         var change = SubjectOf(fields.Text);
         if (change is null)
         {
-            fields.Refuse(NoSubject);
+            fields.Reject(NoSubject);
         }
         else
         {

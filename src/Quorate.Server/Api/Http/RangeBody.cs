@@ -13,7 +13,7 @@ namespace Quorate.Server.Api.Http;
 /// <param name="bytesMax">The size at which the whole response is cut off.</param>
 /// <param name="memory">The memory reservation that covers the current piece; null for no limit.</param>
 internal sealed class RangeBody(
-    AnswerBuffer buffer, KeyQuery how, RangeQuery query, long bytesMax, MemoryReservation? memory = null) : IRangeSink
+    ResponseBuffer buffer, KeyQuery how, RangeQuery query, long bytesMax, MemoryReservation? memory = null) : IRangeSink
 {
     /// <summary>
     /// A value's size is multiplied by this factor when memory is reserved for the response. The margin covers JSON

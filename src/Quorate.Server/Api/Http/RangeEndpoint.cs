@@ -19,7 +19,7 @@ internal sealed class RangeEndpoint(
         var asked = RangeParameters.OfRead(text, options.RequestTimeoutMax, out var query);
         return asked.Fault is { } fault
             ? responder.SendErrorAsync(http, ApiError.Invalid(fault))
-            : reads.AnswerAsync(http, asked, query, OptionsOf(http, asked));
+            : reads.RespondAsync(http, asked, query, OptionsOf(http, asked));
     }
 
     /// <summary><c>DELETE</c>: deletes the range atomically and returns the number of keys deleted.</summary>
@@ -28,7 +28,7 @@ internal sealed class RangeEndpoint(
         var asked = RangeParameters.OfDeletion(text, options.RequestTimeoutMax, out var command);
         return asked.Fault is { } fault
             ? responder.SendErrorAsync(http, ApiError.Invalid(fault))
-            : writes.AnswerAsync(
+            : writes.RespondAsync(
                 http,
                 command,
                 asked.Common,
@@ -56,7 +56,7 @@ internal sealed class RangeEndpoint(
     }
 
     private async Task WriteDeletedAsync(
-        HttpContext http, RangeParameters asked, AnswerBuffer buffer, IReadOnlyList<KeyValue> kvs)
+        HttpContext http, RangeParameters asked, ResponseBuffer buffer, IReadOnlyList<KeyValue> kvs)
     {
         var body = new RangeBody(buffer, asked.Common, query: default, bytesMax: long.MaxValue);
         buffer.Json.WriteStartArray("kvs"u8);

@@ -10,9 +10,9 @@ internal sealed class RangeReads(
     RequestMonitor monitor)
 {
     /// <summary>Reads the range and sends the response.</summary>
-    public async Task AnswerAsync(HttpContext http, RangeParameters asked, RangeQuery query, CallOptions options)
+    public async Task RespondAsync(HttpContext http, RangeParameters asked, RangeQuery query, CallOptions options)
     {
-        if (asked.Common.Redirect && options.Level != ReadLevel.Stale && await redirects.AnsweredAsync(http, options))
+        if (asked.Common.Redirect && options.Level != ReadLevel.Stale && await redirects.TryRespondAsync(http, options))
         {
             return;
         }
@@ -21,9 +21,9 @@ internal sealed class RangeReads(
         var outcome = await (asked.At is { } at
             ? history.RangeAsync(query, at, options)
             : kv.RangeAsync(query, options));
-        if (!outcome.TryGet(out var range, out var refused))
+        if (!outcome.TryGet(out var range, out var rejected))
         {
-            await redirects.RefuseAsync(http, refused);
+            await redirects.RejectAsync(http, rejected);
             return;
         }
 
@@ -62,8 +62,8 @@ internal sealed class RangeReads(
                 break;
             }
 
-            var refused = await range.ReadNextAsync(body);
-            fault = refused is null ? body.Fault : ApiError.Of(refused);
+            var rejected = await range.ReadNextAsync(body);
+            fault = rejected is null ? body.Fault : ApiError.Of(rejected);
         }
 
         if (fault is not null && !http.Response.HasStarted)
@@ -77,7 +77,7 @@ internal sealed class RangeReads(
         await responder.SendLastAsync(http, buffer);
     }
 
-    private static void WriteHead(AnswerBuffer buffer, in RangeQuery query, RangeReading range)
+    private static void WriteHead(ResponseBuffer buffer, in RangeQuery query, RangeReading range)
     {
         buffer.Json.WriteStartObject();
         buffer.Json.WriteNumber("revision"u8, range.Revision);
@@ -92,7 +92,7 @@ internal sealed class RangeReads(
         }
     }
 
-    private static void WriteTail(AnswerBuffer buffer, in RangeQuery query, RangeReading range, ApiError? fault)
+    private static void WriteTail(ResponseBuffer buffer, in RangeQuery query, RangeReading range, ApiError? fault)
     {
         if (!query.CountOnly)
         {

@@ -9,9 +9,9 @@ internal sealed class Redirects(ClusterCalls cluster, Responder responder)
     /// <summary>Redirects to the leader, or sends an error if there is none.</summary>
     public Task ToLeaderAsync(HttpContext http)
     {
-        if (!cluster.FindLeaderUrl(http.Request.Scheme, http.Request.PathBase).TryGet(out var url, out var refused))
+        if (!cluster.FindLeaderUrl(http.Request.Scheme, http.Request.PathBase).TryGet(out var url, out var rejected))
         {
-            return responder.SendErrorAsync(http, refused);
+            return responder.SendErrorAsync(http, rejected);
         }
 
         responder.StampMember(http.Response, cluster.Raft);
@@ -21,15 +21,15 @@ internal sealed class Redirects(ClusterCalls cluster, Responder responder)
     /// <summary>
     /// Sends an error response. For a <c>NoSpace</c> error, a follower redirects the client to the leader instead.
     /// </summary>
-    public Task RefuseAsync(HttpContext http, Failure refused) =>
-        refused.Code == FailureCode.NoSpace && cluster.FollowsAnother
-        && cluster.FindLeaderUrl(http.Request.Scheme).Refused is null
+    public Task RejectAsync(HttpContext http, Failure rejected) =>
+        rejected.Code == FailureCode.NoSpace && cluster.FollowsAnother
+        && cluster.FindLeaderUrl(http.Request.Scheme).Rejected is null
             ? ToLeaderAsync(http)
-            : responder.SendErrorAsync(http, refused);
+            : responder.SendErrorAsync(http, rejected);
 
     /// <summary>Waits for a leader if the client asked to, then redirects unless this member is the leader.</summary>
     /// <returns>Whether a response has been sent.</returns>
-    public async ValueTask<bool> AnsweredAsync(HttpContext http, CallOptions options)
+    public async ValueTask<bool> TryRespondAsync(HttpContext http, CallOptions options)
     {
         await cluster.WaitForLeaderAsync(options);
         if (cluster.LeadsHere)

@@ -19,7 +19,7 @@ internal sealed class Responder(ClusterCalls cluster)
     private Stamp _stamp = new(default, default, "", "");
 
     /// <summary>Rents a buffer for a JSON response. <see cref="SendAsync"/> returns it to the pool.</summary>
-    public AnswerBuffer Rent() => _buffers.Rent();
+    public ResponseBuffer Rent() => _buffers.Rent();
 
     /// <summary>Sets the <c>Quorate-Member</c> and <c>Quorate-Term</c> response headers.</summary>
     public void StampMember(HttpResponse response, RaftStatus raft)
@@ -88,7 +88,7 @@ internal sealed class Responder(ClusterCalls cluster)
     }
 
     /// <summary>Sends a JSON response and returns its buffer to the pool.</summary>
-    public async Task SendAsync(HttpResponse response, AnswerBuffer buffer)
+    public async Task SendAsync(HttpResponse response, ResponseBuffer buffer)
     {
         await WriteAsync(response, buffer.Finish(), Json, buffer.Capacity);
         _buffers.Return(buffer);
@@ -97,7 +97,7 @@ internal sealed class Responder(ClusterCalls cluster)
     /// <summary>
     /// Sends the buffered part of a long JSON response and clears the buffer. Waits if the client is slow.
     /// </summary>
-    public async Task SendPieceAsync(HttpContext http, AnswerBuffer buffer)
+    public async Task SendPieceAsync(HttpContext http, ResponseBuffer buffer)
     {
         // Kestrel silently accepts writes after the client has disconnected.
         http.RequestAborted.ThrowIfCancellationRequested();
@@ -111,7 +111,7 @@ internal sealed class Responder(ClusterCalls cluster)
     }
 
     /// <summary>Sends the last or only part of a JSON response, and returns its buffer to the pool.</summary>
-    public async Task SendLastAsync(HttpContext http, AnswerBuffer buffer)
+    public async Task SendLastAsync(HttpContext http, ResponseBuffer buffer)
     {
         if (!http.Response.HasStarted)
         {
@@ -124,7 +124,7 @@ internal sealed class Responder(ClusterCalls cluster)
     }
 
     /// <summary>Returns a buffer to the pool without sending it.</summary>
-    public void Return(AnswerBuffer buffer) => _buffers.Return(buffer);
+    public void Return(ResponseBuffer buffer) => _buffers.Return(buffer);
 
     /// <summary>Sends a value as raw bytes.</summary>
     public Task SendBytesAsync(HttpResponse response, ReadOnlyMemory<byte> value) =>
@@ -143,11 +143,11 @@ internal sealed class Responder(ClusterCalls cluster)
     }
 
     /// <summary>Sends a service layer failure as an error response.</summary>
-    public Task SendErrorAsync(HttpContext http, Failure refusal) => SendErrorAsync(http, refusal, static _ => { });
+    public Task SendErrorAsync(HttpContext http, Failure rejection) => SendErrorAsync(http, rejection, static _ => { });
 
     /// <summary>Sends a service layer failure with additional JSON fields.</summary>
-    public Task SendErrorAsync(HttpContext http, Failure refusal, Action<Utf8JsonWriter> writeMore) =>
-        SendErrorAsync(http, ApiError.Of(cluster.Explain(refusal)), writeMore);
+    public Task SendErrorAsync(HttpContext http, Failure rejection, Action<Utf8JsonWriter> writeMore) =>
+        SendErrorAsync(http, ApiError.Of(cluster.Explain(rejection)), writeMore);
 
     /// <summary>Sends an error response; see docs/operations/http-api.md for its fields.</summary>
     public Task SendErrorAsync(HttpContext http, ApiError error) => SendErrorAsync(http, error, static _ => { });
@@ -160,7 +160,7 @@ internal sealed class Responder(ClusterCalls cluster)
         http.Features.Set(error);
         response.StatusCode = error.Status;
         StampMember(response, status.Raft);
-        if (error.SaysWhen)
+        if (error.HasRetryAfter)
         {
             response.Headers[HeaderNames.RetryAfter] = "1";
         }
@@ -203,7 +203,7 @@ internal sealed class Responder(ClusterCalls cluster)
         return SendAsync(response, buffer);
     }
 
-    private static void WriteLeader(AnswerBuffer buffer, LeaderInfo? leader, HttpRequest request)
+    private static void WriteLeader(ResponseBuffer buffer, LeaderInfo? leader, HttpRequest request)
     {
         var json = buffer.Json;
         if (leader is null)

@@ -10,12 +10,12 @@ internal sealed class ResponseBuffers
 {
     private const int KeptMax = 256;
     private const int KeptBytesMax = 64 * 1024;
-    private readonly ConcurrentQueue<AnswerBuffer> _free = new();
+    private readonly ConcurrentQueue<ResponseBuffer> _free = new();
 
-    public AnswerBuffer Rent() => _free.TryDequeue(out var buffer) ? buffer : new AnswerBuffer();
+    public ResponseBuffer Rent() => _free.TryDequeue(out var buffer) ? buffer : new ResponseBuffer();
 
     /// <summary>Returns a buffer to the pool, unless it is too large or the pool is full.</summary>
-    public void Return(AnswerBuffer buffer)
+    public void Return(ResponseBuffer buffer)
     {
         if (buffer.Capacity <= KeptBytesMax && _free.Count < KeptMax)
         {
@@ -26,13 +26,13 @@ internal sealed class ResponseBuffers
 }
 
 /// <summary>A buffer in which one JSON response is built.</summary>
-internal sealed class AnswerBuffer
+internal sealed class ResponseBuffer
 {
     // Responses are never embedded in HTML, so apostrophes and non-ASCII characters need no escaping.
     public static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
     private readonly ArrayBufferWriter<byte> _bytes = new(512);
 
-    public AnswerBuffer() => Json = new Utf8JsonWriter(_bytes, Options);
+    public ResponseBuffer() => Json = new Utf8JsonWriter(_bytes, Options);
 
     /// <summary>Writes into this buffer.</summary>
     public Utf8JsonWriter Json { get; }

@@ -45,7 +45,7 @@ internal sealed class Route
     public string Name { get; }
 
     /// <summary>The latency histogram of the route's requests.</summary>
-    public Durations Answered { get; } = new();
+    public Durations Latency { get; } = new();
 
     public string Path { get; }
 

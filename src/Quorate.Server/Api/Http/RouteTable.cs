@@ -69,7 +69,7 @@ internal sealed class RouteTable
         // but GET always needs admin access. Any web page can make a browser send a GET, without an Origin header that
         // would reveal the page.
         ("join", "/join", null, to =>
-            [new("GET", Op.MemberChange, to.Join.AnswerAsync), new("POST", Op.MemberJoin, to.Join.AnswerAsync)]),
+            [new("GET", Op.MemberChange, to.Join.RespondAsync), new("POST", Op.MemberJoin, to.Join.RespondAsync)]),
 
         // Compatibility routes for clients of the balsa key/value store.
         ("set", "/set", PlainKey, to => GetOrPost(Op.Put, to.PlainKv.SetAsync)),

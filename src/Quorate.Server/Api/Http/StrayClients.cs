@@ -10,7 +10,7 @@ internal static class StrayClients
     private const string Reason = "Misdirected Request";
 
     /// <summary>Builds a complete HTTP response that points to the client URLs.</summary>
-    public static byte[] AnswerAtPeerPort(MemberOptions settings)
+    public static byte[] RespondAtPeerPort(MemberOptions settings)
     {
         var urls = settings.AdvertiseClientUrls;
         var body = new ApiError(

@@ -13,18 +13,18 @@ internal sealed class StrayMembers(MemberOptions settings, TimeProvider time, IL
     private static readonly TimeSpan Quiet = TimeSpan.FromMinutes(1);
     private readonly Lock _gate = new();
     private readonly string _peerUrls = string.Join(", ", settings.AdvertisePeerUrls);
-    private long? _toldAt;
+    private long? _reportedAt;
 
     /// <summary>Checks whether a connection starts with the peer protocol's handshake.</summary>
     /// <returns>The rejection to send, which names the peer address; null if this is not a peer handshake.</returns>
-    public byte[]? Judge(ReadOnlySpan<byte> bytes, EndPoint? remote)
+    public byte[]? RejectHandshake(ReadOnlySpan<byte> bytes, EndPoint? remote)
     {
         if (StrayHello.NameOf(bytes) is not { } name)
         {
             return null;
         }
 
-        if (MayTell())
+        if (MayLog())
         {
             logger.MemberAtClientPort(name, $"{remote}", _peerUrls);
         }
@@ -33,12 +33,12 @@ internal sealed class StrayMembers(MemberOptions settings, TimeProvider time, IL
             $"this is the client port of \"{settings.Name}\"; use its peer address, {_peerUrls}");
     }
 
-    private bool MayTell()
+    private bool MayLog()
     {
         lock (_gate)
         {
-            var may = _toldAt is not { } at || time.GetElapsedTime(at) >= Quiet;
-            _toldAt = may ? time.GetTimestamp() : _toldAt;
+            var may = _reportedAt is not { } at || time.GetElapsedTime(at) >= Quiet;
+            _reportedAt = may ? time.GetTimestamp() : _reportedAt;
             return may;
         }
     }

@@ -41,13 +41,13 @@ internal sealed class TopEndpoint(
 
         // Continue on the thread pool, because merging the members' reports takes too long for an I/O thread.
         await Task.Yield();
-        var rows = reports.Where(static report => report.Refused is null).SelectMany(static report => report.Value);
+        var rows = reports.Where(static report => report.Rejected is null).SelectMany(static report => report.Value);
         var top = new TopReport
         {
             WindowSeconds = LoadTracker.WindowSeconds,
             Members = [.. ids.Zip(reports, (id, report) => new TopMember
             {
-                Id = $"{id.Value:x16}", Name = status.Find(id)?.Name ?? "", Error = report.Refused?.Message,
+                Id = $"{id.Value:x16}", Name = status.Find(id)?.Name ?? "", Error = report.Rejected?.Message,
             })],
             Users = FindBusiest(rows, LoadGroup.Users, by, limit),
             Addresses = FindBusiest(rows, LoadGroup.Addresses, by, limit),

@@ -122,7 +122,7 @@ internal sealed class WatchEndpoint(
         foreach (var revision in news.Changes.GroupBy(static change => change.Kv.ModRevision.Value))
         {
             Encoding.UTF8.GetBytes($"id: {revision.Key}\ndata: ", body);
-            using (var json = new Utf8JsonWriter(body, AnswerBuffer.Options))
+            using (var json = new Utf8JsonWriter(body, ResponseBuffer.Options))
             {
                 json.WriteStartObject();
                 json.WriteNumber("revision"u8, revision.Key);

@@ -15,7 +15,7 @@ internal sealed class Writes(
     /// <param name="query">The parameters that control the response.</param>
     /// <param name="options">The caller and the deadline.</param>
     /// <param name="print">Writes a custom response body; null for the default one.</param>
-    public async Task AnswerAsync(
+    public async Task RespondAsync(
         HttpContext http,
         Command command,
         KeyQuery query,
@@ -29,7 +29,7 @@ internal sealed class Writes(
             return;
         }
 
-        if ((query.Redirect || mode.AnswersAtFollower) && await AnsweredElsewhereAsync(http, command, query, options))
+        if ((query.Redirect || mode.RespondsAtFollower) && await TryRelayAsync(http, command, query, options))
         {
             return;
         }
@@ -42,10 +42,10 @@ internal sealed class Writes(
         var outcome = await (command is CommitCommand commit
             ? transactions.CommitAsync(commit, options)
             : kv.WriteAsync(command, options));
-        if (!outcome.TryGet(out var result, out var refused))
+        if (!outcome.TryGet(out var result, out var rejected))
         {
             HttpAudit.SetTarget(http, asked);
-            await RefuseAsync(http, refused, query);
+            await RejectAsync(http, rejected, query);
             return;
         }
 
@@ -61,36 +61,36 @@ internal sealed class Writes(
             : responder.SendNothingAsync(http.Response));
     }
 
-    private Task RefuseAsync(HttpContext http, Failure refused, KeyQuery query) =>
-        refused.Result?.Conflict is { } conflict
-            ? responder.SendErrorAsync(http, refused, json =>
+    private Task RejectAsync(HttpContext http, Failure rejected, KeyQuery query) =>
+        rejected.Result?.Conflict is { } conflict
+            ? responder.SendErrorAsync(http, rejected, json =>
                 TransactionJson.WriteConflict(json, transactions.Conflicts.Label(conflict, label: ""), query.Base64))
-            : redirects.RefuseAsync(http, refused);
+            : redirects.RejectAsync(http, rejected);
 
     // Sends an error or refers the client to the leader if this member will not execute the write. Returns whether a
     // response was sent. Validation comes first, so that an invalid write is not redirected.
-    private async ValueTask<bool> AnsweredElsewhereAsync(
+    private async ValueTask<bool> TryRelayAsync(
         HttpContext http, Command command, KeyQuery query, CallOptions options)
     {
-        if (kv.Validate(command, options).Refused is { } fault)
+        if (kv.Validate(command, options).Rejected is { } fault)
         {
             HttpAudit.SetTarget(http, command);
             await responder.SendErrorAsync(http, fault);
             return true;
         }
 
-        if (query.Redirect && await redirects.AnsweredAsync(http, options))
+        if (query.Redirect && await redirects.TryRespondAsync(http, options))
         {
             return true;
         }
 
         await cluster.WaitForLeaderAsync(options);
-        if (!mode.AnswersAtFollower || !cluster.FollowsAnother)
+        if (!mode.RespondsAtFollower || !cluster.FollowsAnother)
         {
             return false;
         }
 
-        await mode.AnswerAtFollowerAsync(http);
+        await mode.RespondAtFollowerAsync(http);
         return true;
     }
 

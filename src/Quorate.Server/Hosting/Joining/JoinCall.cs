@@ -8,7 +8,7 @@ namespace Quorate.Server;
 /// <summary>Sends <c>POST /join</c> with a name and a peer address; see docs/operations/http-api.md.</summary>
 internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options)
 {
-    private const int AnswerBytesMax = 64 * 1024;
+    private const int ResponseBytesMax = 64 * 1024;
     private const int RedirectsMax = 5;
     private const string Unreachable = "unreachable";
 
@@ -19,7 +19,7 @@ internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options
     private const string CheckCredentials = "check the password of --join-user, and that the user has the root role";
 
     /// <summary>Sends the request to a member's client URL, and follows redirects to the leader.</summary>
-    public async Task<JoinAnswer> AskAsync(string url, string name, string address, CancellationToken stopping)
+    public async Task<JoinResponse> AskAsync(string url, string name, string address, CancellationToken stopping)
     {
         var (body, path) = (BodyOf(name, address), "/join");
         for (var redirects = 0; redirects <= RedirectsMax; redirects++)
@@ -33,40 +33,41 @@ internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options
             // Follow redirects only over TCP, and never from TLS to plaintext: the request may carry a password.
             if (!NodeUrl.UsesTcp(location) || (NodeUrl.UsesTls(url) && !NodeUrl.UsesTls(location)))
             {
-                return new JoinAnswer(JoinAnswerKind.Refused, $"a redirect to {location} is unsafe, and was ignored");
+                return new JoinResponse(
+                    JoinResponseKind.Rejected, $"a redirect to {location} is unsafe, and was ignored");
             }
 
             (url, path) = (location, "");
         }
 
-        return new JoinAnswer(JoinAnswerKind.NotYet, "the request was redirected too often");
+        return new JoinResponse(JoinResponseKind.NotYet, "the request was redirected too often");
     }
 
     /// <summary>Classifies a response.</summary>
-    internal static JoinAnswer Judge(HttpStatusCode status, ReadOnlySpan<byte> body)
+    internal static JoinResponse Classify(HttpStatusCode status, ReadOnlySpan<byte> body)
     {
         if (status == HttpStatusCode.OK)
         {
-            return new JoinAnswer(JoinAnswerKind.Accepted, "yes");
+            return new JoinResponse(JoinResponseKind.Accepted, "yes");
         }
 
-        var (message, refusal, isRetryable) = Read(body);
+        var (message, rejection, isRetryable) = Read(body);
         var words = message.Length > 0 ? message
             : body.IndexOf("to an HTTPS server"u8) >= 0 ? "that port requires TLS; use an https:// address in --join"
             : $"HTTP status {(int)status}";
-        var kind = refusal == Unreachable ? JoinAnswerKind.Unreachable
-            : isRetryable || (int)status >= 500 ? JoinAnswerKind.NotYet
-            : JoinAnswerKind.Refused;
-        return new JoinAnswer(kind, words);
+        var kind = rejection == Unreachable ? JoinResponseKind.Unreachable
+            : isRetryable || (int)status >= 500 ? JoinResponseKind.NotYet
+            : JoinResponseKind.Rejected;
+        return new JoinResponse(kind, words);
     }
 
-    private async Task<(JoinAnswer Answer, string? Location)> PostAsync(
+    private async Task<(JoinResponse Answer, string? Location)> PostAsync(
         string url, string path, byte[] body, CancellationToken stopping)
     {
-        using var connection = outgoing.Open(url, options.RequestTimeout, AnswerBytesMax);
+        using var connection = outgoing.Open(url, options.RequestTimeout, ResponseBytesMax);
         if (connection is null)
         {
-            return (new JoinAnswer(JoinAnswerKind.Refused, $"cannot connect to {url}") { IsSilent = true }, null);
+            return (new JoinResponse(JoinResponseKind.Rejected, $"cannot connect to {url}") { IsSilent = true }, null);
         }
 
         using var request = new HttpRequestMessage(HttpMethod.Post, connection.UriOf(path));
@@ -78,7 +79,7 @@ internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options
         {
             await connection.ResolveAsync(stopping);
             using var response = await connection.SendAsync(request, stopping);
-            var answer = Judge(response.StatusCode, await response.Content.ReadAsByteArrayAsync(stopping));
+            var answer = Classify(response.StatusCode, await response.Content.ReadAsByteArrayAsync(stopping));
             return response.StatusCode switch
             {
                 HttpStatusCode.TemporaryRedirect or HttpStatusCode.PermanentRedirect
@@ -94,16 +95,16 @@ internal sealed class JoinCall(OutgoingConnections outgoing, JoinOptions options
         catch (HttpRequestException fault)
         {
             var cause = connection.Explain(fault) ?? $"no response ({fault.Message})";
-            return (new JoinAnswer(JoinAnswerKind.NotYet, cause) { IsSilent = true }, null);
+            return (new JoinResponse(JoinResponseKind.NotYet, cause) { IsSilent = true }, null);
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
-            return (new JoinAnswer(JoinAnswerKind.NotYet, "the request timed out") { IsSilent = true }, null);
+            return (new JoinResponse(JoinResponseKind.NotYet, "the request timed out") { IsSilent = true }, null);
         }
     }
 
-    private static JoinAnswer Denied(JoinAnswer answer, string advice) =>
-        new(JoinAnswerKind.Refused, $"{answer.Words}; {advice}");
+    private static JoinResponse Denied(JoinResponse answer, string advice) =>
+        new(JoinResponseKind.Rejected, $"{answer.Words}; {advice}");
 
     private static byte[] BodyOf(string name, string address)
     {

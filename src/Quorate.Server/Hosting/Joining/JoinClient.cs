@@ -14,15 +14,15 @@ internal sealed class JoinClient(
     JoinOptions options, IHostedMember member, OutgoingConnections outgoing, IRandomSource random, TimeProvider time,
     ILogger logger)
 {
-    private const int ToldMax = 16;
+    private const int LoggedMax = 16;
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(50);
     private readonly string[] _targets = [.. options.Targets.Select(JoinOptions.UrlOf)];
-    private readonly List<string> _told = [];
+    private readonly List<string> _reported = [];
     private int _address;
-    private volatile string _answer = "";
+    private volatile string _response = "";
 
     /// <summary>The latest response, such as <c>127.0.0.1:2379 says: ...</c>; empty before the first one.</summary>
-    public string Answer => _answer;
+    public string LastResponse => _response;
 
     private NodeState State => member.Status.NodeState;
 
@@ -71,38 +71,38 @@ internal sealed class JoinClient(
         while (!isDone())
         {
             var worst = await AskAllAsync(isDone, call, stopping);
-            if (worst == JoinAnswerKind.Accepted)
+            if (worst == JoinResponseKind.Accepted)
             {
                 continue;
             }
 
-            await WaitAsync(worst == JoinAnswerKind.Refused ? options.PauseWhenRefused : pause, stopping);
+            await WaitAsync(worst == JoinResponseKind.Rejected ? options.PauseWhenRefused : pause, stopping);
             pause = pause * 2 < options.PauseMax ? pause * 2 : options.PauseMax;
         }
     }
 
     // Tries each target once. The result is Refused only if every target has rejected the request.
-    private async Task<JoinAnswerKind> AskAllAsync(Func<bool> isDone, JoinCall call, CancellationToken stopping)
+    private async Task<JoinResponseKind> AskAllAsync(Func<bool> isDone, JoinCall call, CancellationToken stopping)
     {
-        var best = JoinAnswerKind.Refused;
+        var best = JoinResponseKind.Rejected;
         foreach (var target in _targets)
         {
             var address = options.Addresses[_address % options.Addresses.Count];
-            var answer = await call.AskAsync(target, member.Status.Name, address, stopping);
-            if (answer.Kind == JoinAnswerKind.Accepted)
+            var response = await call.AskAsync(target, member.Status.Name, address, stopping);
+            if (response.Kind == JoinResponseKind.Accepted)
             {
                 if (await HoldsWithinAsync(isDone, options.SettleTimeout, stopping))
                 {
-                    return JoinAnswerKind.Accepted;
+                    return JoinResponseKind.Accepted;
                 }
 
-                answer = new JoinAnswer(
-                    JoinAnswerKind.NotYet, "the request was accepted, but this node has not been added yet");
+                response = new JoinResponse(
+                    JoinResponseKind.NotYet, "the request was accepted, but this node has not been added yet");
             }
 
-            _address += answer.Kind == JoinAnswerKind.Unreachable ? 1 : 0;
-            best = answer.Kind < best ? answer.Kind : best;
-            Tell(NodeUrl.ToAddress(target), answer);
+            _address += response.Kind == JoinResponseKind.Unreachable ? 1 : 0;
+            best = response.Kind < best ? response.Kind : best;
+            LogResponse(NodeUrl.ToAddress(target), response);
         }
 
         return best;
@@ -124,25 +124,25 @@ internal sealed class JoinClient(
         return true;
     }
 
-    private void Tell(string target, JoinAnswer answer)
+    private void LogResponse(string target, JoinResponse response)
     {
-        var line = $"{target}: {answer.Words}";
-        _answer = answer.IsSilent ? line : $"{target} responded: {answer.Words}";
-        if (_told.Count >= ToldMax || _told.Contains(line))
+        var line = $"{target}: {response.Words}";
+        _response = response.IsSilent ? line : $"{target} responded: {response.Words}";
+        if (_reported.Count >= LoggedMax || _reported.Contains(line))
         {
             return;
         }
 
-        _told.Add(line);
+        _reported.Add(line);
         if (!IsSettled())
         {
-            logger.CannotJoin(target, answer.Words);
+            logger.CannotJoin(target, response.Words);
         }
-        else if (answer.Kind == JoinAnswerKind.Refused)
+        else if (response.Kind == JoinResponseKind.Rejected)
         {
             // This node is already a member and is looking for a leader. Log only rejections, not responses that merely
             // say that the other node has no leader either.
-            logger.CannotBeFound(target, answer.Words);
+            logger.CannotBeFound(target, response.Words);
         }
     }
 

@@ -27,7 +27,7 @@ internal static class AdminReasons
     public const string NotApplied = "not_applied";
 
     /// <summary>Creates a failure whose reason is one of this class's constants.</summary>
-    public static Failure Refuse(string reason, string message)
+    public static Failure Reject(string reason, string message)
     {
         var isWrong = reason is Invalid or NotAVersion or WrongDowngradeTarget;
         return new Failure(isWrong ? FailureCode.InvalidArgument : FailureCode.PreconditionFailed, message)

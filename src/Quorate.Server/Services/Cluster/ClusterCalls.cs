@@ -31,13 +31,13 @@ internal sealed class ClusterCalls(
     /// <summary>
     /// Why this node cannot serve requests; null if it can, or if it is only waiting for a leader to be elected.
     /// </summary>
-    public Outage? PlightOf(MemberStatus status) => outages.Of(status);
+    public Outage? OutageOf(MemberStatus status) => outages.Of(status);
 
     /// <summary>
     /// Adds the cause to a failure that is due to a missing leader, a lost quorum or a lack of space. All APIs call
     /// this method.
     /// </summary>
-    public Failure Explain(Failure refusal) => outages.Explain(refusal);
+    public Failure Explain(Failure rejection) => outages.Explain(rejection);
 
     /// <inheritdoc cref="MemberWaits.NeedsNoElection"/>
     public bool NeedsNoElection => member.NeedsNoElection();
@@ -134,9 +134,9 @@ internal sealed class ClusterCalls(
             return await ChangeAsync(change, force, options);
         }
 
-        if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } refused)
+        if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } rejected)
         {
-            return refused;
+            return rejected;
         }
 
         var begun = await member.BecomeClusterOfOneAsync(add.Name, add.PeerUrls);
@@ -152,9 +152,9 @@ internal sealed class ClusterCalls(
     /// <returns>The changed member; null if the local status does not show it yet.</returns>
     public async ValueTask<Outcome<MemberInfo?>> ChangeAsync(MemberChange change, bool force, CallOptions options)
     {
-        if (await AuthorizeChangeAsync(Access.Admin, options, isMove: change is MemberChange.Update) is { } refused)
+        if (await AuthorizeChangeAsync(Access.Admin, options, isMove: change is MemberChange.Update) is { } rejected)
         {
-            return refused;
+            return rejected;
         }
 
         return await SettleAsync(
@@ -165,9 +165,9 @@ internal sealed class ClusterCalls(
     /// <returns>The removed member.</returns>
     public async ValueTask<Outcome<MemberInfo>> RemoveAsync(MemberInfo info, bool force, CallOptions options)
     {
-        if (await AuthorizeChangeAsync(Access.Admin, options) is { } refused)
+        if (await AuthorizeChangeAsync(Access.Admin, options) is { } rejected)
         {
-            return refused;
+            return rejected;
         }
 
         var removal = new MemberChange.Remove(info.Id);
@@ -182,9 +182,9 @@ internal sealed class ClusterCalls(
     public async ValueTask<Outcome<MemberStatus>> JoinAsync(string name, string peerUrl, CallOptions options)
     {
         var known = member.Status.FindName(name);
-        if (await AuthorizeChangeAsync(Access.Join, options, isMove: known is not null) is { } refused)
+        if (await AuthorizeChangeAsync(Access.Join, options, isMove: known is not null) is { } rejected)
         {
-            return refused;
+            return rejected;
         }
 
         if (known is not null && MemberRules.DropsTls(known.PeerUrls, [peerUrl]))
@@ -205,9 +205,9 @@ internal sealed class ClusterCalls(
     /// <summary>Transfers leadership to the target, or to the most up-to-date member if none is given.</summary>
     public async ValueTask<Outcome<MemberStatus>> TransferAsync(NodeId target, CallOptions options)
     {
-        if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } refused)
+        if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } rejected)
         {
-            return refused;
+            return rejected;
         }
 
         if (member.Status is var status && status.Find(target) is { } info && !status.Raft.Config.IsVoter(target))
@@ -228,9 +228,9 @@ internal sealed class ClusterCalls(
     /// <summary>Begins an election at this member.</summary>
     public async ValueTask<Outcome<MemberStatus>> ElectAsync(CallOptions options)
     {
-        if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } refused)
+        if (await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } rejected)
         {
-            return refused;
+            return rejected;
         }
 
         if (await member.ForceElectionAsync(options.Deadline.Left) is { } reason)
@@ -247,12 +247,12 @@ internal sealed class ClusterCalls(
 
     /// <summary>Resets this node to the unconfigured state, in which it waits to be added to a cluster.</summary>
     public async ValueTask<Failure?> BecomeUnconfiguredAsync(CallOptions options) =>
-        await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } refused
-            ? refused
+        await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } rejected
+            ? rejected
             : Failures.Of(await member.BecomeUnconfiguredAsync());
 
     /// <summary>Returns an error if a stop request names a different member or cluster, and otherwise null.</summary>
-    public Failure? Judge(StopOrder order)
+    public Failure? Validate(StopOrder order)
     {
         var status = member.Status;
         var cluster = status.ClusterId.ToString("x32", CultureInfo.InvariantCulture);
@@ -269,13 +269,14 @@ internal sealed class ClusterCalls(
     public async ValueTask<Failure?> BeginStopAsync(StopOrder order, CallOptions options)
     {
         // The caller may disconnect once it has its response, which must not cancel the shutdown.
-        var refused = await auth.AuthorizeAsync(options.Caller, Access.Admin, CancellationToken.None) ?? Judge(order);
-        if (refused is null)
+        var rejected = await auth.AuthorizeAsync(options.Caller, Access.Admin, CancellationToken.None)
+            ?? Validate(order);
+        if (rejected is null)
         {
             beginStop(order.Describe(options.Caller));
         }
 
-        return refused;
+        return rejected;
     }
 
     // Waits until the status shows the changed member. The change is already applied locally, so this takes at most one
@@ -283,9 +284,9 @@ internal sealed class ClusterCalls(
     private async ValueTask<Outcome<MemberInfo?>> SettleAsync(
         ChangeOutcome outcome, IReadOnlyList<string> urls, CallOptions options)
     {
-        if (Failures.Of(outcome) is { } refused)
+        if (Failures.Of(outcome) is { } rejected)
         {
-            return refused;
+            return rejected;
         }
 
         await member.SeesAsync(status => FindChanged(status, outcome.Member, urls) is not null, options);

@@ -19,9 +19,9 @@ internal sealed class ReconfigCalls(
     {
         if (options.Level != ReadLevel.Stale)
         {
-            if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var refused))
+            if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var rejected))
             {
-                return refused;
+                return rejected;
             }
 
             view.Dispose();
@@ -35,17 +35,17 @@ internal sealed class ReconfigCalls(
     {
         string[] sorted = [.. urls.Select(static url => url.Trim()).Order(StringComparer.Ordinal)];
         var change = new MemberChange.Announce(sorted, isLearner);
-        var refused = CheckUrls(change, sorted)
+        var rejected = CheckUrls(change, sorted)
             ?? (limits.StrictReconfigCheck ? ReconfigRules.CheckGrowth(member.Status, isLearner) : null);
-        if (refused is null && isLearner && (await ListAsync(options)).TryGet(out var status, out refused))
+        if (rejected is null && isLearner && (await ListAsync(options)).TryGet(out var status, out rejected))
         {
-            refused = ReconfigRules.CheckLearner(status, sorted, limits.Learners);
+            rejected = ReconfigRules.CheckLearner(status, sorted, limits.Learners);
         }
 
-        if (refused is not null
-            || !(await cluster.ChangeAsync(change, force: false, options)).TryGet(out var added, out refused))
+        if (rejected is not null
+            || !(await cluster.ChangeAsync(change, force: false, options)).TryGet(out var added, out rejected))
         {
-            return refused;
+            return rejected;
         }
 
         return added is null
@@ -58,12 +58,12 @@ internal sealed class ReconfigCalls(
     /// <summary>Removes a member permanently.</summary>
     public async ValueTask<Outcome<MemberStatus>> RemoveAsync(NodeId id, CallOptions options)
     {
-        var refused = await cluster.AuthorizeChangeAsync(Access.Admin, options)
+        var rejected = await cluster.AuthorizeChangeAsync(Access.Admin, options)
             ?? (limits.StrictReconfigCheck ? ReconfigRules.CheckRemoval(member.Status, id) : null)
             ?? Failures.Of(await member.ChangeAsync(new MemberChange.Remove(id), force: false, options.Deadline.Left));
-        if (refused is not null)
+        if (rejected is not null)
         {
-            return refused;
+            return rejected;
         }
 
         // A removed voter stays listed until the joint configuration ends, so wait until it is gone. Do not wait if
@@ -78,8 +78,8 @@ internal sealed class ReconfigCalls(
     {
         urls = Array.ConvertAll(urls, static url => url.Trim());
         var change = new MemberChange.Update(id, urls);
-        var refused = CheckUrls(change, urls) ?? (await cluster.ChangeAsync(change, force: true, options)).Refused;
-        return refused is null ? member.Status : refused;
+        var rejected = CheckUrls(change, urls) ?? (await cluster.ChangeAsync(change, force: true, options)).Rejected;
+        return rejected is null ? member.Status : rejected;
     }
 
     /// <summary>Promotes a learner that has caught up.</summary>
@@ -87,7 +87,7 @@ internal sealed class ReconfigCalls(
     {
         if (member.Status.Find(id) is { IsAnnounced: true, StaysLearner: false } voter)
         {
-            return Refuse(
+            return Reject(
                 NotALearner,
                 $"{voter} was already added as a voter and is promoted automatically once it has caught up");
         }
@@ -95,9 +95,9 @@ internal sealed class ReconfigCalls(
         // The leader waits for a lagging learner to catch up. Give the leader only half of the remaining time, so that
         // its rejection arrives before the caller's deadline.
         var sooner = options with { Deadline = Deadline.After(time, options.Deadline.Left / 2) };
-        if ((await cluster.ChangeAsync(new MemberChange.Promote(id), force: false, sooner)).Refused is { } refused)
+        if ((await cluster.ChangeAsync(new MemberChange.Promote(id), force: false, sooner)).Rejected is { } rejected)
         {
-            return refused;
+            return rejected;
         }
 
         await member.SeesAsync(status => status.Raft.Config.IsVoter(id) && !status.Raft.IsChanging, options);
@@ -114,19 +114,19 @@ internal sealed class ReconfigCalls(
 
         if (!member.Raft.Config.IsVoter(target))
         {
-            return Refuse(
+            return Reject(
                 NotAVoter, $"{target.Value:x} is not a voter of this cluster; only a voter can become leader");
         }
 
         var outcome = await cluster.TransferAsync(target, options);
-        return outcome.Refused is not null || await member.SeesAsync(status => status.Raft.Leader == target, options)
+        return outcome.Rejected is not null || await member.SeesAsync(status => status.Raft.Leader == target, options)
             ? outcome
             : Failures.Of(TransferRefusal.UnderWay);
     }
 
     private static Failure? CheckUrls(MemberChange change, string[] urls) =>
-        change.FindFault() is { } fault ? Refuse(Invalid, fault)
-        : urls.Any(static url => url.EndsWith('/')) ? Refuse(Invalid,
+        change.FindFault() is { } fault ? Reject(Invalid, fault)
+        : urls.Any(static url => url.EndsWith('/')) ? Reject(Invalid,
         "a peer URL must end with a port, without a trailing slash")
         : null;
 }

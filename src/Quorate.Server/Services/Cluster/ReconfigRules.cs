@@ -50,7 +50,7 @@ internal static class ReconfigRules
         status.Members.Count(static member => member.StaysLearner) < learnersMax
         || status.Members.Any(member => member.PeerUrls.Any(urls.Contains))
             ? null
-            : Refuse(
+            : Reject(
                 TooManyLearners,
                 $"the learner limit is reached (--max-learners is {learnersMax}): promote or remove a learner first");
 
@@ -63,12 +63,12 @@ internal static class ReconfigRules
     private static Failure? CheckStarted(List<MemberInfo> voters, int size) =>
         voters.Count(static voter => !voter.IsAnnounced) is var started && started > size / 2
             ? null
-            : Refuse(TooFewStarted, $"only {started} of {size} voters would be started, which is not a majority");
+            : Reject(TooFewStarted, $"only {started} of {size} voters would be started, which is not a majority");
 
     private static Failure? CheckConnected(MemberStatus status, List<MemberInfo> voters, int size) =>
         voters.Count(voter => IsConnected(status, voter)) is var connected && connected > size / 2
             ? null
-            : Refuse(
+            : Reject(
                 WouldLoseQuorum,
                 $"only {connected} of {size} voters would be connected: bring the others back first, or remove them");
 }

@@ -85,8 +85,8 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
         var matched = HistoryFailures.Validate(keys) ?? await HistoryRead.RunAsync<long>(
             kv.Reads, Privilege.Root, options with { Level = ReadLevel.Default },
             context => new PendingCopy<long>(Bytes: 0, context.View.History.Keys(keys).LongCount));
-        if ((matched.Refused
-            ?? (await kv.WriteAsync(new PurgeCommand(keys.Key, keys.RangeEnd), options)).Refused) is { } error)
+        if ((matched.Rejected
+            ?? (await kv.WriteAsync(new PurgeCommand(keys.Key, keys.RangeEnd), options)).Rejected) is { } error)
         {
             return error;
         }

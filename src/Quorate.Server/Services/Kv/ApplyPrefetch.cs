@@ -27,7 +27,7 @@ internal static class ApplyPrefetch
         using (view)
         {
             return ValueReads.MayBeCold(view)
-                ? (await values.RunAsync(inputs.AreCold(view), (inputs, view), Read, options)).Refused
+                ? (await values.RunAsync(inputs.AreCold(view), (inputs, view), Read, options)).Rejected
                 : null;
         }
     }

@@ -29,7 +29,7 @@ internal sealed class ClaimConflicts(
     public async Task<Outcome<ApplyResult>> RetryAsync(Proposal proposal, Outcome<ApplyResult> outcome)
     {
         var options = proposal.Options;
-        while (outcome.Refused?.Result is { Claims: { } claims } result)
+        while (outcome.Rejected?.Result is { Claims: { } claims } result)
         {
             var blocking = await FindRevocableAsync(proposal.Valid.Command, result.Error, claims, options);
             if (blocking.Count > 0 && (!await RevokeAsync(blocking, options) || options.Deadline.IsOver))
@@ -91,13 +91,13 @@ internal sealed class ClaimConflicts(
 
     private async Task<bool> RevokeAsync(List<Claim> claims, CallOptions options)
     {
-        options = options with { RequestId = default, WriteId = null, Caller = Caller.Node, WaitsForRoom = true };
+        options = options with { RequestId = default, WriteId = null, Caller = Caller.Node, WaitsForSpace = true };
         var outcomes = await Task.WhenAll(claims.Select(async claim =>
         {
             var release = new ReleaseCommand(claim.Terms.TransactionId, claim.GrantedAt);
             return await proposer.ProposeAsync(ValidCommand.Create(release, CommandBounds.Usual).Value, options);
         }));
-        return outcomes.Any(static outcome => outcome.Refused is null);
+        return outcomes.Any(static outcome => outcome.Rejected is null);
     }
 
     // A write to a reserved key waits here before it is proposed again, so that its caller sees a delay and no error.

@@ -127,14 +127,14 @@ internal sealed class KvCalls(
         try
         {
             outcome = await proposer.FinishAsync(write.Proposal, first);
-            if (outcome.Refused is { Result.Claims: not null })
+            if (outcome.Rejected is { Result.Claims: not null })
             {
                 outcome = await _claims.RetryAsync(write.Proposal, outcome);
             }
         }
         finally
         {
-            _quota.Release(write.Reserved, isInDoubt: outcome.Refused?.Effect == Effect.Unknown);
+            _quota.Release(write.Reserved, isInDoubt: outcome.Rejected?.Effect == Effect.Unknown);
         }
 
         return outcome.TryGet(out var result, out _) && result.Pending is not null
@@ -147,27 +147,27 @@ internal sealed class KvCalls(
     /// </summary>
     public ValueTask<Outcome<ApplyResult>> TxnAsync(TxnCommand txn, CallOptions options) =>
         !txn.OnlyReads() ? WriteAsync(txn, options)
-        : Validate(txn, options).Refused is { } fault ? new(fault)
+        : Validate(txn, options).Rejected is { } fault ? new(fault)
         : reads.ReadAsync<TxnRead, ApplyResult>(new(txn), options);
 
     /// <summary>Compacts the history.</summary>
     /// <param name="command">Specifies the revision to compact to.</param>
-    /// <param name="waitsForRoom">Also waits until this member has reclaimed the space, or the caller cancels.</param>
+    /// <param name="waitsForSpace">Also waits until this member has reclaimed the space, or the caller cancels.</param>
     /// <param name="options">The caller and the options of the call.</param>
     public async ValueTask<Outcome<ApplyResult>> CompactAsync(
-        CompactCommand command, bool waitsForRoom, CallOptions options)
+        CompactCommand command, bool waitsForSpace, CallOptions options)
     {
         var outcome = await WriteAsync(command, options);
-        if (waitsForRoom && outcome.Refused is null)
+        if (waitsForSpace && outcome.Rejected is null)
         {
-            await WaitForRoomAsync(options.CallerGone);
+            await WaitForSpaceAsync(options.CallerGone);
         }
 
         return outcome;
     }
 
     /// <summary>Waits until this member has reclaimed the space of compacted history.</summary>
-    public Task WaitForRoomAsync(CancellationToken callerGone) => attempts.UnlessStoppedAsync(
+    public Task WaitForSpaceAsync(CancellationToken callerGone) => attempts.UnlessStoppedAsync(
         either => member.SeesAsync(static status => !status.IsReclaiming, Unlimited, either), callerGone);
 
     /// <summary>A view of the keys that the caller may read, as fresh as requested. Dispose it.</summary>

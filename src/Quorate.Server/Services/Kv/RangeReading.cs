@@ -85,7 +85,7 @@ internal sealed class RangeReading
         using var owned = view == _pinned ? null : view;
         var piece = await _pipeline.Values.RunAsync(
             ValueReads.IsCold(view, NextPiece, _options), view, view => ReadPiece(view, sink), _options);
-        return piece.Refused;
+        return piece.Rejected;
     }
 
     /// <summary>

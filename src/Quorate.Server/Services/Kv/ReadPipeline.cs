@@ -193,7 +193,7 @@ internal sealed class ReadPipeline(
         public ValueTask<ReadOutcome> OnceAsync(IHostedMember member, TimeSpan timeout) =>
             member.ReadIndexAsync(timeout);
 
-        public bool WasRefused(in ReadOutcome outcome, out RefusalReason? why)
+        public bool WasRejected(in ReadOutcome outcome, out RefusalReason? why)
         {
             why = outcome.Refused;
             return why is not null;

@@ -49,7 +49,7 @@ internal readonly struct TxnRead(TxnCommand txn) : IRead<ApplyResult>
 
         var outcome = await values.RunAsync(
             isCold, (pending, result), static Outcome<ApplyResult> (of) => of.pending.Complete(of.result), options);
-        return wasApplied && outcome.Refused is not null ? Failures.ResultUnreadable : outcome;
+        return wasApplied && outcome.Rejected is not null ? Failures.ResultUnreadable : outcome;
     }
 
     /// <inheritdoc/>

@@ -48,7 +48,7 @@ internal sealed class LeaseCalls(
         {
             return id == 0 ? NoLease
                 : !kv.Validate(new LeaseRenewCommand(id), options).TryGet(out var renewal, out var invalid) ? invalid
-                : Settle(await proposer.ProposeAsync(renewal, options with { WaitsForRoom = true }));
+                : Settle(await proposer.ProposeAsync(renewal, options with { WaitsForSpace = true }));
         }
         finally
         {
@@ -65,11 +65,11 @@ internal sealed class LeaseCalls(
     /// </summary>
     public async ValueTask<Outcome<LeaseLook>> LookAsync(long id, bool withKeys, CallOptions options)
     {
-        if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var refused))
+        if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var rejected))
         {
-            return refused.Reason == AdminReasons.NotApplied
-                ? refused with { Cause = TimeoutCause.NotApplied }
-                : refused;
+            return rejected.Reason == AdminReasons.NotApplied
+                ? rejected with { Cause = TimeoutCause.NotApplied }
+                : rejected;
         }
 
         using (view)
@@ -91,9 +91,9 @@ internal sealed class LeaseCalls(
     /// <summary>All leases, in the order in which they expire.</summary>
     public async ValueTask<Outcome<(IReadOnlyList<LeaseFound> Leases, Revision At)>> ListAsync(CallOptions options)
     {
-        if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var refused))
+        if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var rejected))
         {
-            return refused;
+            return rejected;
         }
 
         IReadOnlyList<Lease> leases;
@@ -117,9 +117,9 @@ internal sealed class LeaseCalls(
     }
 
     private static Outcome<LeaseFound> Settle(in Outcome<ApplyResult> outcome) =>
-        outcome.TryGet(out var done, out var refused)
+        outcome.TryGet(out var done, out var rejected)
             ? new LeaseFound(done.Lease, done.Lease.TimeToLive, done.Revision)
-            : refused;
+            : rejected;
 
     private LeaseFound FindLeft(in Lease lease, Revision at) =>
         new(lease, Math.Max(0, member.SecondsLeft(lease)), at);

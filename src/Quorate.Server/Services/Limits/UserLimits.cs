@@ -85,7 +85,7 @@ internal sealed class UserLimits(
         try
         {
             var outcome = await kv.WriteAsync(grant, options);
-            failed = outcome.Refused?.Effect;
+            failed = outcome.Rejected?.Effect;
             return outcome;
         }
         finally

@@ -40,9 +40,9 @@ internal sealed class HolderCalls(
         if (isUnattended)
         {
             var granted = await leases.GrantAsync(0, UnattendedSeconds, newCall());
-            if (granted.Refused is { } refused)
+            if (granted.Rejected is { } rejected)
             {
-                return refused;
+                return rejected;
             }
 
             lease = granted.Value.Lease.Id;
@@ -88,7 +88,7 @@ internal sealed class HolderCalls(
     /// </remarks>
     public async ValueTask<Outcome<Revision>> UnlockAsync(ReadOnlyMemory<byte> key, CallOptions options)
     {
-        if (kv.Validate(new DeleteRangeCommand(key), options).Refused is { } invalid)
+        if (kv.Validate(new DeleteRangeCommand(key), options).Rejected is { } invalid)
         {
             return invalid;
         }
@@ -117,7 +117,7 @@ internal sealed class HolderCalls(
     {
         var outcome = await kv.WriteAsync(
             LockTicket.TakeOver(holding.Key, holding.Created, value, holding.Lease), options);
-        return outcome.Refused is null && !outcome.Value.Txn!.Succeeded
+        return outcome.Rejected is null && !outcome.Value.Txn!.Succeeded
             ? new Failure(FailureCode.NotHeld, "election: not leader")
             : outcome;
     }
@@ -130,9 +130,9 @@ internal sealed class HolderCalls(
     public async ValueTask<Outcome<(KeyValue Kv, Revision At)>> FindHolderAsync(
         ReadOnlyMemory<byte> name, CallOptions options)
     {
-        if (!(await kv.ViewAsync(ToRead(name), options)).TryGet(out var view, out var refused))
+        if (!(await kv.ViewAsync(ToRead(name), options)).TryGet(out var view, out var rejected))
         {
-            return refused;
+            return rejected;
         }
 
         using (view)
@@ -163,7 +163,7 @@ internal sealed class HolderCalls(
             using (arrivals)
             {
                 found = await FindHolderAsync(name, newCall());
-                if (found.Refused is { Code: FailureCode.NotHeld })
+                if (found.Rejected is { Code: FailureCode.NotHeld })
                 {
                     // Wait for a candidate. The wait also ends if this member installs a snapshot, which skips watch
                     // events. In both cases, the next iteration looks for the leader again.
@@ -172,7 +172,7 @@ internal sealed class HolderCalls(
                 }
             }
 
-            if (found.Refused is null
+            if (found.Rejected is null
                 or { Code: FailureCode.Forbidden or FailureCode.Unauthenticated or FailureCode.Unreadable })
             {
                 yield return found;
@@ -218,9 +218,9 @@ internal sealed class HolderCalls(
             }
 
             var options = newCall();
-            if (!(await kv.ViewAsync(ToRead(ticket.Name), options)).TryGet(out var view, out var refused))
+            if (!(await kv.ViewAsync(ToRead(ticket.Name), options)).TryGet(out var view, out var rejected))
             {
-                return refused;
+                return rejected;
             }
 
             KeyValue? predecessor;
@@ -242,9 +242,9 @@ internal sealed class HolderCalls(
             }
 
             var (ahead, own) = (WatchDelete(older.Key, at, options), WatchDelete(ticket.Key, at, options));
-            using var first = ahead.Refused is null ? ahead.Value : null;
-            using var second = own.Refused is null ? own.Value : null;
-            if ((ahead.Refused ?? own.Refused) is { } unavailable)
+            using var first = ahead.Rejected is null ? ahead.Value : null;
+            using var second = own.Rejected is null ? own.Value : null;
+            if ((ahead.Rejected ?? own.Rejected) is { } unavailable)
             {
                 return unavailable;
             }

@@ -84,7 +84,7 @@ internal sealed class LockQueue(
         while (true)
         {
             var options = new CallOptions(Deadline.After(time, timeout), Caller.Node) { Wait = timeout };
-            var error = (await kv.WriteAsync(ticket.Abandon(), options)).Refused;
+            var error = (await kv.WriteAsync(ticket.Abandon(), options)).Rejected;
             if (error is not ({ Retryable: true, Code: not FailureCode.Unconfigured } or { Code: FailureCode.Timeout })
                 || stopping.IsCancellationRequested)
             {

@@ -8,9 +8,9 @@ internal sealed class AlarmCalls(KvCalls kv)
     /// <summary>Lists the active alarms.</summary>
     public async ValueTask<Outcome<Alarm[]>> ListAsync(CallOptions options)
     {
-        if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var refused))
+        if (!(await kv.ViewAsync(Privilege.AnyUser, options)).TryGet(out var view, out var rejected))
         {
-            return refused;
+            return rejected;
         }
 
         using (view)
@@ -21,8 +21,8 @@ internal sealed class AlarmCalls(KvCalls kv)
 
     /// <summary>Raises an alarm at an operator's request, and returns it.</summary>
     public async ValueTask<Outcome<Alarm[]>> RaiseAsync(Alarm alarm, CallOptions options) =>
-        (await kv.WriteAsync(new AlarmCommand(alarm, IsRaised: true), options)).Refused is { } refused
-            ? refused
+        (await kv.WriteAsync(new AlarmCommand(alarm, IsRaised: true), options)).Rejected is { } rejected
+            ? rejected
             : new[] { alarm };
 
     /// <summary>Disarms one or all alarms, and returns them. Puts resume if there is enough space.</summary>
@@ -38,9 +38,9 @@ internal sealed class AlarmCalls(KvCalls kv)
         foreach (var alarm in alarms)
         {
             var outcome = await kv.WriteAsync(new AlarmCommand(alarm, IsRaised: false), options);
-            if (outcome.Refused is { } refused)
+            if (outcome.Rejected is { } rejected)
             {
-                return refused;
+                return rejected;
             }
         }
 

@@ -62,8 +62,8 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
             case HealthCheck.LinearizableRead when member.CheckDisk() is { } stalled:
                 return stalled.Message;
             case HealthCheck.LinearizableRead:
-                return Failures.Of(await member.ReadIndexAsync(timeout)) is { } refused
-                    ? outages.Explain(refused).Message
+                return Failures.Of(await member.ReadIndexAsync(timeout)) is { } rejected
+                    ? outages.Explain(rejected).Message
                     : null;
             case HealthCheck.NonLearner:
                 return member.Status.Raft.Config.IsLearner(member.Status.Raft.Self) ? "this member is a learner" : null;

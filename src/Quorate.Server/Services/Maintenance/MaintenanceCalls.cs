@@ -31,13 +31,13 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
     /// </summary>
     public async ValueTask<Failure?> DefragmentAsync(CallOptions options)
     {
-        var refused = await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone);
-        if (refused is null)
+        var rejected = await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone);
+        if (rejected is null)
         {
-            await kv.WaitForRoomAsync(options.CallerGone);
+            await kv.WaitForSpaceAsync(options.CallerGone);
         }
 
-        return refused;
+        return rejected;
     }
 
     /// <summary>
@@ -47,42 +47,42 @@ internal sealed class MaintenanceCalls(IHostedMember member, Authorizer auth, Kv
     {
         if (!Version.TryParse(version.Split('-', '+')[0], out var target) || target.Revision >= 0)
         {
-            return Refuse(NotAVersion, $"the version must have the form {DowngradeTarget.ToString(2)}");
+            return Reject(NotAVersion, $"the version must have the form {DowngradeTarget.ToString(2)}");
         }
 
         return new Version(target.Major, target.Minor, 0) == DowngradeTarget
             ? await ExpectDowngradeAsync(isEnabled: false, options)
-            : Refuse(WrongDowngradeTarget, $"the only supported downgrade target is {DowngradeTarget.ToString(2)}");
+            : Reject(WrongDowngradeTarget, $"the only supported downgrade target is {DowngradeTarget.ToString(2)}");
     }
 
     /// <summary>Records a downgrade, which every member then shows in its status.</summary>
     public async ValueTask<Failure?> EnableDowngradeAsync(string version, CallOptions options) =>
         await CheckDowngradeAsync(version, options)
-        ?? (await kv.WriteAsync(new DowngradeCommand(IsEnabled: true), options)).Refused;
+        ?? (await kv.WriteAsync(new DowngradeCommand(IsEnabled: true), options)).Rejected;
 
     /// <summary>Cancels a downgrade.</summary>
     public async ValueTask<Failure?> CancelDowngradeAsync(CallOptions options) =>
         await ExpectDowngradeAsync(isEnabled: true, options)
-        ?? (await kv.WriteAsync(new DowngradeCommand(IsEnabled: false), options)).Refused;
+        ?? (await kv.WriteAsync(new DowngradeCommand(IsEnabled: false), options)).Rejected;
 
     private async ValueTask<Failure?> ExpectDowngradeAsync(bool isEnabled, CallOptions options)
     {
         if (member.Status.NodeState is NodeState.Unconfigured or NodeState.FirstStart)
         {
-            return Refuse(NoClusterVersion, "this node is not part of a running cluster yet");
+            return Reject(NoClusterVersion, "this node is not part of a running cluster yet");
         }
 
-        var refused = await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone);
-        if (refused is not null || !(await kv.ViewAsync(Privilege.Root, options)).TryGet(out var view, out refused))
+        var rejected = await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone);
+        if (rejected is not null || !(await kv.ViewAsync(Privilege.Root, options)).TryGet(out var view, out rejected))
         {
-            return refused;
+            return rejected;
         }
 
         using (view)
         {
             return view.IsDowngradeEnabled == isEnabled ? null
-                : isEnabled ? Refuse(NoDowngrade, "no downgrade is in progress")
-                : Refuse(DowngradeEnabled, "a downgrade is already in progress; cancel it first");
+                : isEnabled ? Reject(NoDowngrade, "no downgrade is in progress")
+                : Reject(DowngradeEnabled, "a downgrade is already in progress; cancel it first");
         }
     }
 }

@@ -17,9 +17,9 @@ internal sealed class EndCalls(
     /// </summary>
     public async ValueTask<Outcome<IReadOnlyList<NodeEnd>>> EndOthersAsync(SetupPlan? plan, CallOptions options)
     {
-        if (await AuthorizeAsync(plan, options.Caller, options.CallerGone) is { } refused)
+        if (await AuthorizeAsync(plan, options.Caller, options.CallerGone) is { } rejected)
         {
-            return refused;
+            return rejected;
         }
 
         var status = member.Status;
@@ -54,13 +54,13 @@ internal sealed class EndCalls(
     // stop the wrong cluster.
     private async ValueTask<Failure?> AuthorizeAsync(SetupPlan? plan, Caller caller, CancellationToken callerGone)
     {
-        var refused = await auth.AuthorizeAsync(caller, Access.Setup, callerGone);
-        return refused is null && plan is null
+        var rejected = await auth.AuthorizeAsync(caller, Access.Setup, callerGone);
+        return rejected is null && plan is null
             && await auth.AuthorizeAsync(caller, Access.Admin, callerGone) is not null
             ? new Failure(
                 FailureCode.Forbidden,
                 "a shutdown request from another host must identify this cluster: send the same body as for /setup")
-            : refused;
+            : rejected;
     }
 
     // Checks that the request's list of nodes includes this node. Both the name and the peer address must match,
@@ -95,28 +95,28 @@ internal sealed class EndCalls(
 
         if (target.ClientUrl.Length == 0)
         {
-            return new NodeEnd(target, NodeEndKind.Refuses, "its client URL is not known to this member");
+            return new NodeEnd(target, NodeEndKind.Rejects, "its client URL is not known to this member");
         }
 
         var cluster = status.ClusterId.ToString("x32", CultureInfo.InvariantCulture);
         var id = meant.Id.Value.ToString("x16", CultureInfo.InvariantCulture);
-        var answer = await nodes.AskAsync(target.ClientUrl);
-        if (answer.Fault is { } fault)
+        var response = await nodes.AskAsync(target.ClientUrl);
+        if (response.Fault is { } fault)
         {
-            return new NodeEnd(target, answer.IsSilent ? NodeEndKind.Gone : NodeEndKind.Refuses, fault);
+            return new NodeEnd(target, response.IsSilent ? NodeEndKind.Gone : NodeEndKind.Rejects, fault);
         }
 
-        if (answer.ClusterId != cluster || answer.MemberId != id)
+        if (response.ClusterId != cluster || response.MemberId != id)
         {
-            var whose = answer.ClusterId == cluster ? "" : " of a different cluster";
+            var whose = response.ClusterId == cluster ? "" : " of a different cluster";
             return new NodeEnd(
                 target, NodeEndKind.Stranger,
-                $"the node at {target.ClientUrl} is \"{answer.Name}\"{whose} and was left running");
+                $"the node at {target.ClientUrl} is \"{response.Name}\"{whose} and was left running");
         }
 
         var order = new StopOrder(cluster, id, $"member \"{status.Name}\", {why}");
-        return await nodes.EndAsync(target.ClientUrl, order) is { } refusal
-            ? new NodeEnd(target, NodeEndKind.Refuses, refusal)
+        return await nodes.EndAsync(target.ClientUrl, order) is { } rejection
+            ? new NodeEnd(target, NodeEndKind.Rejects, rejection)
             : new NodeEnd(target, NodeEndKind.Ends, Words: null);
     }
 }

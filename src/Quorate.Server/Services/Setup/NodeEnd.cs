@@ -15,7 +15,7 @@ internal enum NodeEndKind
     /// <summary>
     /// The server at that address did not identify itself or rejected the request, and keeps running.
     /// </summary>
-    Refuses,
+    Rejects,
 }
 
 /// <summary>The shutdown result of one node.</summary>

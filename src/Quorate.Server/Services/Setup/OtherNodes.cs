@@ -7,7 +7,7 @@ using Quorate.Node;
 namespace Quorate.Server.Services;
 
 /// <summary>The identity that a node reports, or why it could not be determined.</summary>
-internal sealed record NodeAnswer
+internal sealed record NodeResponse
 {
     /// <summary>The node's membership state.</summary>
     public NodeState State { get; init; }
@@ -35,17 +35,17 @@ internal sealed record NodeAnswer
 /// <param name="caller">The credentials to forward. Pass them only when calling known members.</param>
 internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials caller = default)
 {
-    private const int AnswerBytesMax = 1024 * 1024;
+    private const int ResponseBytesMax = 1024 * 1024;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Fetches a node's identity from its status.</summary>
-    public async Task<NodeAnswer> AskAsync(string url)
+    public async Task<NodeResponse> AskAsync(string url)
     {
         var (body, fault, isSilent) = await SendAsync(HttpMethod.Get, url, "/status", content: null);
         if (body is null)
         {
-            return new NodeAnswer { Fault = fault, IsSilent = isSilent };
+            return new NodeResponse { Fault = fault, IsSilent = isSilent };
         }
 
         try
@@ -55,7 +55,7 @@ internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials calle
         }
         catch (Exception wrong) when (wrong is JsonException or KeyNotFoundException or InvalidOperationException)
         {
-            return new NodeAnswer { Fault = $"the server at {url} is not a Quorate node" };
+            return new NodeResponse { Fault = $"the server at {url} is not a Quorate node" };
         }
     }
 
@@ -68,11 +68,11 @@ internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials calle
         return (await SendAsync(HttpMethod.Post, url, "/kill", content)).Fault;
     }
 
-    private static NodeAnswer Read(JsonElement status)
+    private static NodeResponse Read(JsonElement status)
     {
         var word = status.GetProperty("nodeState").GetString();
         var directory = status.GetProperty("directoryId").GetString();
-        return new NodeAnswer
+        return new NodeResponse
         {
             // An unknown state comes from a later version. Assume that the node belongs to a cluster.
             State = NodeStateText.TryParse(word, out var state) ? state : NodeState.Member,
@@ -103,7 +103,7 @@ internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials calle
     private async Task<(byte[]? Body, string? Fault, bool IsSilent)> SendAsync(
         HttpMethod method, string url, string path, HttpContent? content)
     {
-        using var connection = outgoing.Open(url, RequestTimeout, AnswerBytesMax);
+        using var connection = outgoing.Open(url, RequestTimeout, ResponseBytesMax);
         if (connection is null)
         {
             return (null, $"'{url}' is not a valid address (example: 127.0.0.1:7150)", IsSilent: false);

@@ -19,11 +19,11 @@ internal sealed class SetupCalls(
     /// <summary>Forms the cluster, with this node as its leader.</summary>
     public async ValueTask<SetupOutcome> FormAsync(SetupPlan plan, CallOptions options)
     {
-        var refused = await auth.AuthorizeAsync(options.Caller, Access.Setup, options.CallerGone)
+        var rejected = await auth.AuthorizeAsync(options.Caller, Access.Setup, options.CallerGone)
             ?? await CheckSelfAsync(plan, options);
-        if (refused is not null)
+        if (rejected is not null)
         {
-            return new SetupOutcome(refused, [], IsBegun: false);
+            return new SetupOutcome(rejected, [], IsBegun: false);
         }
 
         var checks = new List<SetupResult>();
@@ -65,47 +65,47 @@ internal sealed class SetupCalls(
     {
         var nodes = new OtherNodes(outgoing);
         var cluster = member.Status.ClusterId.ToString("x32", CultureInfo.InvariantCulture);
-        var answers = await Task.WhenAll(plan.Others.Select(node => AskAsync(nodes, node.ClientUrl, options)));
+        var responses = await Task.WhenAll(plan.Others.Select(node => AskAsync(nodes, node.ClientUrl, options)));
         Failure? first = null;
-        for (var i = 0; i < answers.Length; i++)
+        for (var i = 0; i < responses.Length; i++)
         {
             var node = plan.Others[i];
-            var wrong = Judge(node, answers[i], cluster);
+            var wrong = Validate(node, responses[i], cluster);
             checks.Add(new SetupResult(node, wrong?.Message));
             first ??= wrong;
         }
 
-        return ([.. answers.Select(static answer => answer.Directory)], first);
+        return ([.. responses.Select(static response => response.Directory)], first);
     }
 
     // Queries a node's state. Retries while the node is starting, because it does not yet know whether it has data.
-    private async Task<NodeAnswer> AskAsync(OtherNodes nodes, string url, CallOptions options)
+    private async Task<NodeResponse> AskAsync(OtherNodes nodes, string url, CallOptions options)
     {
         while (true)
         {
-            var answer = await nodes.AskAsync(url);
-            if (answer.Fault is not null || answer.State != NodeState.Starting || options.Deadline.IsOver)
+            var response = await nodes.AskAsync(url);
+            if (response.Fault is not null || response.State != NodeState.Starting || options.Deadline.IsOver)
             {
-                return answer;
+                return response;
             }
 
             await Task.Delay(AskAgain, time, options.CallerGone);
         }
     }
 
-    private static Failure? Judge(SetupNode node, NodeAnswer answer, string cluster)
+    private static Failure? Validate(SetupNode node, NodeResponse response, string cluster)
     {
-        if (answer.Fault is { } fault)
+        if (response.Fault is { } fault)
         {
             return new Failure(FailureCode.Conflict, fault) { HarmlessToRepeat = true };
         }
 
-        if (answer.ClusterId == cluster || IsFree(answer.State))
+        if (response.ClusterId == cluster || IsFree(response.State))
         {
             return null;
         }
 
-        return answer.State switch
+        return response.State switch
         {
             NodeState.Starting => new(FailureCode.Conflict, $"the node at {node.ClientUrl} is starting")
             {
@@ -123,9 +123,9 @@ internal sealed class SetupCalls(
         if (IsFree(member.Status.NodeState))
         {
             var begun = await member.BecomeClusterOfOneAsync(plan.Leader.Name, [plan.Leader.PeerUrl]);
-            if (Failures.Of(begun) is { } refused)
+            if (Failures.Of(begun) is { } rejected)
             {
-                return new SetupOutcome(refused, [], IsBegun: true);
+                return new SetupOutcome(rejected, [], IsBegun: true);
             }
 
             isBegun = true;
@@ -135,10 +135,10 @@ internal sealed class SetupCalls(
         foreach (var (node, directory) in plan.Others.Zip(directories))
         {
             var change = new MemberChange.Add(node.Name, [node.PeerUrl], StaysLearner: false) { Directory = directory };
-            var refused = Failures.Of(await member.ChangeAsync(change, force: false, options.Deadline.Left));
-            results.Add(new SetupResult(node, refused?.Message));
-            first ??= refused;
-            isBegun |= refused is null or { Effect: Effect.Unknown };
+            var rejected = Failures.Of(await member.ChangeAsync(change, force: false, options.Deadline.Left));
+            results.Add(new SetupResult(node, rejected?.Message));
+            first ??= rejected;
+            isBegun |= rejected is null or { Effect: Effect.Unknown };
         }
 
         first ??= await LeadAsync(plan, options);
@@ -164,9 +164,9 @@ internal sealed class SetupCalls(
             return null;
         }
 
-        if (await member.ForceElectionAsync(options.Deadline.Left) is { } refused)
+        if (await member.ForceElectionAsync(options.Deadline.Left) is { } rejected)
         {
-            return Failures.Of(refused);
+            return Failures.Of(rejected);
         }
 
         return await member.SeesAsync(static status => status.Raft.Role == RaftRole.Leader, options)

@@ -38,9 +38,9 @@ internal sealed record SetupPlan(SetupNode Leader, IReadOnlyList<SetupNode> Othe
 internal readonly record struct SetupResult(SetupNode Node, string? Fault);
 
 /// <summary>The result of a setup request.</summary>
-/// <param name="Refused">The failure, or null on success.</param>
+/// <param name="Rejected">The failure, or null on success.</param>
 /// <param name="Nodes">The result for each node except the leader.</param>
 /// <param name="IsBegun">
 /// Whether setup has changed anything. If false, the results in <c>Nodes</c> come from validation only.
 /// </param>
-internal sealed record SetupOutcome(Failure? Refused, IReadOnlyList<SetupResult> Nodes, bool IsBegun);
+internal sealed record SetupOutcome(Failure? Rejected, IReadOnlyList<SetupResult> Nodes, bool IsBegun);

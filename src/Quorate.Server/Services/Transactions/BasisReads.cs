@@ -115,9 +115,9 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         do
         {
             var least = tail.Index == 0 ? basis.Revision : Revision.None;
-            if (!(await ViewFromAsync(least, needed, local)).TryGet(out var view, out var refused))
+            if (!(await ViewFromAsync(least, needed, local)).TryGet(out var view, out var rejected))
             {
-                return refused;
+                return rejected;
             }
 
             using (view)
@@ -129,9 +129,9 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
                         : TransactionFailures.BasisLost;
                 }
 
-                if (ahead is not null && await ahead(view) is { } answer)
+                if (ahead is not null && await ahead(view) is { } response)
                 {
-                    return answer;
+                    return response;
                 }
             }
         }

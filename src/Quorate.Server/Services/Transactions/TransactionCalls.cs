@@ -54,9 +54,9 @@ internal sealed class TransactionCalls(
         }
 
         options = options with { Level = level == IsolationLevel.Linearizable ? ReadLevel.Default : ReadLevel.Stale };
-        if (!(await Reads.ViewFromAsync(least, Privilege.AnyUser, options)).TryGet(out var view, out var refused))
+        if (!(await Reads.ViewFromAsync(least, Privilege.AnyUser, options)).TryGet(out var view, out var rejected))
         {
-            return refused;
+            return rejected;
         }
 
         using (view)
@@ -81,7 +81,7 @@ internal sealed class TransactionCalls(
     public async ValueTask<Outcome<ApplyResult>> CommitAsync(CommitCommand commit, CallOptions options)
     {
         var outcome = await kv.WriteAsync(commit, options);
-        if (outcome.Refused is null)
+        if (outcome.Rejected is null)
         {
             NoteLinearizable();
         }
@@ -106,9 +106,9 @@ internal sealed class TransactionCalls(
         }
 
         var opened = await Reads.ViewFromAsync(commit.Base, Privilege.Read(commit.Reads), options);
-        if (!opened.TryGet(out var view, out var refused))
+        if (!opened.TryGet(out var view, out var rejected))
         {
-            return refused;
+            return rejected;
         }
 
         using (view)
@@ -151,9 +151,9 @@ internal sealed class TransactionCalls(
 
     private async ValueTask<Outcome<Revision>> ClaimAsync(ClaimCommand claim, CallOptions options)
     {
-        if (!(await kv.WriteAsync(claim, options)).TryGet(out var granted, out var refused))
+        if (!(await kv.WriteAsync(claim, options)).TryGet(out var granted, out var rejected))
         {
-            return refused;
+            return rejected;
         }
 
         return claim.Revision == Revision.None ? granted.Revision : claim.Revision;

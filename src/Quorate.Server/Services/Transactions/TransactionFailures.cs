@@ -23,7 +23,7 @@ internal static class TransactionFailures
     public static Failure? Of(in ApplyResult result)
     {
         const FailureCode Precondition = FailureCode.PreconditionFailed;
-        (FailureCode Code, string? Words) told = result switch
+        (FailureCode Code, string? Words) reported = result switch
         {
             { Conflict: { } conflict } => (FailureCode.Conflict,
                 $"a key that was read at revision {conflict.Base} was {(conflict.IsDeleted ? "deleted" : "written")} "
@@ -50,7 +50,7 @@ internal static class TransactionFailures
                 + "reached; try again when a transaction has finished"),
             _ => default,
         };
-        return told.Words is null ? null : new Failure(told.Code, told.Words)
+        return reported.Words is null ? null : new Failure(reported.Code, reported.Words)
         {
             Reason = Failures.WordOf(result.Error.ToString()),
             HarmlessToRepeat = result.Error is ApplyError.Reserved or ApplyError.TooManyClaims,

@@ -12,7 +12,7 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
 {
     private const int WaitingBytesMax = 256 << 10;
     private readonly Channel<WatchNews> _news = Channel.CreateUnbounded<WatchNews>();
-    private readonly WatchRoom _room = new(WaitingBytesMax);
+    private readonly WatchRoom _space = new(WaitingBytesMax);
     private readonly WatchSession _session;
     private readonly Watcher _watcher;
     private readonly CancellationToken _stopping;
@@ -80,7 +80,7 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
             var news = await _news.Reader.ReadAsync(either.Token);
             var size = SizeOf(news.Changes);
             _lastCharged = size * (_memory?.Weight ?? 0);
-            if (_room.Return(size))
+            if (_space.Return(size))
             {
                 _session.Resume();
             }
@@ -119,12 +119,12 @@ internal sealed class WatchReader : IWatchConsumer, IDisposable
         }
 
         var size = SizeOf(changes);
-        if (_room.IsFull() || _memory?.TryQueue(size * _memory.Weight) == false)
+        if (_space.IsFull() || _memory?.TryQueue(size * _memory.Weight) == false)
         {
             return false;
         }
 
-        _room.Take(size);
+        _space.Take(size);
         return _news.Writer.TryWrite(new WatchNews(changes, upTo));
     }
 

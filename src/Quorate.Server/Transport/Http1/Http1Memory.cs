@@ -23,7 +23,7 @@ internal sealed class Http1Memory(Admission admission, RejectionWriter output, A
     /// </summary>
     public Task ServeAsync(HttpContext http, ListenerHandlers handlers)
     {
-        var serve = handlers.Http2.Answer;
+        var serve = handlers.Http2.Respond;
         if (admission.Rejection is not { } rejection)
         {
             return serve(http);

@@ -18,7 +18,7 @@ internal sealed class RejectionWriter(PipeWriter inner, Func<int, byte[]> bodyOf
     private const int HeadBytesMax = 512;
     private const int StatusAt = 9;
     private Memory<byte> _memory;
-    private bool _refused;
+    private bool _rejected;
 
     /// <summary>Whether the current output is a response from our API, rather than a rejection from Kestrel.</summary>
     public bool IsOurs { get; set; }
@@ -60,12 +60,12 @@ internal sealed class RejectionWriter(PipeWriter inner, Func<int, byte[]> bodyOf
         {
             inner.Advance(bytes);
         }
-        else if (!_refused && TryStatus(_memory.Span[..bytes], out var status))
+        else if (!_rejected && TryStatus(_memory.Span[..bytes], out var status))
         {
-            _refused = true;
-            Refuse(status, ReasonOf(_memory.Span[..bytes]));
+            _rejected = true;
+            Reject(status, ReasonOf(_memory.Span[..bytes]));
         }
-        else if (!_refused)
+        else if (!_rejected)
         {
             inner.Advance(bytes);
         }
@@ -103,7 +103,7 @@ internal sealed class RejectionWriter(PipeWriter inner, Func<int, byte[]> bodyOf
         return Encoding.ASCII.GetString(end < 0 ? line : line[..end]);
     }
 
-    private void Refuse(int status, string reason)
+    private void Reject(int status, string reason)
     {
         if (InOtherWords is { } other)
         {

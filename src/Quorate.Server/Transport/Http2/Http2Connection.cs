@@ -151,7 +151,7 @@ internal sealed class Http2Connection
         }
         else if (sincePing == 0)
         {
-            _sender.Say(FrameType.Ping, FrameFlags.None, "quorate?"u8);
+            _sender.SendControl(FrameType.Ping, FrameFlags.None, "quorate?"u8);
         }
         else if (_seconds.Stuck >= StuckSeconds && KeepsOthersWaiting)
         {

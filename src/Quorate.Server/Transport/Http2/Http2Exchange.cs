@@ -30,7 +30,7 @@ internal sealed class Http2Exchange(Http2Client client, Http2Stream stream, Http
         {
             if (!stream.IsClosed)
             {
-                await handlers.Answer(NewContext(response));
+                await handlers.Respond(NewContext(response));
             }
         }
         catch (Exception fault)

@@ -4,11 +4,11 @@ using Microsoft.Extensions.Logging;
 namespace Quorate.Server.Transport.Http2;
 
 /// <summary>The handlers for HTTP/2 requests.</summary>
-/// <param name="Answer">The general handler, which accepts any request.</param>
+/// <param name="Respond">The general handler, which accepts any request.</param>
 /// <param name="FindDirect">Returns the fast-path handler to try first, or null.</param>
 /// <param name="Logger">Logs the exceptions of handlers.</param>
 internal sealed record Http2Handlers(
-    RequestDelegate Answer, Func<RequestHead, IDirectMethod?> FindDirect, ILogger Logger)
+    RequestDelegate Respond, Func<RequestHead, IDirectMethod?> FindDirect, ILogger Logger)
 {
     /// <summary>
     /// Lets a busy connection postpone running the node's Raft loop, so that one iteration handles the requests of

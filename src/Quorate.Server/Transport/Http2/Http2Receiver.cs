@@ -62,7 +62,7 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
                 OnSettings(frame.Payload);
                 break;
             case FrameType.Ping when !frame.Has(FrameFlags.Acknowledged):
-                _sender.Say(FrameType.Ping, FrameFlags.Acknowledged, frame.Payload);
+                _sender.SendControl(FrameType.Ping, FrameFlags.Acknowledged, frame.Payload);
                 break;
             case FrameType.Ping:
                 _sender.OnPingAcknowledged(frame.Payload);
@@ -151,7 +151,7 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
     {
         if (_last.Head is not { } head)
         {
-            _sender.Refuse(id, Http2Error.Protocol);
+            _sender.Reject(id, Http2Error.Protocol);
             return;
         }
 
@@ -192,7 +192,7 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
     private void Pass(Http2Stream stream, ReadOnlySpan<byte> bytes, bool isEnd)
     {
         stream.Received += bytes.Length;
-        if (stream.Head.ContentLength is { } told && (isEnd ? stream.Received != told : stream.Received > told))
+        if (stream.Head.ContentLength is { } size && (isEnd ? stream.Received != size : stream.Received > size))
         {
             _sender.Reset(stream, Http2Error.Protocol);
             return;
@@ -252,7 +252,7 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
     private void Handle(Http2Stream stream, ReadOnlySpan<byte> bytes, bool isEnd)
     {
         var direct = isEnd || stream.Direct is { IsStreaming: true } ? stream.Direct : null;
-        if (_sender.TryHandle(stream) && direct?.TryAnswer(client, stream, bytes) != true)
+        if (_sender.TryHandle(stream) && direct?.TryRespond(client, stream, bytes) != true)
         {
             stream.Body = new RequestPipe(client, stream);
             stream.Body.Write(bytes, isEnd);

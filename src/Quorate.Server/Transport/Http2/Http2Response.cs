@@ -62,13 +62,13 @@ internal sealed class Http2Response(Http2Sender sender, Http2Stream stream, Func
 
     public override async ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
-        Task room;
+        Task space;
         lock (_gate)
         {
-            room = sender.SendAsync(stream, TakeHeaders(), BodyToSend, trailers: null);
+            space = sender.SendAsync(stream, TakeHeaders(), BodyToSend, trailers: null);
         }
 
-        await room.WaitAsync(cancellationToken);
+        await space.WaitAsync(cancellationToken);
         return new FlushResult(isCanceled: false, isCompleted: stream.IsClosed);
     }
 

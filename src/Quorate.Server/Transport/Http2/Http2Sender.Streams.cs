@@ -17,7 +17,7 @@ internal sealed partial class Http2Sender
     private readonly int _streamsMax;
     private int _streams;
     private int _lastTaken;
-    private int _lastRefused;
+    private int _lastRejected;
     private bool _hasAnnouncedDrain;
     private bool _isDraining;
     private bool _isClosed;
@@ -46,7 +46,7 @@ internal sealed partial class Http2Sender
             if (_isDraining || _open.Count >= _streamsMax || IsTooMuch(stream.Head.Size)
                 || _streams - _open.Count >= Math.Max(_streamsMax, LateHandlersMin))
             {
-                Refuse(stream.Id, Http2Error.RefusedStream);
+                Reject(stream.Id, Http2Error.RefusedStream);
                 return false;
             }
 
@@ -81,18 +81,18 @@ internal sealed partial class Http2Sender
         {
             // RFC 9113, 5.1: frames that were in flight when we reset a stream are not an error.
             Http2Exception.ThrowUnless(
-                _open.TryGetValue(id, out var stream) ? !stream.IsRequestWhole : id <= _lastRefused,
+                _open.TryGetValue(id, out var stream) ? !stream.IsRequestWhole : id <= _lastRejected,
                 Http2Error.StreamClosed, "frame received for a closed stream");
             return stream;
         }
     }
 
     /// <summary>Rejects a new stream with RST_STREAM, without opening it.</summary>
-    public void Refuse(int id, Http2Error error)
+    public void Reject(int id, Http2Error error)
     {
         lock (_gate)
         {
-            _lastRefused = Math.Max(_lastRefused, id);
+            _lastRejected = Math.Max(_lastRejected, id);
             _frames.Write(FrameType.Reset, id, (int)error);
             Flush();
         }
@@ -106,7 +106,7 @@ internal sealed partial class Http2Sender
             if (!stream.IsClosed)
             {
                 Abort(stream);
-                Refuse(stream.Id, error);
+                Reject(stream.Id, error);
             }
         }
     }
@@ -144,7 +144,7 @@ internal sealed partial class Http2Sender
             {
                 _hasAnnouncedDrain = true;
                 _frames.WriteGoAway(int.MaxValue, Http2Error.None, "");
-                Say(FrameType.Ping, FrameFlags.None, DrainPing);
+                SendControl(FrameType.Ping, FrameFlags.None, DrainPing);
             }
         }
     }
@@ -234,12 +234,12 @@ internal sealed partial class Http2Sender
         }
         else
         {
-            Refuse(stream.Id, Http2Error.None);
+            Reject(stream.Id, Http2Error.None);
         }
     }
 
     // RFC 9113, 8.1: after a complete response, a reset tells the client not to send the rest of its request.
-    private void CloseAnswered(Http2Stream stream)
+    private void CloseFinished(Http2Stream stream)
     {
         if (stream.IsRequestWhole)
         {

@@ -70,7 +70,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
     }
 
     /// <summary>Sends a connection-level frame.</summary>
-    public void Say(FrameType type, FrameFlags flags, ReadOnlySpan<byte> payload)
+    public void SendControl(FrameType type, FrameFlags flags, ReadOnlySpan<byte> payload)
     {
         lock (_gate)
         {
@@ -162,7 +162,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
         stream.Trailers = trailers;
         if (isAll)
         {
-            CloseAnswered(stream);
+            CloseFinished(stream);
         }
         else
         {
@@ -186,13 +186,13 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
 
     private int UnsentAllowance => Account.Budget.IsTight ? 0 : UnsentBytesMax;
 
-    private bool HasRoom => _window > 0 && _frames.Buffer.Length < BufferedBytesMax;
+    private bool HasSpace => _window > 0 && _frames.Buffer.Length < BufferedBytesMax;
 
     // Writes as much of a stream's response as flow control allows. Streams send round-robin, and `hasTurn` is true if
     // this one may send now. An unfinished stream then waits for more data, a window update or its next turn.
     private void Advance(Http2Stream stream, bool hasTurn)
     {
-        while (hasTurn && HasRoom && Sendable(stream) is var sendable and > 0)
+        while (hasTurn && HasSpace && Sendable(stream) is var sendable and > 0)
         {
             var length = (int)Math.Min(sendable, Math.Min(_window, Frame.PayloadBytesMax));
             _frames.WriteData(stream.Id, stream.Unsent, length);
@@ -231,7 +231,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
             _frames.Write(FrameType.Data, FrameFlags.EndStream, stream.Id, []);
         }
 
-        CloseAnswered(stream);
+        CloseFinished(stream);
     }
 
     private void Recount(Http2Stream stream)
@@ -293,7 +293,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
     {
         lock (_gate)
         {
-            while (HasRoom && _waiting.First is { Value: var stream })
+            while (HasSpace && _waiting.First is { Value: var stream })
             {
                 _waiting.RemoveFirst();
                 Advance(stream, hasTurn: true);
@@ -309,7 +309,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
         lock (_gate)
         {
             _frames.Buffer.Sent(bytes);
-            _isWriting = _frames.Buffer.Length > 0 || (HasRoom && _waiting.Count > 0);
+            _isWriting = _frames.Buffer.Length > 0 || (HasSpace && _waiting.Count > 0);
             if (_isWriting)
             {
                 ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);

@@ -27,5 +27,5 @@ internal interface IDirectMethod
     /// <param name="client">The connection.</param>
     /// <param name="stream">The request's stream.</param>
     /// <param name="body">The body, which is valid only during this call.</param>
-    bool TryAnswer(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body);
+    bool TryRespond(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body);
 }

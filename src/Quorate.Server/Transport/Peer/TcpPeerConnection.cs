@@ -141,13 +141,13 @@ internal sealed class TcpPeerConnection : IPeerConnection
         var input = new InputBuffer(_options.InputBytesMax);
         while (true)
         {
-            var room = input.Free();
-            if (room.IsEmpty)
+            var space = input.Free();
+            if (space.IsEmpty)
             {
                 return "the receive buffer limit was exceeded";
             }
 
-            var count = await (_tls?.ReadAsync(room) ?? _socket.ReceiveAsync(room, SocketFlags.None));
+            var count = await (_tls?.ReadAsync(space) ?? _socket.ReceiveAsync(space, SocketFlags.None));
             if (count == 0)
             {
                 return "connection closed by the peer";

@@ -52,7 +52,7 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
     public Task SendAsync(ByteChain messages) => client.Sender.SendAsync(stream, UnsentHeaders, messages, null);
 
     /// <summary>Ends the call with a message.</summary>
-    public void Answer(ByteChain message) => client.Sender.Finish(stream, UnsentHeaders, message, Ok);
+    public void Respond(ByteChain message) => client.Sender.Finish(stream, UnsentHeaders, message, Ok);
 
     /// <summary>Aborts the stream. The handler must still end the call.</summary>
     public void Reset(Http2Error error) => client.Sender.Reset(stream, error);
@@ -65,20 +65,20 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
             logger.RequestFailed(fault, "POST", Method);
         }
 
-        Refuse(fault as RpcException ?? new(new Status(StatusCode.Unknown, "internal server error")));
+        Reject(fault as RpcException ?? new(new Status(StatusCode.Unknown, "internal server error")));
     }
 
     /// <summary>Ends the call with an error status.</summary>
-    public void Refuse(RpcException refusal)
+    public void Reject(RpcException rejection)
     {
-        var status = IsExpired ? TooLate : refusal.Status;
+        var status = IsExpired ? TooLate : rejection.Status;
         if (stream.HasResponded)
         {
-            client.Sender.Finish(stream, null, new(), GrpcStatusHeaders.EncodeTrailers(status, refusal.Trailers));
+            client.Sender.Finish(stream, null, new(), GrpcStatusHeaders.EncodeTrailers(status, rejection.Trailers));
         }
         else
         {
-            client.Sender.Finish(stream, GrpcStatusHeaders.Encode(status, refusal.Trailers), new(), trailers: []);
+            client.Sender.Finish(stream, GrpcStatusHeaders.Encode(status, rejection.Trailers), new(), trailers: []);
         }
     }
 

@@ -33,7 +33,7 @@ internal class DirectMethod<TRequest, TResponse>(
         start.Length < HeadBytes ? 0 : HeadBytes + (long)BinaryPrimitives.ReadUInt32BigEndian(start[1..]);
 
     /// <inheritdoc/>
-    public bool TryAnswer(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body) =>
+    public bool TryRespond(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body) =>
         body is [0, _, _, _, _, .. var message] && BinaryPrimitives.ReadInt32BigEndian(body[1..]) == message.Length
         && TryStart(client, new DirectContext(client, stream), message);
 
@@ -63,7 +63,7 @@ internal class DirectMethod<TRequest, TResponse>(
         var isLate = call.IsExpired || call.IsGivenUp;
         if (isLate)
         {
-            call.Refuse(new RpcException(OwnContext.TooLate));
+            call.Reject(new RpcException(OwnContext.TooLate));
         }
 
         return isLate;
@@ -82,10 +82,10 @@ internal class DirectMethod<TRequest, TResponse>(
     /// <summary>Serves a call with the given handler.</summary>
     protected async Task ServeAsync(TRequest request, DirectContext call, UnaryServerMethod<TRequest, TResponse> serve)
     {
-        var answer = new Answer();
+        var response = new Handler();
         try
         {
-            marshaller.ContextualSerializer(await serve(request, call), answer);
+            marshaller.ContextualSerializer(await serve(request, call), response);
         }
         catch (Exception fault)
         {
@@ -93,7 +93,7 @@ internal class DirectMethod<TRequest, TResponse>(
             return;
         }
 
-        call.Answer(answer.Bytes);
+        call.Respond(response.Bytes);
     }
 
     /// <summary>Ends a call with an error.</summary>
@@ -139,7 +139,7 @@ internal class DirectMethod<TRequest, TResponse>(
         }
     }
 
-    private sealed class Answer : SerializationContext
+    private sealed class Handler : SerializationContext
     {
         public ByteChain Bytes { get; } = new();
 

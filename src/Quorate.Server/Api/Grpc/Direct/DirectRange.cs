@@ -84,7 +84,7 @@ internal sealed class DirectRange(
         }
 
         edge.Succeed(call, (int)response.Length - HeadBytes);
-        context.Answer(response);
+        context.Respond(response);
     }
 
     // Hands the call to the general handler if the value is too large for the fast path, or the read failed. A failure
@@ -92,7 +92,7 @@ internal sealed class DirectRange(
     private Task ContinueAsync(
         RangeRequest request, DirectContext context, GrpcEdge.Call call, Failure? error, CallOptions options)
     {
-        return ServeAsync(request, context, (_, _) => edge.AnswerAsync(method, _rpc, request, context, Handle, call));
+        return ServeAsync(request, context, (_, _) => edge.RespondAsync(method, _rpc, request, context, Handle, call));
 
         Task<EncodedRange> Handle(RangeRequest range, ServerCallContext of) => error is null
             ? kv.RangeEncodedAsync(range, of, options with { IsConfirmed = true })

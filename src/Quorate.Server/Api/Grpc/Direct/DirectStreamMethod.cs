@@ -32,7 +32,7 @@ internal sealed class DirectStreamMethod<TRequest, TResponse>(
     public DateTime? DeadlineOf(RequestHead head) => GrpcTimeout.DeadlineOf(head.Find("grpc-timeout"));
 
     /// <inheritdoc/>
-    public bool TryAnswer(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body)
+    public bool TryRespond(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body)
     {
         stream.Inline = new InlineBody(client.Sender, stream);
         stream.Inline.Write(body, stream.IsRequestWhole);
@@ -52,7 +52,7 @@ internal sealed class DirectStreamMethod<TRequest, TResponse>(
             return;
         }
 
-        call.Answer(new ByteChain());
+        call.Respond(new ByteChain());
     }
 
     private sealed class Requests(MessageParser<TRequest> parser, InlineBody body, DirectContext call)

@@ -113,7 +113,7 @@ internal sealed class DirectWrite<TRequest, TResponse>(
         // Release the request's buffer for reuse. This is done only after a successful write, when no retry, disk read
         // or audit record can still need the bytes.
         request.Release();
-        context.Answer(response);
+        context.Respond(response);
     }
 
     // Finishes the call through GrpcEdge in two cases that the fast path does not handle. A failed write may need to be
@@ -122,12 +122,12 @@ internal sealed class DirectWrite<TRequest, TResponse>(
         RequestBytes request, DirectContext context, GrpcEdge.Call call, Outcome<ApplyResult> outcome)
     {
         var message = (TRequest)request.Message;
-        if (outcome.Refused is null)
+        if (outcome.Rejected is null)
         {
             request.Release();
         }
 
-        return ServeAsync(message, context, (_, _) => edge.AnswerAsync(
+        return ServeAsync(message, context, (_, _) => edge.RespondAsync(
             method, _rpc, message, context, (_, _) => Task.FromResult(ToMessage(calls.Settle(outcome))), call));
     }
 

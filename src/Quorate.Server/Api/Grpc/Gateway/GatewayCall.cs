@@ -66,11 +66,11 @@ internal sealed class GatewayCall(GatewayMethod method, InProcessContext context
 
             return json is not null;
         }
-        catch (RpcException refused)
+        catch (RpcException rejected)
         {
             // End the call, so that the client gets the error. Ending only the request stream is not enough, because a
             // watch stays open after that.
-            _badInput = refused;
+            _badInput = rejected;
             context.End();
             throw;
         }

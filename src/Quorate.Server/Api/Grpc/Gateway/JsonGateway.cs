@@ -69,7 +69,7 @@ internal sealed class JsonGateway
             ? StatusCodes.Status200OK
             : JsonResponses.HttpStatusOf(code);
 
-    private static Task RefuseAsync(HttpResponse response, int status) =>
+    private static Task RejectAsync(HttpResponse response, int status) =>
         PlainText.SendAsync(response, status, ReasonPhrases.GetReasonPhrase(status));
 
     // Keeps reading for the whole call, even if no more requests are expected, in order to see the close frame.
@@ -95,7 +95,7 @@ internal sealed class JsonGateway
     {
         if (RpcTable.FindMethod(http.Request.Path.Value!) is not { } name)
         {
-            return RefuseAsync(http.Response, StatusCodes.Status404NotFound);
+            return RejectAsync(http.Response, StatusCodes.Status404NotFound);
         }
 
         if (http.WebSockets.IsWebSocketRequest)
@@ -109,7 +109,7 @@ internal sealed class JsonGateway
         }
 
         http.Response.Headers.Allow = HttpMethods.Post;
-        return RefuseAsync(http.Response, StatusCodes.Status405MethodNotAllowed);
+        return RejectAsync(http.Response, StatusCodes.Status405MethodNotAllowed);
     }
 
     private Task ServePostAsync(HttpContext http, string name)

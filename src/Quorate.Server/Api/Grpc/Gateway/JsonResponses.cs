@@ -19,12 +19,12 @@ internal static class JsonResponses
     private static readonly JsonWriterOptions Form = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>Formats a response.</summary>
-    public static ReadOnlyMemory<byte> Of(IMessage answer, bool isStream)
+    public static ReadOnlyMemory<byte> Of(IMessage response, bool isStream)
     {
         using var bytes = new MemoryStream();
         using var text = new StreamWriter(bytes, bufferSize: BufferChars);
         text.Write(isStream ? "{\"result\":" : "");
-        Formatter.Format(answer, text);
+        Formatter.Format(response, text);
         text.Write(isStream ? "}\n" : "");
         text.Flush();
         return bytes.GetBuffer().AsMemory(0, DropSpaces(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));

@@ -20,7 +20,7 @@ internal sealed class InProcessCalls(InProcessHandlers handlers) : CallInvoker
         var handler = handlers.Find<UnaryServerMethod<TRequest, TResponse>>(method);
         var context = new InProcessContext(method.FullName, options, isStream: false);
         return new AsyncUnaryCall<TResponse>(
-            AnswerAsync(handler, request, context), HeadersOf, StatusOf, TrailersOf, End, context);
+            RespondAsync(handler, request, context), HeadersOf, StatusOf, TrailersOf, End, context);
     }
 
     /// <inheritdoc/>
@@ -51,7 +51,7 @@ internal sealed class InProcessCalls(InProcessHandlers handlers) : CallInvoker
         Method<TRequest, TResponse> method, string? host, CallOptions options) =>
         throw InProcessHandlers.Missing(method.FullName);
 
-    private static async Task<TResponse> AnswerAsync<TRequest, TResponse>(
+    private static async Task<TResponse> RespondAsync<TRequest, TResponse>(
         UnaryServerMethod<TRequest, TResponse> handler, TRequest request, InProcessContext context)
         where TRequest : class
         where TResponse : class

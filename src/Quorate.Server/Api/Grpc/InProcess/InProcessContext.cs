@@ -66,15 +66,15 @@ internal sealed class InProcessContext : OwnContext
     /// <summary>Sets the call's status from an exception, and returns the error for the caller.</summary>
     public RpcException Fail(Exception exception)
     {
-        var told = exception switch
+        var reported = exception switch
         {
-            RpcException refused => refused,
+            RpcException rejected => rejected,
             TimeoutException => new RpcException(TooLate),
             OperationCanceledException => new RpcException(new Status(StatusCode.Cancelled, "the call was cancelled")),
             _ => new RpcException(new Status(StatusCode.Unknown, $"internal server error: {exception.Message}")),
         };
-        Status = told.Status;
-        return told;
+        Status = reported.Status;
+        return reported;
     }
 
     /// <summary>Cancels the call and releases its resources.</summary>

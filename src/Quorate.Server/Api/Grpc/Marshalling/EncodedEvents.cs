@@ -27,13 +27,13 @@ internal sealed class EncodedEvents(WatchResponse rest, int capacity = 0)
     public static byte[] Encode(Event change) => new WatchResponse { Events = { change } }.ToByteArray();
 
     /// <summary>Serializes the response as a WatchResponse.</summary>
-    public static void Serialize(EncodedEvents answer, SerializationContext context)
+    public static void Serialize(EncodedEvents response, SerializationContext context)
     {
-        context.SetPayloadLength(answer.MessageLength);
+        context.SetPayloadLength(response.MessageLength);
         var output = context.GetBufferWriter();
-        answer.Rest.WriteTo(output);
+        response.Rest.WriteTo(output);
         var events = new GatheringWriter(output);
-        foreach (var encoded in answer._events)
+        foreach (var encoded in response._events)
         {
             events.Write(encoded);
         }

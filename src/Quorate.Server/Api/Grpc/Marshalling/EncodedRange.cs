@@ -118,7 +118,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         }
 
         _charge += length + (memory is { Weight: > 1 } ? JsonBytesPerKey : 0);
-        if (memory is not null && (NeededBytes > 0 || (!HasRoomFor(length) && !TryReserve(memory))))
+        if (memory is not null && (NeededBytes > 0 || (!HasSpaceFor(length) && !TryReserve(memory))))
         {
             IsFull = true;
             return Measure(memory);
@@ -159,7 +159,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
         return isWhole && NeededBytes <= reservation.MaxBytes;
     }
 
-    private bool HasRoomFor(int count) => _free >= count;
+    private bool HasSpaceFor(int count) => _free >= count;
 
     private void GiveBack()
     {
@@ -205,7 +205,7 @@ internal sealed class EncodedRange(long bytesMax, MemoryReservation? memory = nu
     private Span<byte> Take(int count)
     {
         _length += count;
-        if (!HasRoomFor(count))
+        if (!HasSpaceFor(count))
         {
             AddPiece(count);
         }

@@ -7,23 +7,23 @@ internal ref struct GatheringWriter(IBufferWriter<byte> output)
 {
     // The minimum buffer size to request from the writer. Without it, a disconnected client's stream would return
     // one-byte buffers, and the response would be copied byte by byte.
-    private const int RoomMin = 1024;
+    private const int SpaceMin = 1024;
 
-    private Span<byte> _room;
+    private Span<byte> _space;
     private int _used;
 
     public void Write(scoped ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)
         {
-            if (_used == _room.Length)
+            if (_used == _space.Length)
             {
                 End();
-                _room = output.GetSpan(RoomMin);
+                _space = output.GetSpan(SpaceMin);
             }
 
-            var count = Math.Min(bytes.Length, _room.Length - _used);
-            bytes[..count].CopyTo(_room[_used..]);
+            var count = Math.Min(bytes.Length, _space.Length - _used);
+            bytes[..count].CopyTo(_space[_used..]);
             bytes = bytes[count..];
             _used += count;
         }
@@ -37,7 +37,7 @@ internal ref struct GatheringWriter(IBufferWriter<byte> output)
             output.Advance(_used);
         }
 
-        _room = [];
+        _space = [];
         _used = 0;
     }
 }

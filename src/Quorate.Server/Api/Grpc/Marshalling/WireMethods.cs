@@ -70,7 +70,7 @@ internal sealed class WireMethods(GrpcServices services, GrpcEdge edge) : IServi
                 AddMethod(
                     Encoded<WatchRequest, WatchResponse, EncodedEvents>(watch, EncodedEvents.Serialize),
                     (requests, responses, call) =>
-                        services.Watch.ServeAsync(requests, responses, static answer => answer, call));
+                        services.Watch.ServeAsync(requests, responses, static response => response, call));
                 return;
             }
 

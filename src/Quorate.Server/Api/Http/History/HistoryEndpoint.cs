@@ -109,7 +109,7 @@ internal sealed class HistoryEndpoint(
         }
 
         var isLocal = isRead && call.Level == ReadLevel.Stale;
-        if (asked.Common.Redirect && !isLocal && await redirects.AnsweredAsync(http, call))
+        if (asked.Common.Redirect && !isLocal && await redirects.TryRespondAsync(http, call))
         {
             return;
         }
@@ -118,7 +118,7 @@ internal sealed class HistoryEndpoint(
         {
             await (error.KeptPrefix is { } prefix
                 ? responder.SendErrorAsync(http, error, json => json.WriteBase64String("keptPrefix", prefix))
-                : redirects.RefuseAsync(http, error));
+                : redirects.RejectAsync(http, error));
             return;
         }
 

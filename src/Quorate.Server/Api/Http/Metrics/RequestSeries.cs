@@ -20,10 +20,10 @@ internal static class RequestSeries
             "etcd_debugging_mvcc_watch_stream_total", "Number of open watch streams.",
             metrics.Methods.Where(static method => method.Service == "etcdserverpb.Watch")
                 .Sum(static method => method.UnderWay));
-        foreach (var route in routes.Where(static route => route.Answered.Count > 0))
+        foreach (var route in routes.Where(static route => route.Latency.Count > 0))
         {
             page.Histogram(
-                "quorate_http_request_duration_seconds", "Latency of HTTP API requests.", route.Answered,
+                "quorate_http_request_duration_seconds", "Latency of HTTP API requests.", route.Latency,
                 ("route", route.Name));
         }
     }

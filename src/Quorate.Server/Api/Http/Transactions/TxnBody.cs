@@ -30,7 +30,7 @@ internal sealed class TxnBody(bool isBase64)
         var writes = body.Objects("writes", ReadWrite);
         if (commit.Reads.Count + commit.Conditions.Count + writes.Count == 0 && body.Fault is null)
         {
-            body.Refuse("""the transaction is empty; try {"writes":[{"op":"put","key":"a","value":"1"}]}""");
+            body.Reject("""the transaction is empty; try {"writes":[{"op":"put","key":"a","value":"1"}]}""");
         }
 
         return commit with
@@ -47,13 +47,13 @@ internal sealed class TxnBody(bool isBase64)
             Key(write), Bytes(write, "value") ?? Missing<ReadOnlyMemory<byte>>(write, "value"), ReadLease(write)),
         "remove" => ReadSpan(write),
         "adjust" => new Adjustment(Key(write), write.Number("by") ?? Missing<long>(write, "by")),
-        var other => Refuse<object>(write, $"\"op\" must be put, remove or adjust, not \"{other}\""),
+        var other => Reject<object>(write, $"\"op\" must be put, remove or adjust, not \"{other}\""),
     };
 
     private static long ReadLease(JsonFields put) =>
         long.TryParse(put.Text("lease") ?? "0", NumberStyles.AllowHexSpecifier, provider: null, out var id)
             ? id
-            : Refuse<long>(put, "the field \"lease\" must be a lease id in hexadecimal");
+            : Reject<long>(put, "the field \"lease\" must be a lease id in hexadecimal");
 
     // Reject empty bounds, so that an unset shell variable cannot delete more keys than intended.
     private KeySpan ReadSpan(JsonFields span) =>
@@ -63,7 +63,7 @@ internal sealed class TxnBody(bool isBase64)
             (null, { IsEmpty: false } prefix, null, null) => new KeySpan(prefix, KeyRange.PrefixEnd(prefix.Span)),
             (null, null, { IsEmpty: false } start, null) => new KeySpan(start, KeyRange.FromKey),
             (null, null, { IsEmpty: false } start, { IsEmpty: false } end) => new KeySpan(start, end),
-            _ => Refuse<KeySpan>(
+            _ => Reject<KeySpan>(
                 span, "no keys selected: set key, prefix, or start with an optional end; none may be empty"),
         };
 
@@ -83,7 +83,7 @@ internal sealed class TxnBody(bool isBase64)
 
         if (relation < 0 || named.Count != 1)
         {
-            condition.Refuse(relation < 0
+            condition.Reject(relation < 0
                 ? $"\"is\" must be one of {string.Join(' ', Relations)}"
                 : "a condition must have exactly one of value, modRevision, createRevision and version");
         }
@@ -104,18 +104,18 @@ internal sealed class TxnBody(bool isBase64)
         ReadOnlyMemory<byte> bytes = Encoding.UTF8.GetBytes(text);
         if (isBase64 && !KeyPairReader.TryBase64(bytes.Span, out bytes))
         {
-            fields.Refuse($"the field \"{name}\" is not base64");
+            fields.Reject($"the field \"{name}\" is not base64");
         }
 
         return bytes;
     }
 
     private static T? Missing<T>(JsonFields fields, string name) =>
-        Refuse<T>(fields, $"the field \"{name}\" is missing");
+        Reject<T>(fields, $"the field \"{name}\" is missing");
 
-    private static T? Refuse<T>(JsonFields fields, string fault)
+    private static T? Reject<T>(JsonFields fields, string fault)
     {
-        fields.Refuse(fault);
+        fields.Reject(fault);
         return default;
     }
 }

@@ -33,7 +33,7 @@ internal sealed class TxnEndpoint(
 
         await (fields.Fault is { } fault
             ? responder.SendErrorAsync(http, ApiError.Invalid(fault))
-            : writes.AnswerAsync(http, commit, query, call, result => PrintAsync(http, result)));
+            : writes.RespondAsync(http, commit, query, call, result => PrintAsync(http, result)));
     }
 
     private Task PrintAsync(HttpContext http, in ApplyResult result)

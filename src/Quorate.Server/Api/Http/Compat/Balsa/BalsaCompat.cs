@@ -8,10 +8,10 @@ namespace Quorate.Server.Api.Http.Compat;
 internal sealed class BalsaCompat(Responder responder, ILogger logger) : KvCompat
 {
     /// <inheritdoc/>
-    public override bool AnswersAtFollower => true;
+    public override bool RespondsAtFollower => true;
 
     /// <inheritdoc/>
-    public override Task AnswerAtFollowerAsync(HttpContext http)
+    public override Task RespondAtFollowerAsync(HttpContext http)
     {
         logger.NotALeader(http.Request.Method);
         return responder.SendErrorAsync(

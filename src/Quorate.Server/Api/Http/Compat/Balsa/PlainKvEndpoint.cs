@@ -14,20 +14,20 @@ internal sealed class PlainKvEndpoint(
 {
     /// <summary><c>/set?key=KEY&amp;value=VALUE</c>.</summary>
     public Task SetAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) =>
-        AnswerAsync(http, query.ToString(), "/set?key=KEY&value=VALUE", wantsValue: true, (key, value) =>
-            writes.AnswerAsync(http, new PutCommand(key, value), KeyQuery.Empty, Options(http)));
+        RespondAsync(http, query.ToString(), "/set?key=KEY&value=VALUE", wantsValue: true, (key, value) =>
+            writes.RespondAsync(http, new PutCommand(key, value), KeyQuery.Empty, Options(http)));
 
     /// <summary><c>/get?key=KEY</c>.</summary>
     public Task GetAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) =>
-        AnswerAsync(http, query.ToString(), "/get?key=KEY", wantsValue: false, (key, _) =>
-            reads.AnswerAsync(http, key, KeyQuery.Empty, Options(http)));
+        RespondAsync(http, query.ToString(), "/get?key=KEY", wantsValue: false, (key, _) =>
+            reads.RespondAsync(http, key, KeyQuery.Empty, Options(http)));
 
     /// <summary><c>/remove?key=KEY</c>.</summary>
     public Task RemoveAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) =>
-        AnswerAsync(http, query.ToString(), "/remove?key=KEY", wantsValue: false, (key, _) =>
-            writes.AnswerAsync(http, new DeleteRangeCommand(key), KeyQuery.Empty, Options(http)));
+        RespondAsync(http, query.ToString(), "/remove?key=KEY", wantsValue: false, (key, _) =>
+            writes.RespondAsync(http, new DeleteRangeCommand(key), KeyQuery.Empty, Options(http)));
 
-    private async Task AnswerAsync(
+    private async Task RespondAsync(
         HttpContext http, string query, string example, bool wantsValue, Func<byte[], byte[], Task> act)
     {
         var parameters = await Parameters.OfAsync(http, query, wantsValue ? ["key", "value"] : ["key"]);

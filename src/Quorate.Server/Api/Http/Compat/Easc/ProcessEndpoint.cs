@@ -23,9 +23,9 @@ internal sealed class ProcessEndpoint(ClusterCalls cluster, EndCalls ends, Respo
         }
 
         var outcome = await ends.EndOthersAsync(plan, request.Options);
-        if (!outcome.TryGet(out var others, out var refused))
+        if (!outcome.TryGet(out var others, out var rejected))
         {
-            await responder.SendErrorAsync(request.Http, refused);
+            await responder.SendErrorAsync(request.Http, rejected);
             return;
         }
 
@@ -38,10 +38,10 @@ internal sealed class ProcessEndpoint(ClusterCalls cluster, EndCalls ends, Respo
     {
         var fields = await JsonFields.ReadAsync(request.Http);
         var order = new StopOrder(fields.Text("clusterId"), fields.Text("memberId"), fields.Text("onBehalf"));
-        var refused = fields.Fault is { } fault ? Failure.Invalid(fault) : cluster.Judge(order);
-        if (refused is not null)
+        var rejected = fields.Fault is { } fault ? Failure.Invalid(fault) : cluster.Validate(order);
+        if (rejected is not null)
         {
-            await responder.SendErrorAsync(request.Http, refused);
+            await responder.SendErrorAsync(request.Http, rejected);
             return;
         }
 
@@ -52,8 +52,8 @@ internal sealed class ProcessEndpoint(ClusterCalls cluster, EndCalls ends, Respo
     /// <summary>Resets this node to the unconfigured state, in which it waits to be added to a cluster.</summary>
     public async Task InitAsync(ClusterRequest request)
     {
-        await (await cluster.BecomeUnconfiguredAsync(request.Options) is { } refused
-            ? responder.SendErrorAsync(request.Http, refused)
+        await (await cluster.BecomeUnconfiguredAsync(request.Options) is { } rejected
+            ? responder.SendErrorAsync(request.Http, rejected)
             : responder.SendNothingAsync(request.Http.Response));
     }
 

@@ -18,8 +18,8 @@ internal sealed class SetupEndpoint(SetupCalls setup, ClusterCalls cluster, Resp
         }
 
         var outcome = await setup.FormAsync(plan, request.Options);
-        await (outcome.Refused is { } refused
-            ? responder.SendErrorAsync(request.Http, refused, json => WriteNodes(json, outcome))
+        await (outcome.Rejected is { } rejected
+            ? responder.SendErrorAsync(request.Http, rejected, json => WriteNodes(json, outcome))
             : SendAsync(request, plan, outcome));
     }
 

@@ -13,7 +13,7 @@ internal sealed class JoinEndpoint(ClusterCalls cluster, ClusterRequests request
 {
     private const int BodyBytesMax = 64 * 1024;
 
-    public Task AnswerAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) =>
+    public Task RespondAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) =>
         JoinAsync(http, query.ToString());
 
     private async Task JoinAsync(HttpContext http, string query)
@@ -28,9 +28,9 @@ internal sealed class JoinEndpoint(ClusterCalls cluster, ClusterRequests request
 
         HttpAudit.SetTarget(http, AuditTargets.OfMember(id, url));
         var outcome = await cluster.JoinAsync(id, url, options);
-        if (!outcome.TryGet(out var status, out var refused))
+        if (!outcome.TryGet(out var status, out var rejected))
         {
-            await responder.SendErrorAsync(http, refused);
+            await responder.SendErrorAsync(http, rejected);
             return;
         }
 

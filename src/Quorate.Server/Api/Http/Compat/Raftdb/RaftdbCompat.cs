@@ -9,11 +9,11 @@ namespace Quorate.Server.Api.Http.Compat;
 internal sealed class RaftdbCompat(Redirects redirects) : KvCompat
 {
     /// <inheritdoc/>
-    public override bool AnswersAtFollower => true;
+    public override bool RespondsAtFollower => true;
 
     /// <inheritdoc/>
     public override bool ReadsMissingAsEmpty => true;
 
     /// <inheritdoc/>
-    public override Task AnswerAtFollowerAsync(HttpContext http) => redirects.ToLeaderAsync(http);
+    public override Task RespondAtFollowerAsync(HttpContext http) => redirects.ToLeaderAsync(http);
 }

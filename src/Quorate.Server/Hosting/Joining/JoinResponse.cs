@@ -3,14 +3,14 @@ namespace Quorate.Server;
 /// <summary>A member's response to a join request.</summary>
 /// <param name="Kind">Determines what the joining node does next.</param>
 /// <param name="Words">The response's message, or why there was no response, as a clause.</param>
-internal readonly record struct JoinAnswer(JoinAnswerKind Kind, string Words)
+internal readonly record struct JoinResponse(JoinResponseKind Kind, string Words)
 {
     /// <summary>Whether no response was received.</summary>
     public bool IsSilent { get; init; }
 }
 
 /// <summary>The result of a join request.</summary>
-internal enum JoinAnswerKind
+internal enum JoinResponseKind
 {
     /// <summary>The cluster is adding the node.</summary>
     Accepted,
@@ -22,5 +22,5 @@ internal enum JoinAnswerKind
     Unreachable,
 
     /// <summary>Rejected until an operator intervenes.</summary>
-    Refused,
+    Rejected,
 }

@@ -4,7 +4,7 @@ using Quorate.Protocol;
 namespace Quorate.Client;
 
 /// <summary>Converts responses of the KV service to public types, without copying keys or values.</summary>
-internal static class KvAnswers
+internal static class KvResponses
 {
     /// <summary>Converts a key-value pair.</summary>
     public static KeyValue Of(Protocol.KeyValue kv) => new(

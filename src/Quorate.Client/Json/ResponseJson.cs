@@ -15,7 +15,7 @@ namespace Quorate.Client;
 [JsonSerializable(typeof(DeleteAnswer))]
 [JsonSerializable(typeof(TxnAnswer))]
 [JsonSerializable(typeof(ConflictCountsJsonConverter.Count[]))]
-internal sealed partial class AnswerJson : JsonSerializerContext
+internal sealed partial class ResponseJson : JsonSerializerContext
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Copies = [];
 

@@ -6,7 +6,7 @@ using Quorate.Client.Calls;
 namespace Quorate.Client;
 
 /// <summary>Renews all leases that the client keeps, over one stream.</summary>
-internal sealed class LeaseKeeper : IAsyncDisposable
+internal sealed class LeaseRenewer : IAsyncDisposable
 {
     // How often to check for due renewals. It must be well below the shortest TTL, which is about two seconds.
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
@@ -22,7 +22,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     private RenewalStream? _overdue;
 
     /// <summary>Creates an instance. The keep-alive stream opens when the first lease is added.</summary>
-    public LeaseKeeper(EndpointPool endpoints, QuorateClientOptions options)
+    public LeaseRenewer(EndpointPool endpoints, QuorateClientOptions options)
     {
         _endpoints = endpoints;
         _timeout = options.ConnectTimeout;

@@ -8,7 +8,7 @@ namespace Quorate.Mvcc;
 /// Whether an equality compare may be decided from the stored value's length and checksum. Applying a log entry needs
 /// this, because it must not fail on a damaged value.
 /// </param>
-internal readonly unsafe struct TxnJudge(
+internal readonly unsafe struct TxnConditions(
     KvReader reader, Revision current, Revision compact, bool usesChecksums = false)
 {
     /// <summary>Whether all compares hold.</summary>
@@ -29,7 +29,7 @@ internal readonly unsafe struct TxnJudge(
     /// Returns an error if a transaction's read revision is compacted or in the future. Only 0 means the newest
     /// revision here. Outside a transaction, a negative revision means the newest too.
     /// </summary>
-    public ApplyError JudgeRevision(long revision)
+    public ApplyError ValidateRevision(long revision)
     {
         if (revision == 0)
         {
