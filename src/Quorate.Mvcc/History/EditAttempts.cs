@@ -20,6 +20,9 @@ internal sealed class EditAttempts
     /// <summary>The conflict that failed the last commit.</summary>
     public Conflict? Conflict { get; set; }
 
+    /// <summary>Whether the commit no longer reads the whole ranges of the edit.</summary>
+    public bool IsNarrowed => _unread.Count > 0;
+
     /// <summary>Records a plan, and returns the ranges that its commit leaves out of its reads.</summary>
     public SpanSet OnPlanned(long target, long digest)
     {

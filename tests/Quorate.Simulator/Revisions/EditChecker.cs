@@ -7,15 +7,18 @@ using static Quorate.Simulator.RevisionChecker;
 namespace Quorate.Simulator;
 
 /// <summary>
-/// Checks the result of an edit: a revert, copy or move of keys. The expected result is computed from the keys that
-/// the edit was planned on. Those that it writes or copies must not change before it is applied.
+/// Checks the result of an edit: a revert, copy or move of keys. The expected result is computed from the keys just
+/// before the edit was applied. Only for a retry that reads less (see <see cref="EditAttempts"/>), it is computed from
+/// the keys that the edit was planned on, of which those that it writes or copies must not change.
 /// </summary>
 internal static class EditChecker
 {
     public static void Check(RevisionState state, KeyEdit edit, EditResult result, bool isDryRun)
     {
         var isWritten = result.Revision > 0;
-        var before = state[isWritten ? state[result.Revision].Base : result.At.Value];
+        var before = state[!isWritten ? result.At.Value
+            : result.IsNarrowed || result.IsReplayed ? state[result.Revision].Base
+            : result.Revision - 1];
         var (keys, what) = (before.Keys, $"the {edit.Label} at revision {result.At}");
         Require(
             !result.Skipped.Any(skip => skip.Reason == SkipReason.LeaseEnded && state.Leases.Contains(skip.Lease)),

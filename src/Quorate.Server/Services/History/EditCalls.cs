@@ -13,6 +13,9 @@ internal sealed record EditResult(
     /// </summary>
     public bool IsReplayed { get; init; }
 
+    /// <inheritdoc cref="EditAttempts.IsNarrowed"/>
+    public bool IsNarrowed { get; init; }
+
     public long SkippedCount { get; init; }
 
     public IReadOnlyList<(string Code, string Message)> Warnings { get; init; } = [];
@@ -126,6 +129,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             () => new(
                 new EditResult(view.Revision, Revision: 0, plan.Changes.Copy(), plan.Skipped, plan.Preview)
                 {
+                    IsNarrowed = attempts.IsNarrowed,
                     SkippedCount = plan.SkippedCount,
                     Warnings = plan.Warnings.ConvertAll(HistoryFailures.Describe),
                     Resolved = (plan.Resolved, plan.ResolvedMs),
