@@ -47,11 +47,11 @@ public sealed class ImportRulesTests(RealNode node) : InputFixture(node)
     [Theory]
     [InlineData("", "export")]
     [InlineData("", "export", "--format=jsonl", "--text")]
-    [InlineData("", "export", "--format=yaml")]
-    [InlineData("", "export", "--format=consul")]
+    [InlineData("", "export", "--format=yaml", "--skip-leased")]
+    [InlineData("|lock=0", "export", "--format=consul")]
     [InlineData("", "get", "", "--prefix", "--json")]
-    [InlineData("|lock=0", "export", "--format=yaml", "--include-leased")]
-    public async Task Import_does_not_revive_an_exported_lock(string revived, params string[] words)
+    [InlineData("|lock=0", "export", "--format=yaml")]
+    public async Task Import_revives_an_exported_lock_only_after_a_warning(string revived, params string[] words)
     {
         var lease = await LeaseAsync("lock");
         var export = await RunAsync([], words);
@@ -60,7 +60,8 @@ public sealed class ImportRulesTests(RealNode node) : InputFixture(node)
         var run = await ImportAsync(export.Out);
 
         Assert.Equal(("", Unchanged + revived), (run.Error, await StoreAsync()));
-        Assert.Equal(revived == "", (export.Error + run.Out).Contains("\"lock\""));
+        Assert.Equal(revived != "", export.Error.Contains("\"lock\""));
+        Assert.Equal(revived == "" && !words.Contains("--skip-leased"), run.Out.Contains("\"lock\""));
     }
 
     [Fact]

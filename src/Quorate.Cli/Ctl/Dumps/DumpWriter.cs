@@ -44,16 +44,13 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
             : value;
     }
 
-    /// <summary>
-    /// Whether to keep an import from reviving keys with a lease, such as locks. They are marked if the format allows
-    /// it, and otherwise left out.
-    /// </summary>
-    public bool ProtectsLeased { get; init; }
+    /// <summary>Whether JSON records name their lease, which keeps an import from reviving a lock.</summary>
+    public bool MarksLeases { get; init; }
 
-    public bool MarksLeases => ProtectsLeased && format is DumpFormat.Json or DumpFormat.Jsonl;
+    public bool SkipsLeased { get; init; }
 
-    /// <summary>The number of keys that were left out because of their lease, and the last of them.</summary>
-    public (long Count, Bytes Example) Skipped { get; private set; }
+    /// <summary>The number of written keys that have a lease, and the last of them.</summary>
+    public (long Count, Bytes Example) Leased { get; private set; }
 
     public bool IndentsXml { get; init; }
 
@@ -102,14 +99,14 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
             var (bytes, total) = (0L, (long?)null);
             await foreach (var pair in transaction.ScanAsync(range, cancellationToken: cancellationToken))
             {
-                if (ProtectsLeased && !MarksLeases && pair.Lease.Value != 0)
+                if (SkipsLeased && pair.Lease.Value != 0)
                 {
-                    Skipped = (Skipped.Count + 1, pair.Key);
                     continue;
                 }
 
                 yield return pair;
                 Count++;
+                Leased = pair.Lease.Value == 0 ? Leased : (Leased.Count + 1, pair.Key);
                 if (ShowsProgress && (bytes += pair.Key.Length + pair.Value.Length) > DumpFile.QuietBytes)
                 {
                     // The count is only for the progress bar, so it need not come from the exported revision.

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
-using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Ctl.Printing;
 using Quorate.Client;
@@ -30,17 +29,14 @@ internal sealed class ExportCommand
         Description = "Write booleans and numbers without quotes in YAML and nested JSON, as Helm needs.",
     };
 
-    private readonly Option<bool> _includeLeased = new(EditFlags.IncludeLeased)
-    {
-        Description = "Write keys with a lease as ordinary keys. An import then stores them permanently.",
-    };
+    private readonly Option<bool> _skipLeased = new("--skip-leased") { Description = "Leave out keys with a lease." };
 
     public static Command Create(CliContext context)
     {
         var (export, options) = (new ExportCommand(), new ClientOptions(context) { FailsOverEarly = true });
         var command = new Command("export", "Write the keys and values of one revision to a file.")
         {
-            export._file, export._prefix, export._format, export._text, export._typed, export._includeLeased,
+            export._file, export._prefix, export._format, export._text, export._typed, export._skipLeased,
         };
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, export.RunAsync);
@@ -57,7 +53,8 @@ internal sealed class ExportCommand
         {
             AsText = parsed.GetValue(_text),
             IsTyped = parsed.GetValue(_typed),
-            ProtectsLeased = !parsed.GetValue(_includeLeased),
+            MarksLeases = format is DumpFormat.Json or DumpFormat.Jsonl,
+            SkipsLeased = parsed.GetValue(_skipLeased),
             StatesEncoding = true,
             IndentsXml = true,
             PrefixLength = prefix.Length,
@@ -100,12 +97,12 @@ internal sealed class ExportCommand
 
     private static void Report(ClientCall call, DumpWriter writer, string? name, long revision)
     {
-        var (skipped, example) = writer.Skipped;
-        if (skipped > 0 && !call.Context.ErrorsAreJson)
+        var (leased, example) = writer.Leased;
+        if (leased > 0 && !writer.MarksLeases && !call.Context.ErrorsAreJson)
         {
             call.Context.Error.WriteLine(
-                $"warning: skipped {Plural.Of(skipped, "key")} with a lease, such as "
-                + $"{ImportSource.Quote(example.Span)}; see {EditFlags.IncludeLeased}");
+                $"warning: an import would store {Plural.Of(leased, "leased key")} permanently, such as "
+                + $"{ImportSource.Quote(example.Span)}; add --skip-leased to leave out locks and registrations");
         }
 
         if (name is null)
@@ -118,10 +115,6 @@ internal sealed class ExportCommand
             {
                 json.WriteNumber("keys", writer.Count);
                 json.WriteNumber("revision", revision);
-                if (skipped > 0)
-                {
-                    json.WriteNumber("skipped_count", skipped);
-                }
             })
             : TablePrinter.Printable($"Exported {Plural.Of(writer.Count, "key")} at revision {revision} to {name}"));
     }
