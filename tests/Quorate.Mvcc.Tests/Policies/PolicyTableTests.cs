@@ -57,7 +57,7 @@ public sealed class PolicyTableTests : IDisposable
     [InlineData(true, PolicyTable.UsersMax)]
     public void Full_policy_table_allows_updating_a_policy_but_rejects_a_new_one(bool isForUser, int max)
     {
-        PolicyCommand Numbered(int number) => OneKey with { IsForUser = isForUser, Name = Bytes($"{number}") };
+        PolicyCommand Numbered(int number) => PolicyCommand.Of(isForUser, Bytes($"{number}"), [null, null, 1]);
         _store.Administer(Enumerable.Range(0, max).Select(Numbered));
 
         Assert.Equal(ApplyError.TooManyPolicies, _store.Apply(Numbered(max)).Error);
