@@ -74,7 +74,7 @@ public sealed class ServerLayersTests
     [Fact]
     public void Services_reach_the_store_only_where_a_privilege_is_checked()
     {
-        AssertNone(@"\b(member|Member)\.Propose\w*\(", AllBut("Services/Proposer.cs", "Hosting/AuthBootstrap.cs"));
+        AssertNone(@"\b(member|Member)\.Propose\w*\(", AllBut("Services/Proposer.cs"));
         AssertNone(
             @"member\.Watches\b|\bWatchHub\b",
             AllBut("Services/Watch/WatchCalls.cs", "Services/Watch/WatchSession.cs"));

@@ -10,8 +10,7 @@ namespace Quorate.Server;
 /// </summary>
 /// <remarks>
 /// Several members may do this at once. Every step can be repeated, and is anonymous, so the state machine rejects it
-/// once authentication is enabled: a late or lagging member cannot reset a password. The steps do not go through
-/// <see cref="Proposer"/>, which waits until the member serves.
+/// once authentication is enabled: a late or lagging member cannot reset a password.
 /// </remarks>
 internal sealed class AuthBootstrap(IHostedMember member, string password, int cost, ILogger logger)
 {
@@ -64,8 +63,7 @@ internal sealed class AuthBootstrap(IHostedMember member, string password, int c
         ];
         foreach (var step in steps)
         {
-            var command = CommandCodec.ToBytes(step, new CommandHead { Principal = AuthTable.Anonymous });
-            var outcome = await member.ProposeAsync(command, StepTimeout).AsTask().WaitAsync(stopping);
+            var outcome = await Proposer.ProposeAuthSetupAsync(member, step, StepTimeout).WaitAsync(stopping);
             if (!outcome.IsDone
                 || outcome.Result.Error is not (ApplyError.None or ApplyError.UserExists or ApplyError.RoleExists))
             {

@@ -25,6 +25,16 @@ internal sealed class Proposer(
     public Freshness Freshness { get; } = new(member);
 
     /// <summary>
+    /// Proposes an auth command before the member serves. It is anonymous, so apply rejects it once authentication is
+    /// enabled.
+    /// </summary>
+    public static Task<ProposeOutcome> ProposeAuthSetupAsync(IHostedMember member, AuthCommand step, TimeSpan timeout)
+    {
+        var command = CommandCodec.ToBytes(step, new CommandHead { Principal = AuthTable.Anonymous });
+        return member.ProposeAsync(command, timeout).AsTask();
+    }
+
+    /// <summary>
     /// Authorizes and proposes a command, and returns once this member has applied it. The caller must dispose any
     /// unfinished reads in <see cref="ApplyResult.Pending"/>.
     /// </summary>
