@@ -1,5 +1,5 @@
 #:property PublishAot=false
-// Builds the executables, archives and Debian package in artifacts/package. See docs/operations/package.md.
+// Builds the executables, archives and Debian package in artifacts/package. See docs/start/package.md.
 //
 //   dotnet run eng/package.cs [-- TARGET ...]        default: all targets
 //

@@ -24,7 +24,8 @@ add "$quorate" usr/bin/quorate 0755
 add "$here/quorate.service" usr/lib/systemd/system/quorate.service
 add "$here/quorate.yaml" etc/quorate/quorate.yaml
 add "$root/LICENSE" usr/share/doc/quorate/copyright
-for page in "$root"/SECURITY.md "$root"/docs/{troubleshooting,operations/*}.md "$root"/deploy/monitoring/*; do
+sections=("$root"/docs/{start,concepts,develop,operations,troubleshooting,reference}/*.md)
+for page in "$root"/SECURITY.md "${sections[@]}" "$root"/deploy/monitoring/*; do
   add "$page" "usr/share/doc/quorate/${page#"$root"/}"
 done
 add_completion bash usr/share/bash-completion/completions/quorate

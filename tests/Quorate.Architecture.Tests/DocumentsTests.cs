@@ -81,7 +81,7 @@ public sealed partial class DocumentsTests
 
         Finding.AssertNone(
             from file in Documents.Except(linked)
-            where Regex.IsMatch(file, "^docs/(operations/)?[^/]+$")
+            where Regex.IsMatch(file, "^docs/(?!(adr|format|raft|tours|walks)/)")
             select new Finding(file, 1, $"is not in {index}"));
     }
 

@@ -2,7 +2,7 @@ using static Shared.GeneratedPage;
 
 namespace Quorate.Server.Tests;
 
-/// <summary>Generates docs/operations/settings.md, and fails if the committed page differs.</summary>
+/// <summary>Generates docs/reference/settings.md, and fails if the committed page differs.</summary>
 public sealed class SettingsPageTests
 {
     private const string Introduction = """
@@ -12,10 +12,11 @@ public sealed class SettingsPageTests
 
         A flag of `quorate serve` such as `--data-dir` is also the variable `QUORATE_DATA_DIR` or `ETCD_DATA_DIR`, and
         the key `data-dir` in the config file. A name with a dot is a key in a section of that file.
-        [Configuration](configuration.md) describes precedence and value formats, and
+        [Configuration](../operations/configuration.md) describes precedence and value formats, and
         [another page](foreign-flags.md) lists the flags of other systems.
 
-        The .NET key configures an [embedded node](embedding.md#settings), which has its own defaults for listen URLs.
+        The .NET key configures an [embedded node](../develop/embedding.md#settings), which has its own defaults for
+        listen URLs.
         """;
 
     [Fact]

@@ -1,6 +1,6 @@
 namespace Quorate.Simulator.Tests;
 
-/// <summary>The scaling model of docs/performance.md, in virtual time: the same figures on every machine.</summary>
+/// <summary>The scaling model of docs/reference/performance.md, in deterministic virtual time.</summary>
 [Trait("Tier", "Simulator")]
 public sealed class ScaleTests
 {

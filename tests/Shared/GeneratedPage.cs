@@ -3,10 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace Shared;
 
-/// <summary>Writes the Markdown of the pages in docs/operations that tests generate.</summary>
+/// <summary>Writes the Markdown of the pages in docs/reference that tests generate.</summary>
 internal static class GeneratedPage
 {
-    public static string PathOf(string page) => Path.GetFullPath($"../../docs/operations/{page}", Folder());
+    public static string PathOf(string page) => Path.GetFullPath($"../../docs/reference/{page}", Folder());
 
     /// <summary>
     /// Fails if the committed page differs from the generated text. With <c>QUORATE_REWRITE=1</c>, updates the page

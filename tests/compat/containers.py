@@ -16,8 +16,8 @@ ROOT = Path(__file__).parents[2]
 
 
 def guide(page, heading):
-    """Returns the sh blocks under a heading of a page in docs/operations."""
-    sections = re.split(r"^#+ ", (ROOT / "docs/operations" / page).read_text(), flags=re.MULTILINE)
+    """Returns the sh blocks under a heading of a page, given by its path in docs."""
+    sections = re.split(r"^#+ ", (ROOT / "docs" / page).read_text(), flags=re.MULTILINE)
     (section,) = (text for text in sections if text.startswith(f"{heading}\n"))
     blocks = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
     assert blocks, f"{heading} has no commands"

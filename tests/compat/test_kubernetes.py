@@ -25,7 +25,7 @@ def kube(network):
 
 
 def follow(kube, *headings):
-    kube.run("".join(block for heading in headings for block in guide("kubernetes.md", heading)))
+    kube.run("".join(block for heading in headings for block in guide("operations/kubernetes.md", heading)))
 
 
 def install(kube, **values):

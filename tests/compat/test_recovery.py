@@ -1,4 +1,4 @@
-"""Follows docs/operations/recover.md, and the commands that nodes and offline commands print."""
+"""Follows docs/troubleshooting/recover.md, and the commands that nodes and offline commands print."""
 
 import json
 import re
@@ -69,7 +69,7 @@ def add_the_others(nodes):
         wipe(node)
         start(node, "--bootstrap", "never")
     assert [node.status()["nodeState"] for node in nodes[1:]] == ["unconfigured"] * 2
-    nodes[0].shell("set -e\n" + guide("recover.md", "Steps")[1])
+    nodes[0].shell("set -e\n" + guide("troubleshooting/recover.md", "Steps")[1])
 
 
 @pytest.mark.parametrize("token", ["payments", "etcd-cluster"])
@@ -148,7 +148,7 @@ def test_a_recovery_can_be_undone_and_repeated(nodes):
     first.stop()
 
     shutil.copytree(nodes[2].data, first.folder / "mnt/other-disk/n3")
-    kept = recover(guide("recover.md", "Steps")[0])
+    kept = recover(guide("troubleshooting/recover.md", "Steps")[0])
     start(first)
     add_the_others(nodes)
     first.stop()
@@ -169,7 +169,7 @@ def test_a_salvaged_node_starts_with_its_usual_flags(nodes, source):
     wal.write_bytes(wal.read_bytes().replace(b"green", b"Green"))
 
     if source == "guide":
-        first.shell(*guide("recover.md", "Salvaging a damaged data directory"))
+        first.shell(*guide("troubleshooting/recover.md", "Salvaging a damaged data directory"))
     else:
         salvage = last_command(first.shell(f"! quorate db verify {DATA}"))
         first.shell(last_command(first.shell(salvage)))

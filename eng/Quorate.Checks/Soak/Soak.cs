@@ -5,7 +5,8 @@ namespace Quorate.Checks;
 
 /// <summary>
 /// Runs a production setup with long-lived clients through rounds of faults and administrative tasks, and checks safety
-/// and recovery; see docs/checks.md. The seed determines the links and the steps, but not the timing of the processes.
+/// and recovery; see docs/internals/checks.md. The seed determines the links and the steps, but not the timing of
+/// the processes.
 /// </summary>
 internal sealed class Soak(CheckContext context) : ICheck
 {

@@ -41,7 +41,7 @@ internal static class DirectoryChecks
         settings.Node.AllowsOtherFiles = !IsInitialized(parent) && !EtcdDirectory.IsAt(parent);
         var warnings = children.Append(usual).Where(EtcdDirectory.IsAt).Select(other =>
             $"This node uses {path}, and does not serve the etcd data in {other}. To convert that data, see "
-            + "docs/operations/from-etcd.md.");
+            + "docs/start/from-etcd.md.");
         return settings with { Warnings = [.. settings.Warnings, .. warnings] };
     }
 }

@@ -2,7 +2,7 @@ using Quorate.Raft;
 
 namespace Quorate.Node;
 
-/// <summary>Detects that WAL writes hang. Owned by the node loop; see docs/operations/streams.md.</summary>
+/// <summary>Detects that WAL writes hang. Owned by the node loop; see docs/concepts/streams.md.</summary>
 internal sealed class DiskStallDetector(
     GroupContext context, StatusPublisher status, Func<(long Syncs, long WritingBytes, bool NoSpace)> readLog)
 {

@@ -3,7 +3,7 @@ using Quorate.Raft;
 namespace Quorate.Node;
 
 /// <summary>
-/// Decides when a member can no longer serve long-lived calls; see docs/operations/streams.md. Thread-safe.
+/// Decides when a member can no longer serve long-lived calls; see docs/concepts/streams.md. Thread-safe.
 /// </summary>
 /// <remarks>
 /// It has no clock: its owner calls <see cref="Check"/> once every <see cref="Interval"/>. A pause of the process

@@ -2,7 +2,7 @@ namespace Quorate.Server;
 
 /// <summary>
 /// Limits the total memory that the process holds on behalf of clients. Each connection charges its usage through its
-/// own <see cref="MemoryAccount"/>; docs/operations/connections.md describes the rules. Thread-safe.
+/// own <see cref="MemoryAccount"/>; docs/reference/connections.md describes the rules. Thread-safe.
 /// </summary>
 internal sealed class MemoryBudget(long limit)
 {

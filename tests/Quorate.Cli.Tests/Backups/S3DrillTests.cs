@@ -97,7 +97,10 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     private static string Documented(string words) => Regex
-        .Matches(File.ReadAllText(GeneratedPage.PathOf("backup.md")), "```sh\n(.*?)\n```", RegexOptions.Singleline)
+        .Matches(
+            File.ReadAllText(Path.Combine(Checkout.Root, "docs/operations/backup.md")),
+            "```sh\n(.*?)\n```",
+            RegexOptions.Singleline)
         .Select(static block => block.Groups[1].Value).Single(block => block.Contains(words));
 
     // Polls slowly: each poll runs a whole command with TLS handshakes, so frequent polls would starve the nodes.

@@ -25,7 +25,8 @@ public sealed class AlertProcessTests : IDisposable
     [FactNeeding("promtool")]
     public async Task Every_alert_has_a_passing_test_and_a_troubleshooting_entry()
     {
-        var headings = File.ReadAllLines(Path.Combine(Checkout.Root, "docs/troubleshooting.md"))
+        const string runbook = "docs/troubleshooting/troubleshooting.md";
+        var headings = File.ReadAllLines(Path.Combine(Checkout.Root, runbook))
             .Where(line => line.StartsWith("## ")).Select(line => line[3..].ToLowerInvariant().Replace(' ', '-'));
 
         using var tool = new ChildProcess(
@@ -35,7 +36,7 @@ public sealed class AlertProcessTests : IDisposable
         Assert.All(Read("alerts.yaml").Split("- alert: ")[1..], rule =>
         {
             Assert.Contains($"alertname=\"{rule.Split('\n')[0]}\"", Read("alerts.test.yaml"));
-            Assert.Contains(Regex.Match(rule, "runbook_url: docs/troubleshooting.md#(.+)").Groups[1].Value, headings);
+            Assert.Contains(Regex.Match(rule, $"runbook_url: {runbook}#(.+)").Groups[1].Value, headings);
         });
     }
 

@@ -3,7 +3,7 @@ using static Shared.GeneratedPage;
 
 namespace Quorate.Cli.Tests.Settings;
 
-/// <summary>Generates docs/operations/foreign-flags.md, and fails if the committed page differs.</summary>
+/// <summary>Generates docs/reference/foreign-flags.md, and fails if the committed page differs.</summary>
 public sealed class SettingsPageTests
 {
     private const string Introduction = """

@@ -78,7 +78,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
     private static string ReadPage(int etcdPort, int freePorts)
     {
         string[] others = ["12379", "12380", "22379", "22380"];
-        var page = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "operations", "from-etcd.md"));
+        var page = File.ReadAllText(Path.Combine(Checkout.Root, "docs/start/from-etcd.md"));
         var blocks = Regex.Matches(page, "(?<=```bash\n)[^`]*").Select(static block => block.Value);
         return Regex.Replace(string.Concat(blocks), @"(?<=127\.0\.0\.1:)\d+", port =>
             $"{(port.Value == "2379" ? etcdPort : freePorts + Array.IndexOf(others, port.Value))}");

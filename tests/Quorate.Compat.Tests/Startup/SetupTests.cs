@@ -3,7 +3,7 @@ using Quorate.Eng;
 
 namespace Quorate.Compat.Tests.Startup;
 
-/// <summary>What starts etcd starts Quorate, except for the setups that docs/etcd-conformance.md lists.</summary>
+/// <summary>Quorate accepts etcd's setups, except for those in docs/reference/etcd-conformance.md.</summary>
 public sealed class SetupTests
 {
     // Each has the text of its row in the docs, a part of the error, and a script in which SERVER is etcd or Quorate.
@@ -42,7 +42,7 @@ public sealed class SetupTests
     [FactNeeding(Needs.Etcd, Needs.Namespaces)]
     public async Task Setups_that_only_etcd_starts_are_documented()
     {
-        var page = await File.ReadAllLinesAsync(Path.Join(Checkout.Root, "docs", "etcd-conformance.md"));
+        var page = await File.ReadAllLinesAsync(Path.Join(Checkout.Root, "docs/reference/etcd-conformance.md"));
 
         await AllAsync(Rejections, async rejection =>
         {

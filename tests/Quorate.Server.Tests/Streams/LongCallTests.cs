@@ -6,7 +6,7 @@ using Quorate.Server.Tests.Http;
 namespace Quorate.Server.Tests.Streams;
 
 /// <summary>
-/// Checks the table in docs/operations/streams.md: how each long-lived call behaves in each member state, over each
+/// Checks the table in docs/concepts/streams.md: how each long-lived call behaves in each member state, over each
 /// transport.
 /// </summary>
 public sealed class LongCallTests

@@ -10,7 +10,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot be scraped."
-          runbook_url: docs/troubleshooting.md#a-member-is-down
+          runbook_url: docs/troubleshooting/troubleshooting.md#a-member-is-down
 
       - alert: QuorateClusterDown
         expr: |
@@ -20,7 +20,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No member of {{ $labels.job }} can be scraped."
-          runbook_url: docs/troubleshooting.md#there-is-no-leader
+          runbook_url: docs/troubleshooting/troubleshooting.md#there-is-no-leader
 
       # Deleted or unscheduled pods leave service discovery, so their "up" series end instead of turning 0.
       - alert: QuorateClusterMissing
@@ -31,7 +31,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Service discovery finds no member of {{ $labels.job }}."
-          runbook_url: docs/troubleshooting.md#all-members-are-missing
+          runbook_url: docs/troubleshooting/troubleshooting.md#all-members-are-missing
 
       - alert: QuoratePeerDisconnected
         expr: |
@@ -41,7 +41,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has no connection to another member."
-          runbook_url: docs/troubleshooting.md#a-member-is-down
+          runbook_url: docs/troubleshooting/troubleshooting.md#a-member-is-down
 
       - alert: QuorateNoLeader
         expr: etcd_server_has_leader == 0 and on (job, instance) quorate_build_info
@@ -49,7 +49,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has no leader."
-          runbook_url: docs/troubleshooting.md#there-is-no-leader
+          runbook_url: docs/troubleshooting/troubleshooting.md#there-is-no-leader
 
       - alert: QuorateFrequentElections
         expr: increase(etcd_server_leader_changes_seen_total[15m]) > 5 and on (job, instance) quorate_build_info
@@ -57,7 +57,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has seen more than 5 leader changes in 15 minutes."
-          runbook_url: docs/troubleshooting.md#the-leader-changes-often
+          runbook_url: docs/troubleshooting/troubleshooting.md#the-leader-changes-often
 
       - alert: QuorateFollowerBehind
         expr: quorate_raft_follower_lag_bytes > 64 * 2^20
@@ -65,7 +65,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a follower that is more than 64 MiB behind."
-          runbook_url: docs/troubleshooting.md#a-follower-is-behind
+          runbook_url: docs/troubleshooting/troubleshooting.md#a-follower-is-behind
 
       - alert: QuoratePutsRejected
         expr: |
@@ -74,28 +74,28 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} rejects puts because of the NOSPACE alarm."
-          runbook_url: docs/troubleshooting.md#puts-are-rejected
+          runbook_url: docs/troubleshooting/troubleshooting.md#puts-are-rejected
 
       - alert: QuorateQuotaNearlyFull
         expr: etcd_mvcc_db_total_size_in_bytes / quorate_store_quota_bytes > 0.8
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses more than 80% of its quota."
-          runbook_url: docs/troubleshooting.md#the-store-is-near-its-quota
+          runbook_url: docs/troubleshooting/troubleshooting.md#the-store-is-near-its-quota
 
       - alert: QuorateMemoryNearlyFull
         expr: quorate_store_memory_used_bytes / quorate_store_memory_limit_bytes > 0.8
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses more than 80% of the memory at which puts stop."
-          runbook_url: docs/troubleshooting.md#memory-is-running-out
+          runbook_url: docs/troubleshooting/troubleshooting.md#memory-is-running-out
 
       - alert: QuorateDiskNearlyFull
         expr: quorate_disk_headroom_bytes < clamp_max(0.2 * quorate_disk_size_bytes, 5 * 2^30)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is close to its disk reserve."
-          runbook_url: docs/troubleshooting.md#disk-space-is-running-out
+          runbook_url: docs/troubleshooting/troubleshooting.md#disk-space-is-running-out
 
       - alert: QuorateDiskFillingUp
         expr: |
@@ -105,7 +105,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} will reach its disk reserve within 4 hours."
-          runbook_url: docs/troubleshooting.md#disk-space-is-running-out
+          runbook_url: docs/troubleshooting/troubleshooting.md#disk-space-is-running-out
 
       - alert: QuorateDiskFull
         expr: quorate_storage_full == 1
@@ -113,7 +113,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot write its WAL because the disk is full."
-          runbook_url: docs/troubleshooting.md#disk-space-is-running-out
+          runbook_url: docs/troubleshooting/troubleshooting.md#disk-space-is-running-out
 
       - alert: QuorateSlowRequests
         expr: |
@@ -126,7 +126,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a p99 request latency above 500 ms."
-          runbook_url: docs/troubleshooting.md#requests-are-slow
+          runbook_url: docs/troubleshooting/troubleshooting.md#requests-are-slow
 
       - alert: QuorateSlowDisk
         expr: |
@@ -136,7 +136,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a p99 fsync latency above 250 ms."
-          runbook_url: docs/troubleshooting.md#requests-are-slow
+          runbook_url: docs/troubleshooting/troubleshooting.md#requests-are-slow
 
       - alert: QuorateSlowPeer
         expr: |
@@ -146,7 +146,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a p99 round trip to a peer above 250 ms."
-          runbook_url: docs/troubleshooting.md#requests-are-slow
+          runbook_url: docs/troubleshooting/troubleshooting.md#requests-are-slow
 
       - alert: QuorateRequestsFailing
         expr: |
@@ -158,7 +158,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} fails more than 5% of gRPC requests."
-          runbook_url: docs/troubleshooting.md#requests-fail
+          runbook_url: docs/troubleshooting/troubleshooting.md#requests-fail
 
       - alert: QuorateOverloaded
         expr: |
@@ -168,7 +168,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} rejects requests or connections because of its limits."
-          runbook_url: docs/troubleshooting.md#requests-fail
+          runbook_url: docs/troubleshooting/troubleshooting.md#requests-fail
 
       - alert: QuorateCorruption
         expr: |
@@ -178,14 +178,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports the CORRUPT alarm or values that it cannot read."
-          runbook_url: docs/troubleshooting.md#data-is-damaged
+          runbook_url: docs/troubleshooting/troubleshooting.md#data-is-damaged
 
       - alert: QuorateDamagedFiles
         expr: quorate_storage_damaged_files_total > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has found damaged files since startup."
-          runbook_url: docs/troubleshooting.md#data-is-damaged
+          runbook_url: docs/troubleshooting/troubleshooting.md#data-is-damaged
 
       - alert: QuorateBackupFailing
         expr: quorate_backup_failing == 1 or quorate_backup_age_seconds > 2 * quorate_backup_interval_seconds
@@ -193,11 +193,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has failing or overdue backups."
-          runbook_url: docs/troubleshooting.md#backups-fail
+          runbook_url: docs/troubleshooting/troubleshooting.md#backups-fail
 
       - alert: QuorateCertificateExpiring
         expr: quorate_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a certificate that expires within 7 days."
-          runbook_url: docs/troubleshooting.md#a-certificate-expires
+          runbook_url: docs/troubleshooting/troubleshooting.md#a-certificate-expires

@@ -63,7 +63,8 @@ internal sealed class HealthReport
         // Use the most up-to-date member, because one that has stopped applying entries may show a cleared alarm.
         if (following.MaxBy(status => status.Applied)?.Alarms.Contains("NOSPACE") == true)
         {
-            yield return "NOSPACE alarm: puts are rejected. See docs/troubleshooting.md#puts-are-rejected.";
+            yield return "NOSPACE alarm: puts are rejected. "
+                + "See docs/troubleshooting/troubleshooting.md#puts-are-rejected.";
         }
 
         if ((following is not [] && following.All(IsStopped)) || survey.Quorums.Any(LacksWorkingVoters))

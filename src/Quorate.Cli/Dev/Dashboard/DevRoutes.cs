@@ -8,7 +8,7 @@ using Quorate.Server.Api.Http;
 
 namespace Quorate.Cli.Dev.Dashboard;
 
-/// <summary>The routes of the <c>dev</c> dashboard; see docs/operations/dev.md.</summary>
+/// <summary>The routes of the <c>dev</c> dashboard; see docs/start/dev.md.</summary>
 internal sealed class DevRoutes(string url, string[] nodes, TraceFeed feed, DevEvents events, NodeProxy proxy)
 {
     private static readonly TimeSpan BatchInterval = TimeSpan.FromMilliseconds(50);

@@ -6,7 +6,7 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Verifies a stopped node's data directory, and rebuilds as much of its state as the files allow. It changes no file.
-/// See docs/operations/recover.md.
+/// See docs/troubleshooting/recover.md.
 /// </summary>
 internal sealed class DirectorySalvage
 {

@@ -2,7 +2,7 @@ using Quorate.Storage;
 
 namespace Quorate.Node;
 
-/// <summary>What a salvage has found. Its properties are the JSON fields in docs/operations/recover.md.</summary>
+/// <summary>What a salvage has found. Its properties are the JSON fields in docs/troubleshooting/recover.md.</summary>
 internal sealed record SalvageReport(
     string DataDir,
     string? Backup,

@@ -3,7 +3,7 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>An error response of the HTTP API; see docs/operations/http-api.md for its fields.</summary>
+/// <summary>An error response of the HTTP API; see docs/develop/http-api.md for its fields.</summary>
 /// <param name="Status">The HTTP status.</param>
 /// <param name="Code">The machine-readable error code.</param>
 /// <param name="Message">What is wrong, or what to do.</param>

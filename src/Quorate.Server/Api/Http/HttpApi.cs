@@ -11,7 +11,7 @@ using Quorate.Server.Services;
 namespace Quorate.Server.Api.Http;
 
 /// <summary>
-/// The simple HTTP API; see docs/operations/http-api.md. Routes each request by its raw target. An unexpected exception
+/// The simple HTTP API; see docs/develop/http-api.md. Routes each request by its raw target. An unexpected exception
 /// results in a 500 response.
 /// </summary>
 internal sealed class HttpApi

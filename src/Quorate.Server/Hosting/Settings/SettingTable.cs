@@ -4,7 +4,7 @@ namespace Quorate.Server;
 
 /// <summary>
 /// Declares every setting once. Flags, environment variables, YAML keys, .NET configuration, the help text and
-/// docs/operations/settings.md are derived from these rows, without reflection.
+/// docs/reference/settings.md are derived from these rows, without reflection.
 /// </summary>
 /// <remarks>
 /// A row has a flag, a configuration key, a type, a description, a setter and usually a getter. The getter reads the

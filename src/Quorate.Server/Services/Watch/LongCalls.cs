@@ -5,7 +5,7 @@ namespace Quorate.Server.Services;
 
 /// <summary>
 /// Ends long-running calls (streams and blocking requests) on every API when this member can no longer serve them; see
-/// docs/operations/streams.md.
+/// docs/concepts/streams.md.
 /// </summary>
 internal sealed class LongCalls : IDisposable
 {
