@@ -72,16 +72,17 @@ public sealed partial class DocumentsTests
             select new Finding(file, line.Index + 1, $"names {named.Value}, which does not exist"));
     }
 
+    // The README.md of a folder is its index. The manual's index lists those, and the pages of all other folders.
     [Fact]
-    public void The_index_links_to_every_page_of_the_manual()
+    public void Every_page_of_the_manual_is_in_its_index()
     {
-        const string index = "docs/README.md";
-        var linked = Link().Matches(Repository.Read(index))
-            .Select(link => Resolve(index, link.Groups["target"].Value.Split('#')[0])).Append(index);
-
         Finding.AssertNone(
-            from file in Documents.Except(linked)
-            where Regex.IsMatch(file, "^docs/(?!(adr|format|raft|tours|walks)/)")
+            from file in Repository.FilesUnder(".md", "docs")
+            where file != "docs/README.md"
+            let nearest = Resolve(file, "README.md")
+            let index = nearest != file && Repository.Exists(nearest) ? nearest : "docs/README.md"
+            where !Link().Matches(Repository.Read(index))
+                .Any(link => Resolve(index, link.Groups["target"].Value.Split('#')[0]) == file)
             select new Finding(file, 1, $"is not in {index}"));
     }
 
@@ -107,6 +108,7 @@ public sealed partial class DocumentsTests
     public void Architecture_decision_records_are_numbered_without_gaps()
     {
         var numbers = Repository.FilesUnder(".md", "docs/adr")
+            .Where(file => Path.GetFileName(file) != "README.md")
             .Select(file => int.Parse(Path.GetFileName(file)[..4]))
             .ToList();
 
