@@ -17,6 +17,7 @@ using Quorate.Cli.Ctl.Mirroring;
 using Quorate.Cli.Ctl.Policies;
 using Quorate.Cli.Ctl.Users;
 using Quorate.Cli.Dev;
+using Quorate.Cli.Help;
 using Quorate.Cli.Offline;
 using Quorate.Cli.Offline.Inspect;
 using Quorate.Cli.Offline.Snapshots;
@@ -42,8 +43,7 @@ internal static class QuorateCommand
             return Candidates.PrintAsync(line, root, context).GetAwaiter().GetResult();
         }
 
-        args = NodeFlags.AreAlone(args) ? [ShellCommand.Name, .. args] : args;
-        args = ServeArguments.Normalize(ClientArguments.Normalize(args, root));
+        args = Normalize(args, root);
         if (CommandParser.TryParse(root, args, out var fault) is not { } parsed)
         {
             new CommandError("invalid_argument", fault).Print(context, ProgramName.Usual);
@@ -53,7 +53,7 @@ internal static class QuorateCommand
         var (at, faults) = MisplacedServeFlag(parsed, args) is { } misplaced
             ? (parsed.RootCommandResult, [misplaced])
             : UsageErrors.Of(parsed, args);
-        if (faults.Count > 0 && !AsksForHelp(parsed))
+        if (faults.Count > 0 && parsed.Action is not HelpPrinter)
         {
             return Reject(at, faults, context);
         }
@@ -66,6 +66,10 @@ internal static class QuorateCommand
             ProcessTerminationTimeout = null,
         });
     }
+
+    /// <summary>Rewrites the arguments as they were typed into those that the parser reads.</summary>
+    public static string[] Normalize(string[] args, Command root) => ServeArguments.Normalize(
+        ClientArguments.Normalize(NodeFlags.AreAlone(args) ? [ShellCommand.Name, .. args] : args, root));
 
     /// <summary>Builds the tree of commands.</summary>
     public static Command Create(CliContext context)
@@ -125,9 +129,9 @@ internal static class QuorateCommand
         root.Subcommands.Add(HelpCommands.CreateVersion(context));
 
         // Omit the Windows-style aliases, because "/h" is a valid key.
-        var help = new HelpOption("--help", "-h") { Recursive = true };
-        help.Action = new ShellHelp(new ServeHelp((HelpAction)help.Action!));
-        root.Options.Add(help);
+        var help = new HelpPrinter(context);
+        root.Options.Add(
+            new HelpOption("--help", "-h") { Description = "Show this help.", Recursive = true, Action = help });
         root.SetAction(parsed =>
         {
             if (parsed.GetValue(version))
@@ -136,7 +140,7 @@ internal static class QuorateCommand
                 return ExitCodes.Ok;
             }
 
-            return root.Parse(["--help"]).Invoke(parsed.InvocationConfiguration);
+            return help.Print(root);
         });
         return root;
     }
@@ -162,6 +166,4 @@ internal static class QuorateCommand
         var line = string.Join(' ', args.Select(ClientArguments.Redact).Select(TypedCommand.Word));
         return $"{args[0].Split('=')[0]} is a flag of the serve command; run `quorate {ServeCommand.Name} {line}`";
     }
-
-    private static bool AsksForHelp(ParseResult parsed) => parsed.Action is HelpAction or ShellHelp;
 }

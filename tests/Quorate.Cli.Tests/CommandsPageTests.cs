@@ -1,9 +1,8 @@
 using System.CommandLine;
-using System.CommandLine.Completions;
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
+using Quorate.Cli.Help;
 using static Shared.GeneratedPage;
 
 namespace Quorate.Cli.Tests;
@@ -22,7 +21,7 @@ public sealed class CommandsPageTests
 
     private static readonly string[] Header = ["Argument or flag", "Default", "Description"];
 
-    private static readonly CliContext Context = new()
+    internal static readonly CliContext Context = new()
     {
         Out = TextWriter.Null,
         Error = TextWriter.Null,
@@ -40,16 +39,23 @@ public sealed class CommandsPageTests
         var options = new ClientOptions(Context);
         options.AddConnectionTo(groups[0]);
         options.AddFormsTo(groups[1]);
-        var commands = QuorateCommand.Create(Context).Subcommands
-            .Where(command => !command.Hidden && command.Name != "serve").ToList();
+        var root = QuorateCommand.Create(Context);
+        var commands = CommandGroups.All.SelectMany(group => group.Names).Where(name => name != "serve")
+            .Select(name => root.Subcommands.Single(command => command.Name == name));
 
         Verify("commands.md", [
             Introduction,
-            string.Join(", ", commands.Select(command => $"[{command.Name}](#{command.Name})")),
+            Table(["Task", "Commands"], CommandGroups.All.Select(group => new[]
+            {
+                group.Title,
+                string.Join(", ", group.Names.Select(Link)),
+            })),
             .. groups.Select(group => $"## {group.Name} flags\n\n{Table(Header, group.Options.Select(Row))}"),
             .. commands.SelectMany(command => Section(command.Name, command, groups)),
         ]);
     }
+
+    private static string Link(string name) => name == "serve" ? "[serve](settings.md)" : $"[{name}](#{name})";
 
     private static IEnumerable<string> Section(string path, Command command, Command[] groups)
     {
@@ -66,57 +72,38 @@ public sealed class CommandsPageTests
             .. command.Options.Where(option => !option.Hidden).Select(Row)
                 .Where(row => !sharedRows.Any(shared => shared.SequenceEqual(row))),
         ];
+        var examples = string.Concat(
+            CommandExamples.Of(command).Select(example => $"# {example.Comment}\nquorate {example.Arguments}\n"));
         return
         [
             $"{(path.Contains(' ') ? "###" : "##")} {path}",
             Escape(command.Description)
                 + (command.Aliases.Count > 0 ? $" Also {Code(command.Aliases.Order(StringComparer.Ordinal))}." : "")
                 + (accepted.Count > 0 ? $" Accepts the {string.Join(" and ", links)} flags." : "")
+                + (examples.Length > 0 ? $"\n\n```sh\n{examples}```" : "")
                 + (rows.Length > 0 ? $"\n\n{Table(Header, rows)}" : ""),
             .. command.Subcommands.Where(child => !child.Hidden)
                 .SelectMany(child => Section($"{path} {child.Name}", child, groups)),
         ];
     }
 
-    private static string[] Row(Argument argument)
-    {
-        var name = argument.Name + (argument.Arity.MaximumNumberOfValues > 1 ? "..." : "");
-        return Row(
-            Code(argument.Arity.MinimumNumberOfValues == 0 ? $"[{name}]" : name),
-            argument.HasDefaultValue ? argument.GetDefaultValue() : null, argument.Description);
-    }
+    private static string[] Row(Argument argument) =>
+        Row(Code(HelpSyntax.Of(argument)), HelpSyntax.DefaultOf(argument), HelpSyntax.Describe(argument));
 
-    private static string[] Row(Option option)
-    {
-        var value = option.Arity.MinimumNumberOfValues == 0 ? "" : $" {option.HelpName ?? Choices(option)}";
-        return Row(
-            Code([option.Name + value, .. option.Aliases.Order(StringComparer.Ordinal)]),
-            option.HasDefaultValue ? option.GetDefaultValue() : null,
-            option.Description + (option.Required ? " Required." : ""));
-    }
+    private static string[] Row(Option option) => Row(
+        Code([HelpSyntax.Of(option), .. option.Aliases.Order(StringComparer.Ordinal)]),
+        HelpSyntax.DefaultOf(option), HelpSyntax.Describe(option));
 
-    // Builds the table row for a flag or argument. A default value of false is not shown, because the command-line
-    // parser reports false even for switches that are on by default.
-    private static string[] Row(string usage, object? fallback, string? help)
+    private static string[] Row(string usage, string fallback, string help)
     {
         const string described = @" \[default: (.*?)\]";
-        var value = fallback switch
-        {
-            bool on => on ? "true" : "",
-            string[] list => string.Join(',', list),
-            _ => Convert.ToString(fallback, CultureInfo.InvariantCulture),
-        };
         return
         [
             usage,
-            string.IsNullOrEmpty(value) ? Escape(Regex.Match(help ?? "", described).Groups[1].Value) : Code(value),
-            Escape(Regex.Replace(help ?? "", described, "")),
+            fallback.Length == 0 ? Escape(Regex.Match(help, described).Groups[1].Value) : Code(fallback),
+            Escape(Regex.Replace(help, described, "")),
         ];
     }
-
-    private static string Choices(Option option) =>
-        string.Join('|', option.GetCompletions(CompletionContext.Empty).Select(item => item.Label)
-            .Order(StringComparer.Ordinal).DefaultIfEmpty("VALUE"));
 
     // Formats flags, and words that Markdown would interpret, as inline code.
     private static string Escape(string? help) => Regex.Replace(

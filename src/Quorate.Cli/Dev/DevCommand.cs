@@ -38,9 +38,14 @@ internal static class DevCommand
             Description = "Use mutual TLS for clients and peers. The certificates are created in DIR/certs, and reused "
                 + "on later runs.",
         };
+        var verbose = new Option<bool>("--verbose")
+        {
+            Description = "Show the command line and the full log of each node. Without it, a terminal shows only "
+                + "their warnings and errors.",
+        };
         var command = new Command(Name, "Run a three-node cluster on this machine for development.")
         {
-            dataDirectory, nodes, portBase, tls,
+            dataDirectory, nodes, portBase, tls, verbose,
         };
         command.SetAction(parsed =>
         {
@@ -54,7 +59,7 @@ internal static class DevCommand
                 var plan = new DevPlan(MakeDirectory(directory), ports, parsed.GetValue(tls), count);
                 NodeCount.Save(count, plan.Directory);
                 IssueCertificates(plan, context);
-                return Run(plan, environment, context);
+                return Run(plan, environment, context, isBrief: context.OutputIsTerminal && !parsed.GetValue(verbose));
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or CommandException)
             {
@@ -67,7 +72,7 @@ internal static class DevCommand
 
     // This method is synchronous so that it stays on the main thread. The nodes are killed when the thread that started
     // them exits.
-    private static int Run(DevPlan plan, DevEnvironment environment, CliContext context)
+    private static int Run(DevPlan plan, DevEnvironment environment, CliContext context, bool isBrief)
     {
         using var events = new DevEvents();
         using var dashboard = DevDashboard.Start(plan, events);
@@ -77,14 +82,21 @@ internal static class DevCommand
                 dashboard.Feed))
             .ToArray();
         using var signals = new StopSignals(() => events.Post(new DevEvent.Stop()));
-        Start(plan, nodes, dashboard.Url, context);
+        Start(plan, nodes, dashboard.Url, context, isBrief);
         using var poller = new StatusPoller(plan, nodes);
         string? failure;
-        using (IDevFront front = context is { IsInteractive: true, CanDraw: true }
+        var isLive = context is { IsInteractive: true, CanDraw: true };
+        using (IDevFront front = isLive
             ? new TerminalFront(context, plan.ShortLinesToTry(context.Called), dashboard.Url, events)
             : new PlainFront(context.Out))
         {
-            var loop = new DevLoop(plan, nodes, events, front, dashboard);
+            var loop = new DevLoop(plan, nodes, events, front, dashboard)
+            {
+                IsBrief = isBrief,
+                Summary = leader => !isBrief ? []
+                    : isLive ? DevText.ToType(plan, leader)
+                    : DevText.Summary(plan, dashboard.Url, context.Called),
+            };
             foreach (var line in environment.Describe(nodes.Length))
             {
                 front.PrintLine(new ScreenLine(line));
@@ -94,15 +106,19 @@ internal static class DevCommand
             failure = loop.Failure;
         }
 
-        context.Out.WriteLine(DevText.Ended(plan, context.Called));
+        if (failure is null || !isBrief)
+        {
+            context.Out.WriteLine(DevText.Ended(plan, context.Called));
+        }
+
         return failure is null ? ExitCodes.Ok : throw new CommandException(failure);
     }
 
     // Prints to the main screen, before any switch to the alternate one, so that the text remains after exit.
-    private static void Start(DevPlan plan, DevNode[] nodes, string dashboardUrl, CliContext context)
+    private static void Start(DevPlan plan, DevNode[] nodes, string dashboardUrl, CliContext context, bool isBrief)
     {
-        var output = context.Out;
-        output.WriteLine(DevText.Begins(plan));
+        var output = isBrief ? TextWriter.Null : context.Out;
+        context.Out.WriteLine(DevText.Begins(plan));
         foreach (var node in nodes)
         {
             node.Start();
@@ -115,7 +131,7 @@ internal static class DevCommand
             output.WriteLine(line);
         }
 
-        output.Flush();
+        context.Out.Flush();
     }
 
     private static void IssueCertificates(DevPlan plan, CliContext context)

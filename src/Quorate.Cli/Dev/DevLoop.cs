@@ -11,11 +11,19 @@ namespace Quorate.Cli.Dev;
 internal sealed class DevLoop(
     DevPlan plan, IReadOnlyList<DevNode> nodes, DevEvents events, IDevFront front, DevDashboard dashboard)
 {
+    private const string StartupError = "quorate serve: ";
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(10);
     private readonly Dictionary<string, string> _lastLines = [];
+    private readonly HashSet<DevNode> _restarting = [];
     private string _leader = "";
     private bool _stop;
+
+    /// <summary>Whether the nodes' routine log lines are left out.</summary>
+    public required bool IsBrief { get; init; }
+
+    /// <summary>Returns the lines that end startup, given the name of the first leader.</summary>
+    public required Func<string, IEnumerable<string>> Summary { get; init; }
 
     /// <summary>Why the cluster failed; null after a requested shutdown.</summary>
     public string? Failure { get; private set; }
@@ -30,6 +38,7 @@ internal sealed class DevLoop(
             }
 
             NoteLeader();
+            NoteRestarts();
             dashboard.Publish(nodes);
             front.Show(TakeSnapshot());
         }
@@ -66,8 +75,18 @@ internal sealed class DevLoop(
 
     private void PrintLine(DevEvent.Line line)
     {
-        _lastLines[line.Node] = line.Text;
-        front.PrintLine(new ScreenLine($"{line.Node} | {DevWords.WithoutDate(line.Text)}", LineStyle.Dim));
+        // Keep the reason for a failed startup, which a stack trace follows at the debug log level.
+        if (!_lastLines.GetValueOrDefault(line.Node, "").StartsWith(StartupError, StringComparison.Ordinal))
+        {
+            _lastLines[line.Node] = line.Text;
+        }
+
+        var isRoutine = DevWords.IsRoutine(line.Text);
+        if (!IsBrief || !isRoutine)
+        {
+            front.PrintLine(new ScreenLine(
+                $"{line.Node} | {DevWords.WithoutDate(line.Text)}", isRoutine ? LineStyle.Dim : LineStyle.Plain));
+        }
     }
 
     private void Obey(string line)
@@ -103,6 +122,10 @@ internal sealed class DevLoop(
         if (result.Event is not null)
         {
             dashboard.Feed.Add(line with { Event = result.Event });
+            if (IsBrief && verb == "start")
+            {
+                _restarting.Add(node);
+            }
         }
 
         dashboard.Publish(nodes);
@@ -128,7 +151,8 @@ internal sealed class DevLoop(
         }
 
         var name = exited.Node.Plan.Name;
-        if (!_stop || exited.ExitCode != ExitCodes.Ok)
+        var isReported = IsBrief && exited.Node.WasKilled && !_stop;
+        if (!isReported && (!_stop || exited.ExitCode != ExitCodes.Ok))
         {
             var line = $"{name} (pid {exited.Pid}) exited with code {exited.ExitCode}";
             front.PrintLine(new ScreenLine(line, LineStyle.Bad));
@@ -154,7 +178,26 @@ internal sealed class DevLoop(
         if (status is not null && name != _leader)
         {
             front.PrintLine(new ScreenLine($"ready: {name} leads in term {status.Term}", LineStyle.Good));
+            foreach (var line in _leader.Length == 0 ? Summary(name) : [])
+            {
+                front.PrintLine(new ScreenLine(line));
+            }
+
             _leader = name;
+        }
+    }
+
+    // Without the routine log lines, nothing else would show that the warnings about a killed node no longer apply.
+    private void NoteRestarts()
+    {
+        var term = FindLeader().Status?.Term;
+        foreach (var node in nodes)
+        {
+            if (node.Status is { Role: "leader" or "follower" } status && status.Term == term
+                && _restarting.Remove(node))
+            {
+                front.PrintLine(new ScreenLine($"{node.Plan.Name} is back as a {status.Role}", LineStyle.Good));
+            }
         }
     }
 

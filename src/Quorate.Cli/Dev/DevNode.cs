@@ -64,16 +64,15 @@ internal sealed class DevNode(
             start.Environment.Remove(variable);
         }
 
-        var process = new Process { StartInfo = start, EnableRaisingEvents = true };
+        var process = new Process { StartInfo = start };
         var output = new NodeOutput(Plan, events, feed);
         process.OutputDataReceived += (_, line) => output.OnOutput(line.Data);
         process.ErrorDataReceived += (_, line) => output.OnLog(line.Data);
         process.Start();
-        var pid = process.Id;
-        process.Exited += (_, _) => events.Post(new DevEvent.Exited(this, pid, process.ExitCode));
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
         (_process, _output, LastExitCode, WasKilled) = (process, output, null, false);
+        _ = ReportExitAsync(process);
     }
 
     /// <summary>Kills the process without a graceful shutdown.</summary>
@@ -140,5 +139,12 @@ internal sealed class DevNode(
         (_process, _output, _pauseGuard, _status, _isPaused, _isIsolated) = (null, null, null, null, false, false);
         LastExitCode = exitCode;
         return true;
+    }
+
+    // Unlike the Exited event, this also waits for the end of the output, so an exit is reported after its cause.
+    private async Task ReportExitAsync(Process process)
+    {
+        await process.WaitForExitAsync();
+        events.Post(new DevEvent.Exited(this, process.Id, process.ExitCode));
     }
 }

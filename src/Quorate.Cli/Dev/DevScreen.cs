@@ -57,10 +57,11 @@ internal static class DevScreen
         lines.Add(new ScreenLine(""));
         if (view.DashboardUrl is { } url)
         {
-            lines.AddRange([new(Margin + DevText.Dashboard(url), LineStyle.Keyword), new("")]);
+            lines.Add(new ScreenLine(Margin + DevText.Dashboard(url), LineStyle.Keyword));
+            lines.Add(new ScreenLine(Margin + DevText.TryElsewhere));
         }
 
-        lines.AddRange(view.LinesToTry.Select(line => new ScreenLine($"{Margin}{line}", LineStyle.Dim)));
+        lines.AddRange(view.LinesToTry.Select(line => new ScreenLine($"{Margin}{Margin}{line}")));
         lines.Add(new ScreenLine(""));
         return lines;
     }

@@ -5,6 +5,9 @@ namespace Quorate.Cli.Dev;
 /// <summary>The messages that <c>quorate dev</c> prints at startup and shutdown.</summary>
 internal static class DevText
 {
+    /// <summary>The heading of the example commands on a terminal.</summary>
+    public const string TryElsewhere = "try in another terminal:";
+
     /// <summary>The first line of output.</summary>
     public static string Begins(DevPlan plan) =>
         $"starting {Count(plan.Nodes.Count)} on loopback, data in {plan.Directory}";
@@ -23,6 +26,26 @@ internal static class DevText
     /// <summary>The example commands.</summary>
     public static IEnumerable<string> ToTry(DevPlan plan, string called = ProgramName.Usual) =>
         plan.LinesToTry(called).Select(line => $"  {line}").Prepend("try:");
+
+    /// <summary>What follows startup on a terminal that cannot show the live screen.</summary>
+    public static IEnumerable<string> Summary(DevPlan plan, string dashboardUrl, string called) =>
+    [
+        "",
+        $"endpoints: {string.Join(',', plan.Nodes.Select(node => node.ClientAddress))}",
+        Dashboard(dashboardUrl),
+        TryElsewhere,
+        .. plan.ShortLinesToTry(called).Select(line => $"  {line}"),
+        "press Ctrl-C to stop; run with --verbose to see the nodes' logs",
+    ];
+
+    /// <summary>What follows startup on the live screen, which already shows the rest of the summary.</summary>
+    public static IEnumerable<string> ToType(DevPlan plan, string leader) =>
+    [
+        // Fewer than three nodes have no quorum without their leader.
+        plan.Nodes.Count < 3
+            ? "type `quit` to stop"
+            : $"type `kill {leader}` to watch an election, or `quit` to stop",
+    ];
 
     /// <summary>The last line of output, which explains how to resume.</summary>
     public static string Ended(DevPlan plan, string called) =>

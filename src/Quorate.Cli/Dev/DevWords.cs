@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Dev;
 
-/// <summary>Explains invalid commands, and shortens log lines for the screen.</summary>
-internal static class DevWords
+/// <summary>Explains invalid commands, and classifies and shortens log lines for the screen.</summary>
+internal static partial class DevWords
 {
     private const int DateChars = 10;
     private const int DateTimeChars = 24;
@@ -14,6 +15,12 @@ internal static class DevWords
         line.Length > DateTimeChars && line[DateChars] == 'T' && line[DateTimeChars - 1] == 'Z'
             ? line[(DateChars + 1)..(DateTimeChars - 1)] + line[DateTimeChars..]
             : line;
+
+    /// <summary>
+    /// Whether a line is a log entry below the warning level, in the text or JSON format. Anything else that a node
+    /// writes, such as the reason why it could not start, is not routine.
+    /// </summary>
+    public static bool IsRoutine(string line) => RoutineEntry().IsMatch(line);
 
     public static string Explain(string[] words, IEnumerable<string> nodes)
     {
@@ -30,4 +37,7 @@ internal static class DevWords
             ? $"commands: {string.Join(", ", DevControls.Verbs.Select(verb => $"{verb} NODE"))}, status, quit"
             : $"unknown command '{words[0]}', did you mean '{meant}'?";
     }
+
+    [GeneratedRegex("""^(\S+Z |\{"ts":"[^"]*","level":")(trace|debug|info)\b""")]
+    private static partial Regex RoutineEntry();
 }

@@ -23,7 +23,7 @@ internal static class RecoverCommand
             AllowMultipleArgumentsPerToken = true,
         };
         var (yes, json) = (OfflineCommand.Yes(), OfflineCommand.Json());
-        var command = new Command("recover", "Rebuild a cluster from one member after a permanent loss of quorum.")
+        var command = new Command("recover", "Rebuild a cluster from one member if quorum is lost for good.")
         {
             path, survey, yes, json,
         };

@@ -12,7 +12,7 @@ internal static class ResetCommand
     {
         var path = OfflineCommand.DataDirectory();
         var (yes, json) = (OfflineCommand.Yes(), OfflineCommand.Json());
-        var command = new Command("reset", "Erase the data directory of a stopped node, so that it can join again.")
+        var command = new Command("reset", "Erase a stopped node's data, so that it can join again.")
         {
             path, yes, json,
         };

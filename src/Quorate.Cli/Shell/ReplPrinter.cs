@@ -7,7 +7,6 @@ namespace Quorate.Cli.Shell;
 internal sealed class ReplPrinter(CliContext context)
 {
     private const int NameWidth = 24;
-    private const int TextWidth = 79;
 
     /// <summary>Prints the banner.</summary>
     public void Greet(ReplGreeting greeting)
@@ -70,22 +69,10 @@ internal sealed class ReplPrinter(CliContext context)
     // Prints names and their descriptions in two columns, and word-wraps the descriptions.
     private void Terms(IReadOnlyList<(string Name, string? Meaning)> terms)
     {
+        var help = new HelpWriter(context.Out);
         foreach (var (name, meaning) in terms)
         {
-            var line = $"  {name.PadRight(terms.Max(term => term.Name.Length))} ";
-            var indent = new string(' ', line.Length);
-            foreach (var word in (meaning ?? "").Split(' '))
-            {
-                if (line.Length + 1 + word.Length > TextWidth)
-                {
-                    Line(line);
-                    line = indent;
-                }
-
-                line += $" {word}";
-            }
-
-            Line(line);
+            help.Term(name, meaning ?? "", terms.Max(term => term.Name.Length) + (2 * HelpWriter.Indent.Length));
         }
     }
 

@@ -18,7 +18,7 @@ public sealed class DevScreenTests
                 "  n1    4711  127.0.0.1:2379  leader        2      42       42    0",
                 "  n2       -  127.0.0.1:3379  ended (0)     -       -        -    -",
                 "",
-                "  curl",
+                "    curl",
                 "",
                 "one",
                 "two",

@@ -24,4 +24,16 @@ public sealed class DevWordsTests
     [InlineData("", "")]
     public void The_date_is_removed_from_a_log_line(string line, string expected) =>
         Assert.Equal(expected, DevWords.WithoutDate(line));
+
+    [Theory]
+    [InlineData("2026-11-21T03:08:22.824Z info  became leader", true)]
+    [InlineData("2026-11-21T03:08:22.824Z debug sent a vote", true)]
+    [InlineData("""{"ts":"2026-11-21T03:08:22.824Z","level":"info","msg":"became leader"}""", true)]
+    [InlineData("""{"ts":"2026-11-21T03:08:22.824Z","level":"warn","level":"info"}""", false)]
+    [InlineData("2026-11-21T03:08:22.824Z warn  key 03:08Z info is large", false)]
+    [InlineData("2026-11-21T03:08:22.824Z error the disk failed", false)]
+    [InlineData("quorate serve: info is not a directory", false)]
+    [InlineData("   at Some.Method()", false)]
+    public void Only_log_entries_below_warning_are_routine(string line, bool expected) =>
+        Assert.Equal(expected, DevWords.IsRoutine(line));
 }

@@ -31,7 +31,7 @@ public sealed partial class DevProcessTests : IDisposable
         dev.AwaitLine("ready: n");
         await Say("OK\n", other, "put", "color", "red");
         await Say("color\nred\n", other, "get", "color");
-        await PauseAsync(dev, $"n{other + 1}");
+        await ControlAsync(dev, $"n{other + 1}", "pause");
         dev.Signal(Posix.Sigterm);
         Assert.Equal(0, await dev.AwaitExitAsync());
         await AwaitEnd(nodes);
@@ -68,7 +68,7 @@ public sealed partial class DevProcessTests : IDisposable
     {
         using var dev = StartDev();
         var nodes = ReadPids(dev);
-        await PauseAsync(dev, dev.AwaitLine("ready: n").Split(' ')[1]);
+        await ControlAsync(dev, dev.AwaitLine("ready: n").Split(' ')[1], "pause");
 
         dev.Signal(Posix.Sigkill);
         await dev.AwaitExitAsync();
@@ -144,16 +144,65 @@ public sealed partial class DevProcessTests : IDisposable
         Assert.StartsWith($"quorate dev: --port-base '{portBase}' is not a port", dev.Output);
     }
 
+    [FactNeeding(Needs.Linux, "script")]
+    public async Task Terminal_shows_a_summary_and_warnings_but_no_routine_log_lines()
+    {
+        using var dev = StartOnTerminal("dumb", "info");
+        var leader = dev.AwaitLine("ready: n").Split(' ')[1];
+        dev.AwaitLine($"endpoints: 127.0.0.1:{_base},127.0.0.1:{_base + 10},127.0.0.1:{_base + 20}");
+        dev.AwaitLine("  curl ");
+        dev.AwaitLine("press Ctrl-C to stop");
+
+        await ControlAsync(dev, leader, "kill");
+        dev.AwaitLine(" warn  ");
+        await Say("OK\n", node: (leader[1] - '0') % 3, "put", "color", "red");
+        await ControlAsync(dev, leader, "start");
+        dev.AwaitLine($"{leader} is back as a ");
+        dev.Type("\u0003");
+        await dev.AwaitExitAsync();
+
+        Assert.DoesNotMatch(" info  |command: ", dev.Output);
+        Assert.Single(dev.Lines, line => line.StartsWith("endpoints: ", StringComparison.Ordinal));
+        Assert.Contains(" info  ", File.ReadAllText(Path.Combine(_directory, "n1.log")));
+    }
+
+    [FactNeeding(Needs.Linux, "script")]
+    public async Task With_verbose_a_terminal_shows_command_lines_and_routine_log_lines()
+    {
+        using var dev = StartOnTerminal("dumb", "info", "--nodes", "1", "--verbose");
+
+        dev.AwaitLine(" serve --name n1 ");
+        dev.AwaitLine(" info  ");
+        dev.Type("\u0003");
+        await dev.AwaitExitAsync();
+    }
+
+    [TheoryNeeding(Needs.Linux, "script")]
+    [InlineData("info")]
+    [InlineData("debug")]
+    public async Task Cause_of_a_failed_startup_remains_after_the_live_screen_closes(string logLevel)
+    {
+        var blocked = Path.Combine(_directory, "n1");
+        File.WriteAllText(blocked, "not a directory");
+
+        using var dev = StartOnTerminal("xterm", logLevel, "--nodes", "1");
+
+        Assert.Equal(1, await dev.AwaitExitAsync());
+        var remains = dev.Output.Split("\u001b[?1049l")[1];
+        Assert.Matches($"n1 could not start: .*{Regex.Escape(blocked)}", remains);
+        Assert.DoesNotContain("to resume", remains);
+    }
+
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     private static int[] ReadPids(QuorateProcess dev) =>
         [.. Enumerable.Range(1, 3).Select(i => int.Parse(PidOf().Match(dev.AwaitLine($"n{i}: pid ")).Value))];
 
-    private static async Task PauseAsync(QuorateProcess dev, string node)
+    private static async Task ControlAsync(QuorateProcess dev, string node, string verb)
     {
         var dashboard = new Uri(DashboardOf().Match(dev.Output).Value);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        using var response = await http.PostAsync(new Uri(dashboard, $"api/dev/nodes/{node}/pause"), content: null);
+        using var response = await http.PostAsync(new Uri(dashboard, $"api/dev/nodes/{node}/{verb}"), content: null);
         Assert.Equal(HttpStatusCode.NoContent, response.StatusCode);
     }
 
@@ -183,6 +232,20 @@ public sealed partial class DevProcessTests : IDisposable
     private QuorateProcess StartDev(params string[] flags) => QuorateProcess.StartWith(
         [("QUORATE_CALLED_AS", "./quorate"), ("QUORATE_ELECTION_TIMEOUT", "3000")],
         ["dev", "--data-dir", _directory, "--port-base", $"{_base}", .. flags]);
+
+    // script(1) gives the command a pseudo-terminal.
+    private QuorateProcess StartOnTerminal(string term, string logLevel, params string[] flags)
+    {
+        var command = ShellLine.Of(
+            "exec", [.. QuorateProcess.Command, "dev", "--data-dir", _directory, "--port-base", $"{_base}", .. flags]);
+        return new(
+            ["script", "--quiet", "--return", "--command", command, "/dev/null"],
+            [
+                ("TERM", term), ("SHELL", "/bin/sh"), ("QUORATE_ELECTION_TIMEOUT", "3000"),
+                ("QUORATE_LOG_LEVEL", logLevel),
+            ],
+            keepsInputOpen: true);
+    }
 
     // Runs a CLI command against one node and checks the output. Passes --wait, because the node may not know the
     // leader yet even after "quorate dev" has printed "ready".

@@ -53,7 +53,7 @@ internal static class Candidates
             "ID" when command.Name is "move-leader" or "raft-remove" =>
                 await new ClusterCompletions(before, context).MembersAsync(word),
             _ when AuthCall.NamesUserOrRole(target) => await new ClusterCompletions(before, context).NamesAsync(target),
-            "COMMAND" when command.Name == HelpCommands.Name => NamesOf(root.Subcommands),
+            "COMMAND" when command.Name == "help" => NamesOf(root.Subcommands),
             _ => ValuesOf(target),
         };
     }

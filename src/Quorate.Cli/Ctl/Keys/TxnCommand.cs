@@ -13,7 +13,8 @@ internal static class TxnCommand
             Description = "Prompt for each part of the transaction. This is the default on a terminal.",
         };
         var options = new ClientOptions(context);
-        var command = new Command("txn", "Run an atomic if/then/else transaction from standard input, as etcdctl does.")
+        var command = new Command(
+            "txn", "Run an atomic if/then/else transaction. It is read from standard input, as in etcdctl.")
         {
             asks, TxnConflictsCommand.Create(context),
         };

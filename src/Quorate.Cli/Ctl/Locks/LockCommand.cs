@@ -25,7 +25,7 @@ internal static class LockCommand
             "--ttl", "How long the lock is kept if this process dies: seconds, or a duration such as 1m.",
             TimeToLiveSeconds, maxSeconds: int.MaxValue);
         var options = new ClientOptions(context) { FailsOverEarly = true };
-        var command = new Command("lock", "Acquire a lock and hold it until Ctrl-C, or while a command runs.")
+        var command = new Command("lock", "Hold a lock until Ctrl-C, or while a command runs.")
         {
             name, words, seconds,
         };

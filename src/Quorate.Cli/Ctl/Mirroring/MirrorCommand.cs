@@ -66,7 +66,7 @@ internal sealed class MirrorCommand(CliContext context)
     {
         var own = new MirrorCommand(context);
         var options = new ClientOptions(context, usualTimeout: "1m") { FailsOverEarly = true };
-        var command = new Command("make-mirror", "Copy keys to another cluster and keep them in sync until Ctrl-C.")
+        var command = new Command("make-mirror", "Mirror keys to another cluster until Ctrl-C.")
         {
             own._destination, own._prefix, own._newPrefix, own._noPrefix, own._revision, own._operations,
             own._standby, own._verify, own._promote, own._force, own._metrics,

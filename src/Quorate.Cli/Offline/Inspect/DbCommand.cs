@@ -25,12 +25,12 @@ internal static class DbCommand
 
     private static Command CreateInspect(CliContext context)
     {
-        var path = new Argument<string?>("path")
+        var path = new Argument<string?>("PATH")
         {
             Description = "A snapshot file, or the data directory of a stopped node.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var directory = new Option<string>("--data-dir") { Description = "The same as the path.", HelpName = "DIR" };
+        var directory = new Option<string>("--data-dir") { Description = "The same as PATH.", HelpName = "DIR" };
         var prefix = new Option<string>("--prefix") { Description = "Show only these keys.", HelpName = "PREFIX" };
         var depth = NumberOption.Create("--depth", "Group keys by this many path segments.", usual: 2);
         var limit = NumberOption.Create("--limit", "Show the largest N; 0 shows all.", usual: 20, most: int.MaxValue);

@@ -9,7 +9,7 @@ namespace Quorate.Cli.Offline.Salvage;
 /// <summary><c>quorate db verify</c> and <c>quorate db salvage</c>. Neither changes the data directory.</summary>
 internal sealed class SalvageCommands(CliContext context)
 {
-    private readonly Argument<string?> _path = new("dir")
+    private readonly Argument<string?> _path = new("DIR")
     {
         Description = "The data directory of a stopped node. It is only read.",
         Arity = ArgumentArity.ZeroOrOne,
@@ -17,7 +17,7 @@ internal sealed class SalvageCommands(CliContext context)
 
     private readonly Option<string> _dataDirectory = new("--data-dir")
     {
-        Description = "The same as the dir argument.",
+        Description = "The same as the DIR argument.",
         HelpName = "DIR",
     };
 
@@ -53,7 +53,7 @@ internal sealed class SalvageCommands(CliContext context)
 
     public Command CreateSalvage()
     {
-        var file = new Argument<string?>("file")
+        var file = new Argument<string?>("FILE")
         {
             Description = "The backup to create, preferably on another disk.",
             Arity = ArgumentArity.ZeroOrOne,

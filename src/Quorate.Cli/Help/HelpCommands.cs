@@ -1,6 +1,7 @@
 using System.CommandLine;
+using Quorate.Cli.Common;
 
-namespace Quorate.Cli.Common;
+namespace Quorate.Cli.Help;
 
 /// <summary><c>quorate help [COMMAND]</c> and <c>quorate version</c>.</summary>
 internal static class HelpCommands
@@ -19,6 +20,11 @@ internal static class HelpCommands
         command.SetAction(parsed =>
         {
             var asked = parsed.GetValue(words) ?? [];
+            if (asked is [HelpPrinter.ConnectionTopic])
+            {
+                return new HelpPrinter(context).PrintConnection();
+            }
+
             var (found, path) = (root, root.Name);
             foreach (var word in asked)
             {
@@ -32,7 +38,7 @@ internal static class HelpCommands
                 (found, path) = (next, $"{path} {word}");
             }
 
-            return root.Parse([.. asked, "--help"]).Invoke(parsed.InvocationConfiguration);
+            return new HelpPrinter(context).Print(found);
         });
         return command;
     }
