@@ -75,12 +75,12 @@ public sealed class QuorateClient : IQuorateClient, IDisposable
         var leases = new LeaseClient(caller, _renewer, options);
         _stream = new WatchStream(caller, options, Caller.LeaderNeeded);
         _keyStream = new WatchStream(caller, options, KeyWatches.UntilSnapshot);
-        var kv = new KvClient(caller, leases);
-        Kv = kv;
         Watch = new WatchClient(_stream);
         var transactionCalls = new TransactionCalls(caller);
         var keyWatches = new KeyWatches(new WatchClient(_keyStream), transactionCalls, options);
         _transactions = new TransactionClient(transactionCalls, Watch, keyWatches);
+        var kv = new KvClient(caller, leases, _transactions);
+        Kv = kv;
         History = new HistoryClient(caller);
         Lease = leases;
         _candidates = new Candidates(kv, Watch, leases);

@@ -1,13 +1,19 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests;
 
 [Collection("real nodes")]
-public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>
+public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private readonly IKvClient _kv = node.OverSocket.Kv;
     private readonly string _key = $"{Guid.NewGuid()}";
+    private readonly List<QuorateClient> _clients = [];
+
+    public void Dispose() => _clients.ForEach(static client => client.Dispose());
 
     [Fact]
     public async Task One_concurrent_create_succeeds_and_the_others_leave_no_lease_behind()
@@ -48,6 +54,119 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task Concurrent_increments_of_several_clients_share_writes()
+    {
+        var clients = Enumerable.Range(0, 4).Select(_ => CountedClient()).ToList();
+
+        var numbers = await Task.WhenAll(
+            Enumerable.Range(0, 500).Select(caller => clients[caller % 4].Client.Kv.IncrementAsync(_key)));
+
+        Assert.Equal(Enumerable.Range(1, 500), numbers.Order().Select(static number => (int)number));
+        Assert.Equal("500", await _kv.GetStringAsync(_key));
+        Assert.InRange(clients.Sum(static one => one.Calls.Count), 1, 500);
+    }
+
+    [Fact]
+    public async Task Concurrent_updates_of_one_client_do_not_conflict()
+    {
+        var (client, calls) = CountedClient();
+
+        await Task.WhenAll(
+            Enumerable.Range(0, 50).Select(_ => client.Kv.UpdateStringAsync(_key, static text => text + "x")));
+
+        Assert.Equal(new string('x', 50), await _kv.GetStringAsync(_key));
+        Assert.Equal(50, calls.Count(static method => method == "Txn"));
+    }
+
+    [Fact]
+    public async Task Increment_that_overflows_or_is_canceled_does_not_affect_those_beside_it()
+    {
+        var reading = new TaskCompletionSource();
+        var (client, _) = CountedClient(method => method == "Range" ? reading.Task : Task.CompletedTask);
+        using var cancel = new CancellationTokenSource();
+        var canceled = client.Kv.IncrementAsync(_key, 100, cancel.Token);
+        var first = client.Kv.IncrementAsync(_key);
+        var overflowing = client.Kv.IncrementAsync(_key, long.MaxValue);
+        var last = client.Kv.IncrementAsync(_key, 2);
+
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceled);
+        reading.SetResult();
+
+        await Assert.ThrowsAsync<OverflowException>(() => overflowing);
+        Assert.Equal((1, 3, "3"), (await first, await last, await _kv.GetStringAsync(_key)));
+    }
+
+    [Fact]
+    public async Task Exception_for_an_outdated_value_is_not_reported()
+    {
+        await _kv.PutAsync(_key, "bad");
+
+        var written = await _kv.UpdateStringAsync(_key, text =>
+        {
+            if (text == "bad")
+            {
+                _kv.PutAsync(_key, "good").Wait();
+                throw new FormatException();
+            }
+
+            return text + "!";
+        });
+
+        Assert.Equal("good!", written);
+    }
+
+    [Fact]
+    public async Task Increment_sets_its_ttl_only_if_the_key_has_no_lease()
+    {
+        var before = (await node.OverSocket.Lease.ListAsync()).Ids;
+        await _kv.PutAsync(_key, "1");
+
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => _kv.IncrementAsync(_key, 1, TimeSpan.FromHours(1))));
+        await _kv.IncrementAsync(_key, 1, TimeSpan.FromHours(2));
+
+        var lease = (await _kv.GetAsync(_key)).First!.Lease;
+        Assert.Equal([lease], (await node.OverSocket.Lease.ListAsync()).Ids.Except(before));
+        await node.OverSocket.Lease.RevokeAsync(lease);
+        Assert.Equal(5, await _kv.IncrementAsync(_key, 5, TimeSpan.FromHours(2)));
+        Assert.NotEqual(LeaseId.None, (await _kv.GetAsync(_key)).First!.Lease);
+    }
+
+    [Fact]
+    public async Task Update_that_always_conflicts_ends_at_the_call_timeout()
+    {
+        // Like etcd, this server cannot reserve keys.
+        var (client, _) = CountedClient(
+            method => method == "Txn" ? _kv.PutAsync(_key, "rival")
+                : method == "Begin" ? throw new RpcException(new Status(StatusCode.Unimplemented, ""))
+                : Task.CompletedTask,
+            TimeSpan.FromSeconds(3));
+
+        var error = await Assert.ThrowsAsync<QuorateException>(
+            () => client.Kv.UpdateStringAsync(_key, static _ => "mine").WaitAsync(Eventually.Limit / 4));
+
+        // The outcome is unknown only if this machine stalls during the last write.
+        Assert.True(error.Reason is QuorateErrorReason.Timeout or QuorateErrorReason.OutcomeUnknown, error.Message);
+        Assert.NotEqual("mine", await _kv.GetStringAsync(_key));
+    }
+
+    [Fact]
+    public async Task Client_that_loses_every_conflict_reserves_the_key_and_keeps_its_lease()
+    {
+        await _kv.PutAsync(_key, "0", TimeSpan.FromHours(1));
+        var rivals = 0;
+        var (distant, _) = CountedClient(
+            method => method == "Txn" && ++rivals > 0 ? _kv.IncrementAsync(_key) : Task.CompletedTask,
+            TimeSpan.FromSeconds(20));
+
+        var number = await distant.Kv.IncrementAsync(_key, 1000).WaitAsync(Eventually.Limit / 4);
+
+        var stored = (await _kv.GetAsync(_key)).First!;
+        Assert.Equal((1000 + rivals, $"{number}"), (number, $"{stored.Value}"));
+        Assert.NotEqual(LeaseId.None, stored.Lease);
+    }
+
+    [Fact]
     public async Task Increment_keeps_the_lease_of_the_key_and_throws_on_overflow_or_a_non_decimal_value()
     {
         await _kv.PutAsync(_key, "5", TimeSpan.FromHours(1));
@@ -72,5 +191,34 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal(new Cart(2), await _kv.GetJsonAsync<Cart>(_key));
     }
 
+    private (QuorateClient Client, ConcurrentQueue<string> Calls) CountedClient(
+        Func<string, Task>? beforeCall = null, TimeSpan? timeout = null)
+    {
+        var calls = new ConcurrentQueue<string>();
+        var hook = new Hook(method =>
+        {
+            calls.Enqueue(method);
+            return beforeCall?.Invoke(method) ?? Task.CompletedTask;
+        });
+        _clients.Add(new(node.Server.CallInvoker.Intercept(hook), new() { CallTimeout = timeout ?? Eventually.Limit }));
+        return (_clients[^1], calls);
+    }
+
     private sealed record Cart(int Items);
+
+    private sealed class Hook(Func<string, Task> beforeCall) : Interceptor
+    {
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+        {
+            return new(CallAsync(), Task.FromResult(Metadata.Empty), () => Status.DefaultSuccess, () => [], () => { });
+
+            async Task<TResponse> CallAsync()
+            {
+                await beforeCall(context.Method.Name);
+                return await continuation(request, context);
+            }
+        }
+    }
 }

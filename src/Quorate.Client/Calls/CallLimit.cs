@@ -3,9 +3,11 @@ namespace Quorate.Client.Calls;
 /// <summary>Applies one call timeout to an operation that consists of several calls.</summary>
 internal static class CallLimit
 {
-    // Added to the timeout of the whole operation. If the operation's first call hangs, that call then times out first,
-    // and its error describes the cause better.
-    private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(100);
+    /// <summary>
+    /// Added to the timeout of the whole operation. If the operation's first call hangs, that call then times out
+    /// first, and its error describes the cause better.
+    /// </summary>
+    public static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// Runs an operation with a timeout. If it times out, a write fails with <c>OutcomeUnknown</c> and a read with
@@ -23,10 +25,16 @@ internal static class CallLimit
         catch (OperationCanceledException) when (limit.IsCancellationRequested)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var cause = $"the operation did not complete within the call timeout of {timeout.TotalSeconds} s";
-            throw isWrite
-                ? new QuorateException(QuorateErrorReason.OutcomeUnknown, $"{cause}; it may still be applied")
-                : new QuorateException(QuorateErrorReason.Timeout, cause);
+            throw Exceeded(timeout, isWrite);
         }
+    }
+
+    /// <summary>Creates the error for an operation that has timed out.</summary>
+    public static QuorateException Exceeded(TimeSpan timeout, bool mayBeApplied)
+    {
+        var cause = $"the operation did not complete within the call timeout of {timeout.TotalSeconds} s";
+        return mayBeApplied
+            ? new QuorateException(QuorateErrorReason.OutcomeUnknown, $"{cause}; it may still be applied")
+            : new QuorateException(QuorateErrorReason.Timeout, cause);
     }
 }

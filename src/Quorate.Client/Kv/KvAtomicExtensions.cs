@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -5,10 +6,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace Quorate.Client;
 
 /// <summary>Conditional writes and atomic updates of a single key. They also work with etcd.</summary>
+[SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in a required parameter.")]
 public static class KvAtomicExtensions
 {
-    private const int BackoffMsMax = 256;
-
     /// <summary>Creates a key, unless it exists.</summary>
     /// <param name="kv">The key-value client.</param>
     /// <param name="key">The key.</param>
@@ -69,23 +69,15 @@ public static class KvAtomicExtensions
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <returns>The value that was written.</returns>
     /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
-    /// <remarks>The function runs again if another write comes first. The key keeps its lease.</remarks>
+    /// <remarks>
+    /// The function runs again if another write comes first, for at most the call timeout. The key keeps its lease.
+    /// </remarks>
     public static async Task<Bytes> UpdateAsync(
         this IKvClient kv, Bytes key, Func<KeyValue?, Bytes> update, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(update);
-        for (var backoffMs = 1; ; backoffMs = Math.Min(2 * backoffMs, BackoffMsMax))
-        {
-            var read = (await kv.GetAsync(key, options: null, cancellationToken).ConfigureAwait(false)).First;
-            var condition = read is null ? Compare.Missing(key) : Compare.Unchanged(read);
-            var (value, options) = (update(read), new PutOptions { IgnoreLease = read is not null });
-            if (await PutIfAsync(kv, condition, value, options, cancellationToken).ConfigureAwait(false))
-            {
-                return value;
-            }
-
-            await Task.Delay(Random.Shared.Next(backoffMs), cancellationToken).ConfigureAwait(false);
-        }
+        return await UpdateQueues.Of(kv).RunAsync(key, new PendingUpdate(update), combines: false, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Atomically creates or updates a UTF-8 value with a function.</summary>
@@ -95,7 +87,9 @@ public static class KvAtomicExtensions
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <returns>The value that was written.</returns>
     /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
-    /// <remarks>The function runs again if another write comes first. The key keeps its lease.</remarks>
+    /// <remarks>
+    /// The function runs again if another write comes first, for at most the call timeout. The key keeps its lease.
+    /// </remarks>
     public static async Task<string> UpdateStringAsync(
         this IKvClient kv, Bytes key, Func<string?, string> update, CancellationToken cancellationToken = default) =>
         (await kv.UpdateAsync(key, read => update(read?.Value.ToString()), cancellationToken).ConfigureAwait(false))
@@ -111,7 +105,9 @@ public static class KvAtomicExtensions
     /// <returns>The value that was written.</returns>
     /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     /// <exception cref="JsonException">The value is not valid JSON for the type.</exception>
-    /// <remarks>The function runs again if another write comes first. The key keeps its lease.</remarks>
+    /// <remarks>
+    /// The function runs again if another write comes first, for at most the call timeout. The key keeps its lease.
+    /// </remarks>
     public static async Task<T> UpdateJsonAsync<T>(
         this IKvClient kv, Bytes key, Func<T?, T> update, JsonTypeInfo<T> typeInfo,
         CancellationToken cancellationToken = default)
@@ -137,13 +133,35 @@ public static class KvAtomicExtensions
     /// <exception cref="OverflowException">The result does not fit in 64 bits. Nothing was written.</exception>
     /// <remarks>
     /// The key keeps its lease. If its value is not a decimal integer, the call fails with
-    /// <see cref="QuorateErrorReason.NotCounter"/>. Concurrent increments retry, so prefer the binary counters of
-    /// <see cref="ITransaction.Adjust"/> for a very busy key.
+    /// <see cref="QuorateErrorReason.NotCounter"/>. A client's concurrent increments of a key share writes, so each
+    /// caller gets its own number but a watcher may not see every number.
     /// </remarks>
-    public static async Task<long> IncrementAsync(
-        this IKvClient kv, Bytes key, long delta = 1, CancellationToken cancellationToken = default)
+    public static Task<long> IncrementAsync(
+        this IKvClient kv, Bytes key, long delta = 1, CancellationToken cancellationToken = default) =>
+        AddAsync(kv, key, delta, timeToLive: null, cancellationToken);
+
+    /// <summary>Atomically adds to an integer that expires, such as the count of a rate limit's window.</summary>
+    /// <param name="kv">The key-value client.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="delta">The number to add, which may be negative.</param>
+    /// <param name="timeToLive">
+    /// The time after which the key is deleted, if it is new or has no lease. Later increments do not extend it.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <inheritdoc cref="IncrementAsync(IKvClient, Bytes, long, CancellationToken)"/>
+    public static Task<long> IncrementAsync(
+        this IKvClient kv, Bytes key, long delta, TimeSpan timeToLive, CancellationToken cancellationToken = default)
     {
-        return Parse(await kv.UpdateAsync(key, Add, cancellationToken).ConfigureAwait(false));
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
+        return AddAsync(kv, key, delta, timeToLive, cancellationToken);
+    }
+
+    private static async Task<long> AddAsync(
+        IKvClient kv, Bytes key, long delta, TimeSpan? timeToLive, CancellationToken cancellationToken)
+    {
+        var update = new PendingUpdate(Add, timeToLive);
+        return Parse(
+            await UpdateQueues.Of(kv).RunAsync(key, update, combines: true, cancellationToken).ConfigureAwait(false));
 
         Bytes Add(KeyValue? read) =>
             checked((read is null ? 0 : Parse(read.Value)) + delta).ToString(CultureInfo.InvariantCulture);
@@ -158,10 +176,7 @@ public static class KvAtomicExtensions
     private static async Task<bool> PutIfAsync(
         IKvClient kv, Compare condition, Bytes value, PutOptions? options, CancellationToken cancellationToken)
     {
-        var running = options?.TimeToLive is not null && kv is KvClient client
-            ? client.TxnExpiringAsync(options, CreateTxn, cancellationToken)
-            : kv.TxnAsync(CreateTxn(options), cancellationToken);
-        return (await running.ConfigureAwait(false)).Succeeded;
+        return (await KvClient.TxnAsync(kv, options, CreateTxn, cancellationToken).ConfigureAwait(false)).Succeeded;
 
         Txn CreateTxn(PutOptions? put) =>
             new() { If = [condition], Then = [new Op.Put(condition.Keys.Key, value, put)] };

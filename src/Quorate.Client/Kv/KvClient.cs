@@ -6,9 +6,29 @@ using Quorate.Protocol;
 namespace Quorate.Client;
 
 /// <summary>Implements the key-value operations with the KV service.</summary>
-internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
+internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionClient transactions) : IKvClient
 {
     private readonly WriteIds _ids = new();
+
+    /// <summary>The atomic updates that are in progress.</summary>
+    public UpdateQueues Updates =>
+        LazyInitializer.EnsureInitialized(ref field, () => new(this, transactions, caller.CallTimeout));
+
+    /// <summary>Runs a transaction whose <c>Then</c> branch has a put that may have a TTL.</summary>
+    /// <param name="kv">The client.</param>
+    /// <param name="options">The options of the put.</param>
+    /// <param name="createTxn">
+    /// Builds the transaction. It receives the put's options, with the TTL replaced by a newly granted lease.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public static Task<TxnAnswer> TxnAsync(
+        IKvClient kv, PutOptions? options, Func<PutOptions?, Txn> createTxn, CancellationToken cancellationToken) =>
+        options?.TimeToLive is not null && kv is KvClient own
+            ? own.WithLeaseAsync(
+                options,
+                (put, startedAt) => own.SendAsync(createTxn(put), isHarmlessTwice: false, startedAt, cancellationToken),
+                cancellationToken)
+            : kv.TxnAsync(createTxn(options), cancellationToken);
 
     /// <inheritdoc/>
     public async Task<GetAnswer> GetAsync(
@@ -83,18 +103,6 @@ internal sealed class KvClient(Caller caller, LeaseClient leases) : IKvClient
         KvRequests.ChangesNothing(txn)
             ? ReadAsync(txn, cancellationToken)
             : SendAsync(txn, isHarmlessTwice, Stopwatch.GetTimestamp(), cancellationToken);
-
-    /// <summary>Runs a transaction whose <c>Then</c> branch has a put with a TTL.</summary>
-    /// <param name="options">The options of the put.</param>
-    /// <param name="createTxn">
-    /// Builds the transaction. It receives the put's options, with the TTL replaced by a newly granted lease.
-    /// </param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    public Task<TxnAnswer> TxnExpiringAsync(
-        PutOptions options, Func<PutOptions, Txn> createTxn, CancellationToken cancellationToken) => WithLeaseAsync(
-        options,
-        (leased, startedAt) => SendAsync(createTxn(leased), isHarmlessTwice: false, startedAt, cancellationToken),
-        cancellationToken);
 
     /// <inheritdoc/>
     public async Task<Answer> CompactAsync(

@@ -64,7 +64,9 @@ public static class KvJsonExtensions
     /// <returns>The value that was written.</returns>
     /// <exception cref="QuorateException">The request was rejected, or the cluster is unavailable.</exception>
     /// <exception cref="JsonException">The value is not valid JSON for the type.</exception>
-    /// <remarks>The function runs again if another write comes first. The key keeps its lease.</remarks>
+    /// <remarks>
+    /// The function runs again if another write comes first, for at most the call timeout. The key keeps its lease.
+    /// </remarks>
     public static Task<T> UpdateJsonAsync<T>(
         this IKvClient kv, Bytes key, Func<T?, T> update, JsonSerializerOptions? serializerOptions = null,
         CancellationToken cancellationToken = default) =>

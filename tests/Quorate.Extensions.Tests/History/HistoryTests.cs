@@ -10,8 +10,8 @@ using Quorate.Simulator;
 namespace Quorate.Extensions.Tests.History;
 
 /// <summary>
-/// Several applications share a key, a cache entry and a lock, each through a <see cref="FaultyProxy"/>. The seed fixes
-/// their operations and the sequence of faults, but not the thread schedule.
+/// Several applications share a key, a counter, a cache entry and a lock, each through a <see cref="FaultyProxy"/>. The
+/// seed fixes their operations and the sequence of faults, but not the thread schedule.
 /// </summary>
 [Trait("Tier", "System")]
 public sealed class HistoryTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
@@ -23,6 +23,7 @@ public sealed class HistoryTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
 
     private readonly ConcurrentQueue<RegisterOperation> _key = new(), _entry = new();
     private readonly ConcurrentQueue<(long From, long To, long Fence)> _holds = new();
+    private readonly ConcurrentQueue<(long Result, long Delta, long From, long To)> _increments = new();
     private long _clock;
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 8)];
@@ -48,6 +49,16 @@ public sealed class HistoryTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
             Assert.True(pair.First.To < pair.Second.From && pair.First.Fence < pair.Second.Fence));
         Assert.Equal(holds.Length, (await nodes.Client.Kv.GetAsync($"history{seed}-guarded")).First!.Version);
         Assert.Equal(0, await nodes.CountAsync($"history{seed}-lock/"));
+
+        // In the order of their results, each increment starts from the previous one and respects real time.
+        var (total, latestStart) = (0L, 0L);
+        foreach (var (result, delta, from, to) in _increments.Order())
+        {
+            Assert.Equal(total += delta, result);
+            Assert.True(to > (latestStart = Math.Max(latestStart, from)), $"The increment to {result} is reordered.");
+        }
+
+        Assert.Equal($"{total}", await nodes.Client.Kv.GetStringAsync($"history{seed}-counter"));
     }
 
     private static void AssertLinearizable(string what, RegisterOperation[] history) => Assert.True(
@@ -67,6 +78,7 @@ public sealed class HistoryTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
             for (var round = 1; round <= Rounds; round++)
             {
                 await WriteAsync(client.Kv, cache, name, random.Next(4) == 0 ? null : $"{seed}.{round}", random);
+                await Task.WhenAll(Enumerable.Range(1, random.Next(1, 6)).Select(by => AddAsync(client.Kv, name, by)));
                 await (random.Next(3) == 0 ? HoldAsync(client, name, waits: random.Next(2) == 0) : Task.CompletedTask);
                 await (random.Next(3) == 0 || round == Rounds ? proxy.ReleaseAsync() : Task.CompletedTask);
                 await RecordReadAsync(_key, () => client.Kv.GetStringAsync(name));
@@ -89,6 +101,12 @@ public sealed class HistoryTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
             : kv.TxnAsync(new Txn { Then = [new Op.Get(name), new Op.Put(name, value)] }));
         await RecordWriteAsync(
             _entry, value, () => value is null ? cache.RemoveAsync(name) : cache.SetStringAsync(name, value, expiry));
+    }
+
+    private async Task AddAsync(IKvClient kv, string name, long delta)
+    {
+        var from = Now();
+        _increments.Enqueue((await kv.IncrementAsync($"{name}-counter", delta), delta, from, Now()));
     }
 
     private async Task HoldAsync(QuorateClient client, string name, bool waits)
