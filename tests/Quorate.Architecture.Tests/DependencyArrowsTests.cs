@@ -17,6 +17,7 @@ public sealed class DependencyArrowsTests
         ("Quorate.Client", ["Quorate.Protocol"]),
         ("Quorate.Extensions", ["Quorate.Client"]),
         ("Quorate.DistributedLock", ["Quorate.Client"]),
+        ("Quorate.ServiceDiscovery", ["Quorate.Client"]),
         ("Quorate.Orleans", ["Quorate.Client"]),
         ("Quorate.Aspire.Hosting", ["Quorate.Cli"]),
         ("Quorate.Testing", ["Quorate.Server"]),
@@ -54,11 +55,13 @@ public sealed class DependencyArrowsTests
     }
 
     [Fact]
-    public void Only_the_server_and_the_executable_reference_the_web_framework()
+    public void Only_the_server_the_executable_and_service_discovery_reference_the_web_framework()
     {
         var users = ProjectFile.Under("src").Where(project => project.Frameworks.Count > 0);
 
-        Assert.Equal(["Quorate.Cli", "Quorate.Server"], users.Select(project => project.Name).Order());
+        Assert.Equal(
+            ["Quorate.Cli", "Quorate.Server", "Quorate.ServiceDiscovery"],
+            users.Select(project => project.Name).Order());
     }
 
     [Fact]

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Quorate.Extensions.Tests.Integrations;
 
 [Trait("Tier", "System")]
@@ -10,13 +8,7 @@ public sealed class StarvedPoolTests(OneNode node) : IClassFixture<OneNode>
     {
         string[] names = ["election", "handle", "job", "lock", "service"];
         using var limit = new CancellationTokenSource(2 * Wait.Limit);
-        using var holder = Process.Start(new ProcessStartInfo(
-            Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet",
-            [typeof(StarvedProcess).Assembly.Location, node.Cluster.ConnectionString])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        })!;
+        using var holder = TestProcess.Start(nameof(StarvedProcess), node.Cluster.ConnectionString);
         try
         {
             Assert.Equal("holding 5", await holder.StandardOutput.ReadLineAsync(limit.Token));

@@ -16,9 +16,9 @@ internal static class StarvedProcess
     // moments is a tenth of this TTL.
     private const int LeaseSeconds = 25;
 
-    public static void Main(string[] args)
+    public static void Run(string cluster)
     {
-        var (tokens, handle) = AcquireAsync(new QuorateClient(args[0])).GetAwaiter().GetResult();
+        var (tokens, handle) = AcquireAsync(new QuorateClient(cluster)).GetAwaiter().GetResult();
         ThreadPool.GetMinThreads(out var workers, out _);
         workers = Math.Max(workers, Environment.ProcessorCount);
         Assert.True(ThreadPool.SetMaxThreads(workers, workers));

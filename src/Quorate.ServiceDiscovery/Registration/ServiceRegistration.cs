@@ -1,0 +1,182 @@
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
+using Quorate.Client;
+
+namespace Quorate.ServiceDiscovery;
+
+/// <summary>Keeps one key for each address of a service under a lease, while the application is healthy.</summary>
+internal sealed class ServiceRegistration(
+    string name, ServiceRegistrationOptions options, IServiceProvider services, ILogger logger) : IDisposable
+{
+    // Without a quorum, the removal cannot succeed and must not hold up the shutdown.
+    private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+
+    private readonly IQuorateClient _client = services.GetQuorateClient(options.ClientKey);
+    private readonly HealthCheckService? _health = services.GetService<HealthCheckService>();
+    private readonly CancellationTokenSource _stopping = new();
+    private ServiceAddress[] _addresses = [];
+    private Task _running = Task.CompletedTask;
+    private IKeptLease? _lease;
+    private IKeptLease? _lostLease;
+    private bool _isRegistered;
+    private bool _isUnhealthy;
+    private bool _isFailing;
+
+    /// <exception cref="InvalidOperationException">An address is invalid, or there is none.</exception>
+    public void Start()
+    {
+        _addresses = AdvertisedAddresses.Find(name, options, services.GetService<IServer>());
+        _running = Task.Run(() =>
+            LeaseClient.SupervisorOf(_client.Lease).RunAsync($"registration {name}", RunAsync, _stopping.Token));
+    }
+
+    /// <summary>Removes the registration, and gives callers time to notice.</summary>
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _running.ConfigureAwait(false);
+        try
+        {
+            if (_lease is not null)
+            {
+                await RemoveAsync().WaitAsync(RemovalTimeout, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(options.DrainDelay, cancellationToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+        catch (Exception error) when (error is TimeoutException or OperationCanceledException)
+        {
+            logger.DeregistrationFailed(name, "the cluster did not respond in time");
+        }
+    }
+
+    /// <summary>Removes the registration in the background, if the host is disposed without having stopped.</summary>
+    public void Dispose() => _ = StopAsync(CancellationToken.None);
+
+    private string KeyOf(ServiceAddress address) => $"{options.Prefix}{name.ToLowerInvariant()}/{address.Authority}";
+
+    private async Task RunAsync()
+    {
+        while (true)
+        {
+            try
+            {
+                await ReconcileAsync().ConfigureAwait(false);
+                _isFailing = false;
+            }
+            catch (QuorateException error)
+            {
+                logger.RegistrationFailed(_isFailing ? LogLevel.Debug : LogLevel.Warning, name, error.Message);
+                _isFailing = true;
+            }
+
+            using var wake = CancellationTokenSource.CreateLinkedTokenSource(
+                _stopping.Token, _isFailing ? default : _lease?.Lost ?? default);
+            await Task.Delay(_isFailing ? RetryDelay : options.CheckInterval, wake.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            _stopping.Token.ThrowIfCancellationRequested();
+        }
+    }
+
+    private async Task ReconcileAsync()
+    {
+        _isRegistered &= await AreKeysStoredAsync().ConfigureAwait(false);
+        var fault = await FindFaultAsync().ConfigureAwait(false);
+        if (fault is not null && _lease is not null)
+        {
+            // An outage of the cluster can fail the health checks of all instances at once, and must not remove them
+            // all when it ends. So the checks must fail again after the cluster has served another read.
+            await AreKeysStoredAsync().ConfigureAwait(false);
+            fault = await FindFaultAsync().ConfigureAwait(false);
+        }
+
+        if (fault is not null && !_isUnhealthy)
+        {
+            logger.Unhealthy(name, fault);
+            await RemoveAsync().WaitAsync(_stopping.Token).ConfigureAwait(false);
+        }
+        else if (fault is null && (!_isRegistered || _lease!.Lost.IsCancellationRequested))
+        {
+            _isUnhealthy = false;
+            await RegisterAsync().ConfigureAwait(false);
+        }
+
+        _isUnhealthy = fault is not null;
+    }
+
+    private async Task<bool> AreKeysStoredAsync()
+    {
+        var read = new Txn { If = [.. _addresses.Select(address => Compare.Exists(KeyOf(address)))] };
+        return (await _client.Kv.TxnAsync(read, _stopping.Token).ConfigureAwait(false)).Succeeded;
+    }
+
+    private async Task<string?> FindFaultAsync()
+    {
+        if (_health is null)
+        {
+            return null;
+        }
+
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        limit.CancelAfter(HealthTimeout);
+        try
+        {
+            var report = await _health.CheckHealthAsync(options.HealthCheckPredicate, limit.Token)
+                .WaitAsync(limit.Token).ConfigureAwait(false);
+            var failed = report.Entries.Where(static one => one.Value.Status == HealthStatus.Unhealthy);
+            return report.Status == HealthStatus.Unhealthy
+                ? string.Join(", ", failed.Select(static one => $"the health check '{one.Key}' failed"))
+                : null;
+        }
+        catch (OperationCanceledException) when (!_stopping.IsCancellationRequested)
+        {
+            return $"the health checks took more than {HealthTimeout.TotalSeconds} s";
+        }
+    }
+
+    // A lease that the client considers lost may still hold the keys, because the cluster does not count time without
+    // a leader. It is revoked only after the keys have moved to the new lease, so that callers see no gap.
+    private async Task RegisterAsync()
+    {
+        _isRegistered = false;
+        if (_lease is not { Lost.IsCancellationRequested: false } lease)
+        {
+            lease = await _client.Lease.KeepNewAsync(options.LeaseDuration, _stopping.Token).ConfigureAwait(false);
+            _ = RevokeAsync(_lostLease);
+            (_lostLease, _lease) = (_lease, lease);
+        }
+
+        var put = new PutOptions { Lease = lease.Id };
+        var write = new Txn { Then = [.. _addresses.Select(one => new Op.Put(KeyOf(one), one.Encode(), put))] };
+        await _client.Kv.TxnAsync(write, _stopping.Token).ConfigureAwait(false);
+        _ = RevokeAsync(_lostLease);
+        (_lostLease, _isRegistered) = (null, true);
+        logger.Registered(name, _addresses);
+    }
+
+    private async Task RemoveAsync()
+    {
+        var (lease, lost) = (_lease, _lostLease);
+        (_lease, _lostLease, _isRegistered) = (null, null, false);
+        if (lease is null)
+        {
+            return;
+        }
+
+        try
+        {
+            await Task.WhenAll(lease.ReleaseAsync(), RevokeAsync(lost)).ConfigureAwait(false);
+            logger.Deregistered(name);
+        }
+        catch (QuorateException error)
+        {
+            logger.DeregistrationFailed(name, (error.InnerException ?? error).Message);
+        }
+    }
+
+    private static Task RevokeAsync(IKeptLease? lease) => lease?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+}

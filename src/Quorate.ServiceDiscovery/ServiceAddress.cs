@@ -1,0 +1,52 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Quorate.Client;
+
+namespace Quorate.ServiceDiscovery;
+
+/// <summary>The address of a service instance, as docs/format/discovery.md describes it.</summary>
+/// <param name="Scheme">The scheme that the instance serves, or null if its registration names none.</param>
+/// <param name="Host">A DNS name or an IP address, with brackets if it is IPv6.</param>
+/// <param name="Port">The port.</param>
+internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
+{
+    public string Authority => $"{Host}:{Port}";
+
+    /// <summary>Decodes a registration, or returns null if it is invalid.</summary>
+    public static ServiceAddress? Decode(Bytes value)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(value.Memory);
+            var scheme = FindText(json.RootElement, "Metadata");
+            return Parse(FindText(json.RootElement, "Addr") ?? "", IsHttp(scheme) ? scheme : null);
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Parses <c>host:port</c> or an HTTP URL without a path, or returns null.</summary>
+    public static ServiceAddress? Parse(string text, string? scheme)
+    {
+        var isUrl = text.Contains("://", StringComparison.Ordinal);
+        return Uri.TryCreate(isUrl ? text : $"tcp://{text}", UriKind.Absolute, out var url)
+            && url is { Port: > 0, Host.Length: > 0, PathAndQuery: "/", UserInfo: "" } && (!isUrl || IsHttp(url.Scheme))
+                ? new(isUrl ? url.Scheme : scheme, url.Host, url.Port)
+                : null;
+    }
+
+    // The metadata is a string, because gRPC for Go compares it with ==, which panics for a JSON object.
+    public Bytes Encode() => new JsonObject { ["Op"] = 0, ["Addr"] = Authority, ["Metadata"] = Scheme }.ToJsonString();
+
+    public override string ToString() => Scheme is null ? Authority : $"{Scheme}://{Authority}";
+
+    private static bool IsHttp(string? scheme) => scheme is "http" or "https";
+
+    // Go's JSON decoder ignores the case of property names.
+    private static string? FindText(JsonElement json, string name) => json.EnumerateObject()
+        .Where(one => one.Value.ValueKind == JsonValueKind.String)
+        .Where(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
+        .Select(static one => one.Value.GetString()).LastOrDefault();
+}

@@ -1,0 +1,21 @@
+namespace Quorate.ServiceDiscovery;
+
+/// <summary>Options for finding the services that are registered in Quorate.</summary>
+public sealed class ServiceEndpointProviderOptions
+{
+    internal const string DefaultPrefix = "services/";
+
+    /// <summary>Gets or sets the key prefix of all services. Everything under it is kept in memory.</summary>
+    /// <value>The default is <c>services/</c>.</value>
+    public string Prefix { get; set; } = DefaultPrefix;
+
+    /// <summary>
+    /// Gets the services that are registered outside <see cref="Prefix"/>. Each maps a host name to a target of etcd's
+    /// Go client, such as <c>foo/bar/my-service</c>.
+    /// </summary>
+    public IDictionary<string, string> Targets { get; } =
+        new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Gets or sets the service key of the client to use, or null for the default client.</summary>
+    public object? ClientKey { get; set; }
+}

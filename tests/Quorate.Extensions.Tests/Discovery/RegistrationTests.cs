@@ -1,0 +1,159 @@
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Quorate.Client;
+using Quorate.Extensions.Tests.Integrations;
+using Quorate.Testing;
+
+namespace Quorate.Extensions.Tests.Discovery;
+
+public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
+{
+    private readonly string _name = $"s{Guid.NewGuid():N}";
+
+    private string Keys => $"services/{_name}/";
+
+    [Fact]
+    public async Task The_real_address_is_stored_under_a_lease_in_the_layout_of_the_go_client()
+    {
+        await using var service = await WebService.StartAsync(node.Client, _name.ToUpperInvariant());
+
+        var stored = await StoredAsync();
+
+        Assert.Equal($"{Keys}{service.Address}", stored.Key);
+        Assert.Equal($$"""{"Op":0,"Addr":"{{service.Address}}","Metadata":"http"}""", stored.Value);
+        Assert.NotEqual(LeaseId.None, stored.Lease);
+    }
+
+    [Fact]
+    public async Task The_registration_is_removed_while_the_server_still_responds()
+    {
+        await using var service = await WebService.StartAsync(
+            node.Client, _name, configure: static options => options.DrainDelay = TimeSpan.FromHours(1));
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var deadline = new CancellationTokenSource();
+        await StoredAsync();
+
+        var stopping = service.App.StopAsync(deadline.Token);
+        await node.UntilCountAsync(Keys, 0);
+
+        Assert.Equal(service.Address, await http.GetStringAsync($"http://{service.Address}"));
+        await deadline.CancelAsync();
+        await stopping;
+    }
+
+    [Fact]
+    public async Task The_registration_returns_after_a_lost_lease_and_after_its_key_is_deleted()
+    {
+        await using var service = await WebService.StartAsync(
+            node.Client, _name, configure: static options => options.CheckInterval = TimeSpan.FromMilliseconds(50));
+        var first = await StoredAsync();
+
+        await node.Client.Lease.RevokeAsync(first.Lease);
+        Assert.NotEqual(first.Lease, (await StoredAsync()).Lease);
+        await node.Client.Kv.DeleteAsync(first.Key);
+
+        Assert.Equal(first.Value, (await StoredAsync()).Value);
+    }
+
+    [Fact]
+    public async Task The_instance_is_registered_only_while_it_is_not_unhealthy()
+    {
+        var (status, checks) = (HealthStatus.Unhealthy, 0);
+        await using var service = await WebService.StartAsync(node.Client, _name, services =>
+            services.AddHealthChecks().AddCheck("database", () => new(status, $"{Interlocked.Increment(ref checks)}")));
+
+        await Wait.UntilAsync(() => checks > 3);
+        Assert.Equal(0, await node.CountAsync(Keys));
+        status = HealthStatus.Degraded;
+        await node.UntilCountAsync(Keys, 1);
+        status = HealthStatus.Unhealthy;
+        await node.UntilCountAsync(Keys, 0);
+        status = HealthStatus.Healthy;
+        await node.UntilCountAsync(Keys, 1);
+    }
+
+    [Fact]
+    public async Task An_outage_that_fails_a_health_check_and_outlasts_the_lease_never_deletes_the_key()
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+        var client = cluster.CreateClient(new() { LeaderTimeout = TimeSpan.FromMilliseconds(200) });
+        var outage = new TaskCompletionSource();
+        await using var service = await WebService.StartAsync(
+            client, _name, services => services.AddHealthChecks().AddAsyncCheck("cache", CheckAsync), options =>
+                (options.LeaseDuration, options.CheckInterval) = (TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(0.1)));
+        await Wait.UntilAsync(async () => await ReadAsync(cluster.Client) is not null);
+        var before = (await ReadAsync(cluster.Client))!;
+        var later = await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(12));
+
+        outage.SetResult();
+        await Wait.UntilAsync(() => later.Lost.IsCancellationRequested);
+        await cluster.Nodes[0].StartAsync();
+        await Wait.UntilAsync(async () => await ReadAsync(cluster.Client) is { } now && now.Lease != before.Lease);
+
+        Assert.Equal(before.CreateRevision, (await ReadAsync(cluster.Client))!.CreateRevision);
+
+        // The outage begins during a check.
+        async Task<HealthCheckResult> CheckAsync()
+        {
+            if (outage.Task.IsCompleted)
+            {
+                outage = new();
+                await cluster.Nodes[0].KillAsync();
+            }
+
+            return cluster.Nodes[0].IsRunning ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy();
+        }
+    }
+
+    [Theory]
+    [InlineData("http://*:8080", "orders1.example.com", "orders1.example.com:8080")]
+    [InlineData("https://[::]:8443", "2001:db8::1", "[2001:db8::1]:8443")]
+    [InlineData("https://0.0.0.0", "192.0.2.1", "192.0.2.1:443")]
+    [InlineData("http://localhost:5000/", "192.0.2.1", "localhost:5000")]
+    public async Task Host_replaces_a_wildcard(string url, string host, string expected)
+    {
+        await using var app = await StartWorkerAsync(url, host);
+
+        Assert.Equal($"{Keys}{expected}", (await StoredAsync()).Key);
+    }
+
+    [Fact]
+    public async Task A_wildcard_becomes_an_address_of_this_machine()
+    {
+        await using var app = await StartWorkerAsync("http://+:8080");
+
+        Assert.Contains(
+            IPEndPoint.Parse($"{(await StoredAsync()).Key}"[Keys.Length..]).Address,
+            System.Net.NetworkInformation.NetworkInterface.GetAllNetworkInterfaces()
+                .SelectMany(static one => one.GetIPProperties().UnicastAddresses).Select(static one => one.Address));
+    }
+
+    [Theory]
+    [InlineData(null, "has no address to register")]
+    [InlineData("orders1:8080", "must look like http://host:8080")]
+    [InlineData("http://orders1:0", "must look like http://host:8080")]
+    [InlineData("http://orders1/api", "must look like http://host:8080")]
+    public async Task Startup_fails_without_a_valid_address(string? url, string message) => Assert.Contains(
+        message, (await Assert.ThrowsAsync<InvalidOperationException>(() => StartWorkerAsync(url))).Message);
+
+    private Task<App> StartWorkerAsync(string? url, string? host = null) => App.StartAsync(
+        node.Client, services => services.AddQuorateRegistration(_name, options =>
+        {
+            (options.Host, options.DrainDelay) = (host, TimeSpan.Zero);
+            if (url is not null)
+            {
+                options.Addresses.Add(url);
+            }
+        }));
+
+    private async Task<KeyValue?> ReadAsync(IQuorateClient client) =>
+        (await client.Kv.GetAsync(KeyRange.Prefix(Keys))).First;
+
+    private async Task<KeyValue> StoredAsync()
+    {
+        KeyValue? stored = null;
+        await Wait.UntilAsync(async () => (stored = await ReadAsync(node.Client)) is not null);
+        return stored!;
+    }
+}
