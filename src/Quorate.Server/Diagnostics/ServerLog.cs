@@ -18,6 +18,29 @@ internal static partial class ServerLog
         + "(--max-connections).")]
     public static partial void ClientLimitsSet(this ILogger logger, long budgetMiB, int connections);
 
+    [LoggerMessage(2071, LogLevel.Warning,
+        "Rejected a request or watcher that does not fit in the memory budget: {UsedMiB} of {BudgetMiB} MiB are in use "
+        + "(--memory-budget-bytes). Look for clients that do not read their responses, or give this member more "
+        + "memory. Logged at most once a minute.")]
+    public static partial void RequestOverBudget(this ILogger logger, long usedMiB, long budgetMiB);
+
+    [LoggerMessage(2072, LogLevel.Warning,
+        "Rejected a client connection: the limit of {Connections} is reached (--max-connections). Make clients reuse "
+        + "connections, or raise the limit. Logged at most once a minute.")]
+    public static partial void TooManyConnections(this ILogger logger, int connections);
+
+    [LoggerMessage(2073, LogLevel.Warning,
+        "Rejected a client connection: {Connections} connections hold {UsedMiB} MiB, the most that free memory and a "
+        + "memory budget of {BudgetMiB} MiB allow (--memory-budget-bytes). Make clients reuse connections, or give "
+        + "this member more memory. Logged at most once a minute.")]
+    public static partial void ConnectionOverBudget(this ILogger logger, int connections, long usedMiB, long budgetMiB);
+
+    [LoggerMessage(2074, LogLevel.Warning,
+        "Closed a client connection that needed larger buffers: {Connections} connections hold {UsedMiB} MiB, more "
+        + "than free memory and a memory budget of {BudgetMiB} MiB allow (--memory-budget-bytes). Look for stalled "
+        + "clients, or give this member more memory. Logged at most once a minute.")]
+    public static partial void BuffersOverBudget(this ILogger logger, int connections, long usedMiB, long budgetMiB);
+
     [LoggerMessage(2081, LogLevel.Warning, "Slow request: {Request} took {TookMs} ms: {Waits}. Caller: {Caller}.")]
     public static partial void SlowRequest(
         this ILogger logger, string request, long tookMs, string waits, string caller);

@@ -24,7 +24,9 @@ internal sealed class ServerListeners : IDisposable
     {
         var logger = loggers.CreateLogger("Quorate.Server");
         var strays = new StrayMembers(settings, TimeProvider.System, logger);
-        Connections = new ConnectionLimit(MemoryBudget.Of(options.Limits.MemoryBudgetBytes), options.ConnectionsMax);
+        Connections = new ConnectionLimit(
+            MemoryBudget.Of(options.Limits.MemoryBudgetBytes), options.ConnectionsMax,
+            new RejectionLogger(logger, TimeProvider.System));
         Client = Create(
             clientPorts,
             ApiHandlers.For(http => _router!.HandleAsync(http), head => _grpc!.Direct.Find(head), strays, logger));

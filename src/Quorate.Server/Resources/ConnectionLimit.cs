@@ -1,16 +1,16 @@
 namespace Quorate.Server;
 
-/// <summary>Admits client connections up to a maximum number, and while they fit in the memory budget.</summary>
-internal sealed class ConnectionLimit(MemoryBudget budget, int max)
+/// <summary>Admits client connections up to a maximum number, and while they fit in memory.</summary>
+internal sealed class ConnectionLimit(MemoryBudget budget, int max, RejectionLogger? log = null)
 {
     /// <summary>The machine-readable error reason for a connection that exceeds the connection limit.</summary>
     public const string Reason = "max_connections";
 
-    // The memory charged for each connection: its socket, its buffers, and one small HTTP/1.1 request.
-    private const int ConnectionBytes = 32 << 10;
+    /// <summary>The charge for a socket, Kestrel's state and buffers, and one small HTTP/1.1 request.</summary>
+    public const int Http1Bytes = 32 << 10;
 
-    // The additional charge for TLS: SslStream's 32 KiB read buffer, and the TLS library's state and record buffers.
-    private const int TlsBytes = 96 << 10;
+    /// <summary>The charge for the state of an HTTP/2 connection. Its buffers and streams are charged apart.</summary>
+    public const int Http2Bytes = 8 << 10;
 
     private int _open;
     private long _rejections;
@@ -28,50 +28,94 @@ internal sealed class ConnectionLimit(MemoryBudget budget, int max)
     public long Rejections => Volatile.Read(ref _rejections);
 
     /// <summary>Admits or rejects a new connection. Dispose the result when the connection has closed.</summary>
-    public Admission Admit(bool isTls = false)
+    /// <param name="tlsBytes">The memory that the connection's TLS state holds.</param>
+    /// <param name="abort">Closes the connection at once.</param>
+    public Admission Admit(int tlsBytes = 0, Action? abort = null)
     {
-        var bytes = ConnectionBytes + (isTls ? TlsBytes : 0);
-        var (open, used) = (Interlocked.Increment(ref _open), budget.Add(bytes));
-        if (open <= max && used <= budget.Limit)
+        var memory = budget.Connections;
+        var (account, bytes) = (new MemoryAccount(budget, log), Http1Bytes + tlsBytes);
+        var open = Interlocked.Increment(ref _open);
+        memory.AddState(1, bytes);
+        memory.UpdateLimit();
+        if (open <= max && memory.Used <= memory.Limit)
         {
-            return new Admission(new MemoryAccount(budget), rejection: null, () => Leave(bytes));
+            return new Admission(account, new ConnectionBuffers(memory, () => Close(abort)), this, bytes);
         }
 
         Leave(bytes);
         Interlocked.Increment(ref _rejections);
-        return new Admission(new MemoryAccount(budget), open > max ? TooMany() : budget.Reject(), leave: null);
+
+        // The listener limits the number and the lifetime of rejected connections, so nothing closes them early.
+        return new Admission(account, new ConnectionBuffers(memory, abort: null), limit: null, stateBytes: 0)
+        {
+            Rejection = open > max ? TooMany() : TooLarge(),
+        };
     }
 
-    private Failure TooMany() => new(
-        FailureCode.MemoryExhausted,
-        $"this member already has {max} client connections (--max-connections); reuse connections or retry later")
-    {
-        Reason = Reason,
-        HarmlessToRepeat = true,
-    };
-
-    private void Leave(int bytes)
+    /// <summary>Releases an admitted connection.</summary>
+    public void Leave(int stateBytes)
     {
         Interlocked.Decrement(ref _open);
-        budget.Add(-bytes);
+        budget.Connections.AddState(-1, -stateBytes);
+    }
+
+    private Failure TooMany()
+    {
+        log?.OnTooManyConnections(max);
+        return new(
+            FailureCode.MemoryExhausted,
+            $"this member already has {max} client connections (--max-connections); reuse connections or retry later")
+        {
+            Reason = Reason,
+            HarmlessToRepeat = true,
+        };
+    }
+
+    private Failure TooLarge()
+    {
+        log?.OnConnectionRejected(budget);
+        return budget.Reject() with
+        {
+            Message = $"this connection does not fit in the memory budget of this member ({budget.Limit} bytes, "
+                + "--memory-budget-bytes); reuse connections or retry later",
+        };
+    }
+
+    private void Close(Action? abort)
+    {
+        log?.OnConnectionClosed(budget);
+        abort?.Invoke();
     }
 }
 
-/// <summary>The result of admitting or rejecting a connection, with the connection's memory account.</summary>
-internal sealed class Admission(MemoryAccount account, Failure? rejection, Action? leave) : IDisposable
+/// <summary>The result of admitting or rejecting a connection, with the memory that it is charged.</summary>
+internal sealed class Admission(
+    MemoryAccount account, ConnectionBuffers buffers, ConnectionLimit? limit, int stateBytes) : IDisposable
 {
-    /// <summary>Tracks how much of the memory budget this connection uses.</summary>
+    /// <summary>Tracks how much of the memory budget this connection's requests use.</summary>
     public MemoryAccount Account => account;
+
+    /// <summary>Tracks the buffers of the connection itself.</summary>
+    public ConnectionBuffers Buffers => buffers;
 
     /// <summary>
     /// The error returned to requests on a rejected connection, which is closed soon; null if it was admitted.
     /// </summary>
-    public Failure? Rejection => rejection;
+    public Failure? Rejection { get; init; }
+
+    /// <summary>Lowers the charge, which assumes HTTP/1.1 until the protocol is known.</summary>
+    public void OnHttp2()
+    {
+        const int Less = ConnectionLimit.Http1Bytes - ConnectionLimit.Http2Bytes;
+        limit?.Budget.Connections.AddState(0, -Less);
+        stateBytes -= Less;
+    }
 
     /// <inheritdoc/>
     public void Dispose()
     {
         account.Dispose();
-        Interlocked.Exchange(ref leave, null)?.Invoke();
+        buffers.Dispose();
+        Interlocked.Exchange(ref limit, null)?.Leave(stateBytes);
     }
 }

@@ -9,10 +9,12 @@ namespace Quorate.Server;
 /// ceiling. The share shrinks as the budget fills, so no connection can take it all. This is the "dynamic threshold"
 /// rule of network switches. Above the ceiling, each connection gets only a small share.
 /// </remarks>
-internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
+internal sealed class MemoryAccount(MemoryBudget budget, RejectionLogger? log = null) : IDisposable
 {
     // Each connection gets this much even if the budget is full, so that it can always put, get and renew leases.
-    private const long GuaranteedBytes = 24 << 10;
+    // With many connections it gets less, so that together they exceed the budget by little.
+    private const long GuaranteedBytesMax = 24 << 10;
+    private const long GuaranteedBytesMin = 7 << 10;
 
     // A connection may always hold 1/64 of the budget's free memory, even when memory is too scarce for its normal
     // share.
@@ -26,6 +28,10 @@ internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
 
     /// <summary>The memory budget that this account charges.</summary>
     public MemoryBudget Budget => budget;
+
+    /// <summary>What a connection may hold for one use, however scarce memory is.</summary>
+    public long SmallShare =>
+        Math.Max(GuaranteeFor(MemoryUse.Buffers), (budget.Limit - budget.Used) / SmallShareDivisor);
 
     /// <summary>The bytes charged for one kind of use.</summary>
     public long HeldFor(MemoryUse use) => Math.Max(0, Volatile.Read(ref _used[(int)use]));
@@ -42,9 +48,8 @@ internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
         // Checking the limit and adding the bytes are not one atomic step. Concurrent calls may therefore all pass the
         // check, and together exceed the limit.
         var (held, total) = (Volatile.Read(ref _used[(int)use]), budget.Used + bytes);
-        var guaranteed = use == MemoryUse.Watches ? 0 : GuaranteedBytes;
-        if (held + bytes > Math.Max(guaranteed, (budget.Limit - total) / SmallShareDivisor)
-            && held - own > budget.CeilingOf(use) - total)
+        if (held - own > budget.CeilingOf(use) - total
+            && held + bytes > Math.Max(GuaranteeFor(use), (budget.Limit - total) / SmallShareDivisor))
         {
             return false;
         }
@@ -62,6 +67,14 @@ internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
         }
     }
 
+    /// <summary>Counts and logs a rejection, and returns its error.</summary>
+    /// <param name="wasApplied">Whether the request was a write that took effect and only its response is lost.</param>
+    public Failure Reject(bool wasApplied = false)
+    {
+        log?.OnRequestRejected(budget);
+        return budget.Reject(wasApplied);
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -73,4 +86,8 @@ internal sealed class MemoryAccount(MemoryBudget budget) : IDisposable
             }
         }
     }
+
+    private long GuaranteeFor(MemoryUse use) => use == MemoryUse.Watches
+        ? 0
+        : Math.Clamp(budget.Limit / 4 / Math.Max(1, budget.Connections.Count), GuaranteedBytesMin, GuaranteedBytesMax);
 }

@@ -1,10 +1,10 @@
 namespace Quorate.Server;
 
 /// <summary>
-/// Limits the total memory that the process holds on behalf of clients. Each connection charges its usage through its
+/// Limits the total memory that the process holds for client requests. Each connection charges its usage through its
 /// own <see cref="MemoryAccount"/>; docs/reference/connections.md describes the rules. Thread-safe.
 /// </summary>
-internal sealed class MemoryBudget(long limit)
+internal sealed class MemoryBudget(long limit, Func<long>? measureHeadroom = null)
 {
     /// <summary>The smallest budget: it fits a few requests of the default maximum size.</summary>
     public const long MinBytes = 32 << 20;
@@ -25,6 +25,9 @@ internal sealed class MemoryBudget(long limit)
 
     /// <summary>The size of the budget in bytes.</summary>
     public long Limit => limit;
+
+    /// <summary>The memory of the connections themselves, which is in addition to <see cref="Limit"/>.</summary>
+    public ConnectionMemory Connections { get; } = new(limit, measureHeadroom ?? ProcessMemory.MeasureHeadroomBytes);
 
     /// <summary>The bytes currently charged to the budget.</summary>
     public long Used => Volatile.Read(ref _used);

@@ -104,8 +104,8 @@ internal sealed class MemoryReservation(MemoryAccount account) : IDisposable
         }
     }
 
-    /// <inheritdoc cref="MemoryBudget.Reject"/>
-    public Failure Reject(bool wasApplied = false) => account.Budget.Reject(wasApplied);
+    /// <inheritdoc cref="MemoryAccount.Reject"/>
+    public Failure Reject(bool wasApplied = false) => account.Reject(wasApplied);
 
     /// <inheritdoc/>
     public void Dispose()

@@ -5,6 +5,30 @@ internal static class ProcessMemory
 {
     private const long DefaultHighLoadPercent = 90;
 
+    // Measuring resident memory reads a file, so the result is reused for this long.
+    private const int ReuseMilliseconds = 100;
+
+    private static readonly Lazy<long?> LimitBytes = new(FindLimitBytes);
+
+    private static long _headroomBytes = long.MaxValue / 2;
+    private static long _measureAgainAt;
+
+    /// <summary>
+    /// How far resident memory is below three quarters of the limit; negative if it is above. The last quarter is kept
+    /// for requests.
+    /// </summary>
+    public static long MeasureHeadroomBytes()
+    {
+        if (Environment.TickCount64 is var now && now >= Volatile.Read(ref _measureAgainAt)
+            && LimitBytes.Value is { } limit)
+        {
+            Volatile.Write(ref _measureAgainAt, now + ReuseMilliseconds);
+            Volatile.Write(ref _headroomBytes, (limit / 4 * 3) - Environment.WorkingSet);
+        }
+
+        return Volatile.Read(ref _headroomBytes);
+    }
+
     /// <summary>
     /// The limit of the container, cgroup or job object, or else physical memory; null if the runtime does not know it.
     /// </summary>

@@ -25,7 +25,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     /// </summary>
     public const int RequestLineBytesMax = 64 * 1024;
 
-    // The most rejected connections that stay open briefly to receive their error. Further ones are closed at once.
+    // The most rejected connections that stay open briefly, to receive their error or to probe the node.
     private const int RejectedMax = 1024;
 
     // Limits Kestrel's read-ahead buffer, because it is not charged to the memory budget.
@@ -37,6 +37,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         TlsFailure.TlsOnPlainPort, "it tried TLS on a plaintext port; its URL needs http://, or this port https://");
 
     private readonly ConcurrentDictionary<Http2Connection, bool> _http2 = [];
+    private readonly EvictingLimit _rejected = new(RejectedMax);
     private readonly Lock _availabilityGate = new();
     private readonly ConnectionLimit _connections;
     private readonly KestrelServerOptions _settings = new() { AddServerHeader = false };
@@ -52,7 +53,6 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     private volatile Func<HttpContext, Task?>? _respondEarly;
     private Task? _accepting;
     private volatile bool _isStopping;
-    private int _rejected;
     private volatile Availability _availability;
 
     /// <summary>Sets Kestrel up on ports that are open already, and takes ownership of them.</summary>
@@ -263,7 +263,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
         try
         {
             (client.Tls, client.Certificate) = await _tls!.AcceptClientAsync(
-                new NetworkStream(client.Socket), client.RemoteEndPoint, prefersHttp1: _respondEarly is not null,
+                new ClientStream(client.Socket), client.RemoteEndPoint, prefersHttp1: _respondEarly is not null,
                 stopping);
             return true;
         }
@@ -276,26 +276,19 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
 
     private async Task AdmitAsync(ClientSocket client, Func<Admission, Task> serve)
     {
-        using var admission = _connections.Admit(isTls: client.Tls is not null);
+        var tls = client.Tls as TlsStream;
+        using var admission = _connections.Admit(tls?.Shrink() ?? 0, client.Socket.Dispose);
+        tls?.ChargeTo(admission.Buffers);
         if (admission.Rejection is null)
         {
             await serve(admission);
             return;
         }
 
-        try
-        {
-            if (Interlocked.Increment(ref _rejected) <= RejectedMax)
-            {
-                using var lifetime = new CancellationTokenSource(RejectedLifetime);
-                await using var closing = lifetime.Token.Register(client.Socket.Dispose);
-                await serve(admission);
-            }
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _rejected);
-        }
+        using var lifetime = new CancellationTokenSource(RejectedLifetime);
+        await using var closing = lifetime.Token.Register(client.Socket.Dispose);
+        using var entry = _rejected.Add(client.Caller.Address, lifetime);
+        await serve(admission);
     }
 
     private async Task ServeHttp1Async(ClientSocket client, Admission admission, ConnectionDelegate http1)
@@ -313,7 +306,7 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
     private async Task ServeHttp1OverTlsAsync(
         ClientSocket client, byte[] first, Admission admission, ConnectionDelegate http1)
     {
-        var pipes = new TlsHttp1Connection(client.Tls!, ReadAheadBytes);
+        var pipes = new TlsHttp1Connection(client.Tls!, ReadAheadBytes, admission.Buffers);
         (client.Transport, client.RemoteEndPoint) = (pipes, client.Caller);
 
         // Kestrel derives the scheme of a request from this feature.
@@ -354,7 +347,8 @@ internal sealed class ClientListener : IHttpApplication<HttpContext>, IDisposabl
             return;
         }
 
-        await using var stream = (Stream?)client.Tls ?? new NetworkStream(client.Socket);
+        admission.OnHttp2();
+        await using var stream = (Stream?)client.Tls ?? new ClientStream(client.Socket);
         var connection = new Http2Connection(
             stream, client.Caller, _handlers.Http2, _limits, admission, client.Certificate, _availability);
         client.Features.GetRequiredFeature<IConnectionHeartbeatFeature>()

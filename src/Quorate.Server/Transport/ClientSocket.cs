@@ -15,6 +15,9 @@ internal sealed class ClientSocket : DefaultConnectionContext
 
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
 
+    // All connections discard their last input into this buffer, because thousands may close at once.
+    private static readonly byte[] Unwanted = new byte[Frame.PayloadBytesMax];
+
     /// <summary>Takes ownership of an accepted socket.</summary>
     public ClientSocket(Socket socket)
     {
@@ -126,10 +129,9 @@ internal sealed class ClientSocket : DefaultConnectionContext
         using var limit = new CancellationTokenSource(TimeSpan.FromMilliseconds(250) + MeasureRoundTrip());
         try
         {
-            var unwanted = new byte[Frame.PayloadBytesMax];
             for (int reads = 0, count = 1; count > 0 && reads < LastReadsMax; reads++)
             {
-                count = await Socket.ReceiveAsync(unwanted, limit.Token);
+                count = await Socket.ReceiveAsync(Unwanted, limit.Token);
             }
         }
         catch (Exception fault) when (IsGone(fault))
@@ -152,13 +154,12 @@ internal sealed class ClientSocket : DefaultConnectionContext
             // Without TLS's close_notify, OpenSSL clients report a truncated stream.
             await NotifyCloseAsync().WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Socket.Shutdown(SocketShutdown.Send);
-            var unwanted = new byte[Frame.PayloadBytesMax];
             for (int reads = 0, count = 1; count > 0 && reads < LastReadsMax; reads++)
             {
                 // Keep the socket open while the client is sending, because it may not have read the whole response
                 // yet. Each read therefore restarts the timeout.
                 limit.CancelAfter(Moment + roundTrip);
-                count = await Socket.ReceiveAsync(unwanted, limit.Token);
+                count = await Socket.ReceiveAsync(Unwanted, limit.Token);
             }
         }
         catch (Exception fault) when (IsGone(fault))

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
@@ -15,22 +16,34 @@ public sealed partial class Http2Wire : IDisposable
     private readonly TcpClient _socket = new() { NoDelay = true };
     private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(3));
     private readonly byte[] _head = new byte[9];
-    private NetworkStream _stream = null!;
+    private Stream _stream = null!;
 
     private Http2Wire()
     {
     }
 
+    /// <summary>The socket, for bytes that bypass TLS.</summary>
+    public Socket Socket => _socket.Client;
+
     /// <summary>Connects and sends the HTTP/2 preface.</summary>
     /// <param name="url">The server's URL.</param>
     /// <param name="window">The initial flow-control window of each stream.</param>
     /// <param name="takesAll">Whether to enlarge the connection's flow-control window by 1 GiB.</param>
-    public static async Task<Http2Wire> ConnectAsync(string url, int window = 65_535, bool takesAll = true)
+    /// <param name="tls">The options of a TLS handshake; null for plaintext.</param>
+    public static async Task<Http2Wire> ConnectAsync(
+        string url, int window = 65_535, bool takesAll = true, SslClientAuthenticationOptions? tls = null)
     {
         var wire = new Http2Wire();
         var uri = new Uri(url);
         await wire._socket.ConnectAsync(uri.Host, uri.Port);
         wire._stream = wire._socket.GetStream();
+        if (tls is not null)
+        {
+            var secured = new SslStream(wire._stream);
+            await secured.AuthenticateAsClientAsync(tls);
+            wire._stream = secured;
+        }
+
         await wire.SendAsync(Encoding.ASCII.GetBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
 
         // Set the HPACK table size to 0, so that the server sends headers as literals that a byte search can find.

@@ -34,7 +34,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     [InlineData("gateway", 100)]
     [InlineData("unfinished puts", 100)]
     [InlineData("empty watch streams", 600)]
-    [InlineData("empty keep-alive streams", 600)]
+    [InlineData("empty keep-alive streams", 700)]
     [Trait("Tier", "System")]
     public async Task Stalled_connections_stay_within_the_memory_budget_while_other_clients_are_served(
         string kind, int streams)

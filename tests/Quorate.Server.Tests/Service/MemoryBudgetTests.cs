@@ -59,6 +59,54 @@ public sealed class MemoryBudgetTests
         Assert.Equal(0, _budget.Used);
     }
 
+    [Theory]
+    [InlineData(500, 10_000, 11_000)]
+    [InlineData(-1, 3000, 3100)]
+    public void Container_of_1_GiB_admits_ten_thousand_TLS_watchers_unless_its_memory_is_in_use(
+        long headroomMiB, int least, int most)
+    {
+        var budget = new MemoryBudget(192 * MiB, () => headroomMiB * MiB);
+        var connections = new ConnectionLimit(budget, max: 20_000);
+
+        while (connections.Admit(tlsBytes: 24 << 10) is { Rejection: null } admission)
+        {
+            admission.OnHttp2();
+            Assert.True(admission.Account.TryAdd(MemoryUse.Watches, 11 << 10));
+        }
+
+        Assert.InRange(connections.Open, least, most);
+        Assert.True(new MemoryReservation(new MemoryAccount(budget)).TryReserve(16 * MiB));
+    }
+
+    [Theory]
+    [InlineData(100, 24)]
+    [InlineData(1024, 16)]
+    [InlineData(10_000, 7)]
+    public void Guaranteed_memory_shrinks_with_the_number_of_connections(int connections, long kibibytes)
+    {
+        _budget.Add(_budget.Limit);
+        _budget.Connections.AddState(connections, 0);
+
+        Assert.Equal(kibibytes << 10, Fill(new MemoryAccount(_budget), MemoryUse.Calls));
+    }
+
+    [Fact]
+    public async Task Idle_connections_pause_until_those_that_were_closed_have_freed_their_buffers()
+    {
+        var connections = new ConnectionLimit(_budget, max: 1000);
+        var stalled = Enumerable.Range(0, 256).Select(_ => connections.Admit()).ToList();
+        using var idle = connections.Admit();
+        stalled.ForEach(static one => one.Buffers.Add(MiB));
+        stalled.ForEach(static one => one.Buffers.OnWaiting());
+
+        var reading = idle.Buffers.WaitToReadAsync(default).AsTask();
+        Assert.False(reading.IsCompleted);
+        stalled.ForEach(static one => one.Dispose());
+
+        await reading.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(ConnectionLimit.Http1Bytes, _budget.Connections.Used);
+    }
+
     private static long Fill(MemoryAccount account, MemoryUse use)
     {
         while (account.TryAdd(use, 1024))

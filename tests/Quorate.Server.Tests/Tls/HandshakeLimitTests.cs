@@ -75,7 +75,7 @@ public sealed class HandshakeLimitTests : IDisposable
     [Fact]
     public void Oldest_handshake_of_the_address_with_the_most_handshakes_is_evicted()
     {
-        var pending = new PendingHandshakes(max: 3);
+        var pending = new EvictingLimit(max: 3);
         var (quiet, busy) = (IPAddress.Parse("192.0.2.1"), IPAddress.Parse("192.0.2.2"));
 
         var entries = Array.ConvertAll(
@@ -87,7 +87,7 @@ public sealed class HandshakeLimitTests : IDisposable
     [Fact]
     public void Oldest_handshake_is_evicted_if_all_addresses_have_equally_many()
     {
-        var pending = new PendingHandshakes(max: 2);
+        var pending = new EvictingLimit(max: 2);
 
         var entries = Enumerable.Range(1, 4)
             .Select(host => pending.Add(IPAddress.Parse($"192.0.2.{host}"), new CancellationTokenSource())).ToArray();

@@ -168,7 +168,8 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
         await stalled.GetStream().WriteAsync(new byte[] { 22, 3, 1 });
 
         Assert.Equal("served", await http.GetStringAsync(url));
-        Assert.InRange(budget.Used, 96 << 10, 256 << 10);
+        Assert.Equal(1, budget.Connections.Count);
+        Assert.InRange(budget.Connections.Used, 64 << 10, 256 << 10);
     }
 
     public sealed class Node : IAsyncLifetime

@@ -362,7 +362,7 @@ internal sealed class WatchStream(
         return true;
     }
 
-    private string OverBudgetReason() => GrpcErrors.ToCancelReason(_memory!.Budget.Reject());
+    private string OverBudgetReason() => GrpcErrors.ToCancelReason(reservation!.Reject());
 
     // The memory to reserve for one watcher. The request's size is doubled, because the watched key is stored twice.
     private static long ChargeFor(WatchCreateRequest request) =>

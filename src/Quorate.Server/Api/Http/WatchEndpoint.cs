@@ -91,7 +91,8 @@ internal sealed class WatchEndpoint(
         }
         else
         {
-            var reason = reader.HasOverflowed ? services.Memory.Reject()
+            var reason = reader.HasOverflowed
+                ? http.Features.Get<MemoryReservation>()?.Reject() ?? services.Memory.Reject()
                 : reader.Error ?? call.Error ?? LongCall.Replaced;
             http.Features.Set(ApiError.Of(reason));
             var error = Encoding.UTF8.GetString(ApiError.Of(services.Cluster.Explain(reason)).ToJson());

@@ -31,9 +31,6 @@ internal sealed class WatchMemory(MemoryReservation response, Action resume) : I
     /// <summary>The most bytes of events that a watcher can be sent for one revision.</summary>
     public long RevisionBytesMax => _account.Budget.DataLimit / Weight;
 
-    /// <summary>The memory budget that the stream charges.</summary>
-    public MemoryBudget Budget => _account.Budget;
-
     /// <summary>Charges a new watcher to the memory budget. Returns false if it does not fit.</summary>
     public bool TryAddWatcher(long bytes)
     {

@@ -30,9 +30,7 @@ internal sealed class Http1Memory(Admission admission, RejectionWriter output, A
         }
 
         http.Response.Headers.Connection = "close";
-        return http.Request.Path.Value?.Split('/') is [_, "health" or "livez" or "readyz" or "metrics", ..]
-            ? serve(http)
-            : handlers.Reject(http, rejection);
+        return MonitoringPaths.Contains(http.Request.Path.Value) ? serve(http) : handlers.Reject(http, rejection);
     }
 
     /// <summary>Releases the response's memory after it has been sent.</summary>

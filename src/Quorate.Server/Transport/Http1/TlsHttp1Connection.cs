@@ -8,7 +8,7 @@ namespace Quorate.Server;
 /// handlers off the socket threads. It also reads ahead, so that a disconnect is detected during a long request such as
 /// a watch.
 /// </summary>
-internal sealed class TlsHttp1Connection(Stream tls, int readAheadBytes) : IDuplexPipe
+internal sealed class TlsHttp1Connection(Stream tls, int readAheadBytes, ConnectionBuffers buffers) : IDuplexPipe
 {
     private const int UnsentBytesMax = 64 << 10;
 
@@ -62,10 +62,11 @@ internal sealed class TlsHttp1Connection(Stream tls, int readAheadBytes) : IDupl
         var writer = _input.Writer;
         try
         {
-            while (!(await writer.FlushAsync(finished)).IsCompleted
-                && await tls.ReadAsync(writer.GetMemory(2048), finished) is var count and > 0)
+            for (var count = 1; count > 0 && !(await writer.FlushAsync(finished)).IsCompleted; writer.Advance(count))
             {
-                writer.Advance(count);
+                // Wait without a buffer first.
+                _ = await tls.ReadAsync(Memory<byte>.Empty, finished);
+                count = await tls.ReadAsync(writer.GetMemory(2048), finished);
             }
         }
         catch (Exception fault) when (IsGone(fault))
@@ -87,7 +88,9 @@ internal sealed class TlsHttp1Connection(Stream tls, int readAheadBytes) : IDupl
                 var read = await reader.ReadAsync();
                 var record = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, RecordBytes));
                 isLast = read.IsCompleted && record.Length == read.Buffer.Length;
-                await WriteAsync(record);
+
+                // Both pipes may fill up while the client does not read.
+                await buffers.HoldAsync(UnsentBytesMax + readAheadBytes, WriteAsync(record));
                 reader.AdvanceTo(record.End);
             }
         }

@@ -32,12 +32,16 @@ internal sealed class HeaderDecoder
     // The dynamic table, with the newest entry last.
     private readonly List<HeaderField> _table = [];
     private int _tableBytes;
+    private int _listBytes;
     private int _capacity = TableBytesMax;
 
     /// <summary>
     /// Whether the last block changed the dynamic table. If not, the same bytes decode to the same fields.
     /// </summary>
     public bool HasChanged { get; private set; }
+
+    /// <summary>The memory of the dynamic table and of the fields that were decoded last.</summary>
+    public int HeldBytes => sizeof(char) * (_tableBytes + _listBytes);
 
     /// <summary>Decodes a complete header block, replacing the contents of the list.</summary>
     /// <exception cref="Http2Exception">The block is malformed or too large.</exception>
@@ -52,7 +56,7 @@ internal sealed class HeaderDecoder
             OnChanged();
         }
 
-        for (var bytes = 0; !block.IsEmpty;)
+        for (_listBytes = 0; !block.IsEmpty;)
         {
             var field = block[0] switch
             {
@@ -63,9 +67,10 @@ internal sealed class HeaderDecoder
                 _ => ReadLiteral(ref block, bits: 4),
             };
             fields.Add(field);
-            bytes += field.Size;
+            _listBytes += field.Size;
             Http2Exception.ThrowUnless(
-                bytes <= ListBytesMax && fields.Count <= FieldsMax, Http2Error.EnhanceYourCalm, "too many headers");
+                _listBytes <= ListBytesMax && fields.Count <= FieldsMax, Http2Error.EnhanceYourCalm,
+                "too many headers");
         }
     }
 

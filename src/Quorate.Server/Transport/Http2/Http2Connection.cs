@@ -21,13 +21,22 @@ internal sealed class Http2Connection
     /// </summary>
     public const int StuckSeconds = 30;
 
+    // A connection with this many reads within a second keeps its buffers while it waits, until it is silent for a
+    // second. Others wait with a zero-byte read, which needs no buffer but one more system call.
+    private const int BusyReadsMin = 16;
+    private const int InputBytesMax = 64 << 10;
+
+    // This much memory for headers is included in the fixed charge for every connection.
+    private const int FreeHeaderBytes = 2 << 10;
+
     private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ReadPause = TimeSpan.FromMilliseconds(100);
 
     // How long a client may take to respond to the ping that follows the first GOAWAY.
     private static readonly TimeSpan RoundTripMax = TimeSpan.FromSeconds(1);
 
-    private readonly InputBuffer _input = new(bytesMax: 64 << 10, firstBytes: 8 << 10);
+    private readonly InputBuffer _input = new(InputBytesMax, firstBytes: 8 << 10);
+    private readonly ConnectionBuffers _buffers;
     private readonly SendBacklog _unsent;
     private readonly bool _isRejected;
     private readonly Stream _socket;
@@ -35,7 +44,9 @@ internal sealed class Http2Connection
     private readonly Http2Sender _sender;
     private readonly Http2Receiver _receiver;
     private readonly SocketThreadQueue? _turns;
-    private volatile bool _wasHeard;
+    private CancellationTokenSource? _busy;
+    private int _recentReads;
+    private int _chargedBytes;
     private volatile Availability _availability;
 
     // Only Tick uses these fields.
@@ -47,7 +58,7 @@ internal sealed class Http2Connection
         VerifiedCertificate? certificate = null, Availability availability = Availability.Serving)
     {
         var work = new WorkQueue();
-        (_socket, _limits, _turns) = (socket, limits, handlers.Turns);
+        (_socket, _limits, _turns, _buffers) = (socket, limits, handlers.Turns, admission.Buffers);
         (_unsent, _isRejected) = (new SendBacklog(admission.Account), admission.Rejection is not null);
         _sender = new Http2Sender(socket, limits.ConcurrentStreams, _unsent, work, handlers)
         {
@@ -137,12 +148,16 @@ internal sealed class Http2Connection
     {
         var seen = (StreamId: _receiver.LastStreamId, UnsentBytes: _unsent.Bytes);
         _seconds = (
-            Interlocked.Exchange(ref _wasHeard, false) ? 0 : _seconds.Silent + 1,
+            Interlocked.Exchange(ref _recentReads, 0) > 0 ? 0 : _seconds.Silent + 1,
             _sender.IsIdle && seen.StreamId == _lastSeen.StreamId ? _seconds.Idle + 1 : 0,
             seen.UnsentBytes > 0 && seen.UnsentBytes == _lastSeen.UnsentBytes ? _seconds.Stuck + 1 : 0);
         _lastSeen = seen;
         _sender.TrimBuffer();
         _unsent.Resume();
+        if (_seconds.Silent > 0)
+        {
+            _ = Interlocked.Exchange(ref _busy, null)?.CancelAsync();
+        }
 
         var sincePing = _seconds.Silent - Math.Ceiling(_limits.KeepAliveInterval.TotalSeconds);
         if (sincePing >= _limits.KeepAliveTimeout.TotalSeconds)
@@ -187,23 +202,40 @@ internal sealed class Http2Connection
     private async Task ReceiveAsync()
     {
         var (since, isCostly) = (Stopwatch.GetTimestamp(), false);
+        CancellationTokenSource? busy = null;
         while (true)
         {
-            while (_sender.IsBackedUp)
+            var waits = false;
+            if (busy is null && _input.TryRelease())
             {
-                await Task.Delay(ReadPause, _sender.Closed);
+                await Started(_socket.ReadAsync(Memory<byte>.Empty, _sender.Closed), ref waits);
+                await _buffers.WaitToReadAsync(_sender.Closed);
             }
 
-            var reading = _socket.ReadAsync(_input.Free(), _sender.Closed);
-            var waits = !reading.IsCompleted;
-            var count = await reading;
-            if (count == 0)
+            try
             {
-                return;
+                var count = await Started(_socket.ReadAsync(_input.Free(), busy?.Token ?? _sender.Closed), ref waits);
+                if (count == 0)
+                {
+                    return;
+                }
+
+                _input.Came(count);
+            }
+            catch (OperationCanceledException) when (busy is not null && !_sender.Closed.IsCancellationRequested)
+            {
+                // Tick has found the connection silent.
+                busy.Dispose();
+                busy = null;
+                continue;
             }
 
-            _wasHeard = true;
-            _input.Came(count);
+            if (Interlocked.Increment(ref _recentReads) >= BusyReadsMin && busy is null
+                && _buffers.CanSpare(InputBytesMax))
+            {
+                Volatile.Write(ref _busy, busy = CancellationTokenSource.CreateLinkedTokenSource(_sender.Closed));
+            }
+
             since = waits ? Stopwatch.GetTimestamp() : since;
 
             // If the previous read took more than one time slice to process, move to the thread pool at once.
@@ -212,13 +244,40 @@ internal sealed class Http2Connection
             while (mustYield || !TryTakeFrames(since))
             {
                 (isCostly, mustYield) = (!mustYield, false);
+                ChargeBuffers();
                 await Task.Yield();
+                while (_sender.IsBackedUp)
+                {
+                    await Task.Delay(ReadPause, _sender.Closed);
+                }
+
                 since = Stopwatch.GetTimestamp();
             }
         }
     }
 
-    // Processes the received frames. Returns false if it stops early because the connection has used up its time slice.
+    // Charges the buffers if a read has to wait.
+    private ValueTask<int> Started(ValueTask<int> reading, ref bool waits)
+    {
+        if (!reading.IsCompleted)
+        {
+            waits = true;
+            ChargeBuffers();
+        }
+
+        return reading;
+    }
+
+    private void ChargeBuffers()
+    {
+        var bytes = _input.Capacity + Math.Max(0, _receiver.HeaderBytes - FreeHeaderBytes);
+        _buffers.Add(bytes - _chargedBytes);
+        _chargedBytes = bytes;
+        _buffers.OnWaiting();
+    }
+
+    // Processes the received frames. Returns false if it stops early because the connection has used up its time slice,
+    // or the client is not reading its responses.
     private bool TryTakeFrames(long since)
     {
         using var burst = Burst.Begin();
@@ -227,7 +286,7 @@ internal sealed class Http2Connection
         {
             _receiver.Take(frame);
             _input.Used(Frame.HeadBytes + frame.Payload.Length);
-            if (Burst.IsSliceOver(since))
+            if (Burst.IsSliceOver(since) || _sender.IsBackedUp)
             {
                 return false;
             }

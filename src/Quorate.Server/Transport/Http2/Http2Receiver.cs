@@ -27,6 +27,9 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
     /// <summary>The highest stream id that the client has opened.</summary>
     public int LastStreamId { get; private set; }
 
+    /// <summary>The memory that is kept for header blocks.</summary>
+    public int HeaderBytes => _decoder.HeldBytes + _lastBlock.Capacity + (_block?.Bytes.Capacity ?? 0);
+
     /// <summary>Processes one frame.</summary>
     /// <exception cref="Http2Exception">The frame causes a connection error.</exception>
     public void Take(in Frame frame)
@@ -244,7 +247,7 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
             Handle(stream, [], isEnd: false);
         }
 
-        var error = handlers.RejectBody(client.Unsent.Account.Budget.Reject());
+        var error = handlers.RejectBody(client.Unsent.Account.Reject());
         stream.Body?.Fail(error);
         stream.Inline?.End(error);
     }

@@ -16,15 +16,22 @@ internal sealed partial class Http2Sender
     private const int BodyCopies = 2;
 
     // This much of the socket's buffer is included in the fixed charge for every connection.
-    private const int FreeBufferBytes = 8 << 10;
+    private const int FreeBufferBytes = 1 << 10;
 
+    // How many monitoring requests a connection may have open beyond its limits.
+    private const int ExemptStreamsMax = 2;
+
+    private int _exemptStreams;
     private long _held;
     private long _bufferCharged;
 
     /// <summary>
     /// Whether to stop reading requests, because the client is not reading its responses and memory is short.
     /// </summary>
-    public bool IsBackedUp => _frames.Buffer.Length > 2 * BufferedBytesMax && Account.Budget.IsTight;
+    public bool IsBackedUp => Account.Budget.IsTight && _frames.Buffer.Length > (2 * BufferedBytes) + FreeBufferBytes;
+
+    // How far response bodies may fill the socket's buffer. The buffer has two halves, which grow by doubling.
+    private int BufferedBytes => (int)Math.Min(BufferedBytesMax, Account.SmallShare / 2);
 
     private MemoryAccount Account => _unsent.Account;
 
@@ -99,6 +106,20 @@ internal sealed partial class Http2Sender
         return false;
     }
 
+    // Accepts a probe or a metrics request that would be rejected: operators need them most under overload.
+    private bool TryExempt(Http2Stream stream)
+    {
+        if (_exemptStreams >= ExemptStreamsMax || stream.Head is not { IsMonitoring: true, Size: <= ExchangeBytes / 4 })
+        {
+            return false;
+        }
+
+        (stream.IsExempt, stream.CallCharged) = (true, ExchangeBytes);
+        Account.Add(stream.Head.Use, ExchangeBytes);
+        _exemptStreams++;
+        return true;
+    }
+
     // Small bodies are charged to MemoryUse.Calls, separately from large bodies. Small requests are therefore still
     // accepted while their connection holds a lot of data.
     private bool TryChargeBody(Http2Stream stream, long bytes)
@@ -137,6 +158,7 @@ internal sealed partial class Http2Sender
     private void ReleaseMemory(Http2Stream stream)
     {
         _held -= stream.Held;
+        _exemptStreams -= stream.IsExempt ? 1 : 0;
         Account.Add(MemoryUse.Calls, -SmallBodyCharge(stream.Held));
         Account.Add(stream.Head.Use, -stream.CallCharged);
         stream.LargeBody?.Dispose();

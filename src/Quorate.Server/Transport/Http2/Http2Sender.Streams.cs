@@ -51,9 +51,9 @@ internal sealed partial class Http2Sender
             }
 
             _lastTaken = stream.Id;
-            if (rejection is not null || !TryChargeCall(stream))
+            if ((rejection is not null || !TryChargeCall(stream)) && !TryExempt(stream))
             {
-                Reject(stream, rejection ?? Account.Budget.Reject());
+                Reject(stream, rejection ?? Account.Reject());
                 return false;
             }
 

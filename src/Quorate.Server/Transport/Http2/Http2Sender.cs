@@ -186,7 +186,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
 
     private int UnsentAllowance => Account.Budget.IsTight ? 0 : UnsentBytesMax;
 
-    private bool HasSpace => _window > 0 && _frames.Buffer.Length < BufferedBytesMax;
+    private bool HasSpace => _window > 0 && _frames.Buffer.Length < BufferedBytes;
 
     // Writes as much of a stream's response as flow control allows. Streams send round-robin, and `hasTurn` is true if
     // this one may send now. An unfinished stream then waits for more data, a window update or its next turn.
@@ -194,7 +194,7 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
     {
         while (hasTurn && HasSpace && Sendable(stream) is var sendable and > 0)
         {
-            var length = (int)Math.Min(sendable, Math.Min(_window, Frame.PayloadBytesMax));
+            var length = (int)Math.Min(Math.Min(sendable, _window), Math.Min(BufferedBytes, Frame.PayloadBytesMax));
             _frames.WriteData(stream.Id, stream.Unsent, length);
             _window -= length;
             stream.Credit -= length;

@@ -49,6 +49,9 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     /// <summary>The bytes charged to the memory budget for the call's overhead, excluding headers and body.</summary>
     public int CallCharged { get; set; }
 
+    /// <summary>Whether this is a monitoring request that was accepted although it exceeds a limit.</summary>
+    public bool IsExempt { get; set; }
+
     /// <summary>The memory reserved for the request's headers and body. Set only once the body is large.</summary>
     public MemoryReservation? LargeBody { get; set; }
 

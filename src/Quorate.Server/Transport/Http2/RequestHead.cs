@@ -34,6 +34,9 @@ internal sealed class RequestHead
     /// <summary>The share of the memory budget that this request's stream counts against.</summary>
     public MemoryUse Use { get; private set; }
 
+    /// <summary>Whether the request is a health probe or asks for metrics.</summary>
+    public bool IsMonitoring => MonitoringPaths.Contains(Target.AsSpan(0, PathLength(Target)));
+
     /// <summary>Validates the fields of a header block; null if they are malformed.</summary>
     public static RequestHead? Of(ReadOnlySpan<HeaderField> fields)
     {
@@ -69,8 +72,10 @@ internal sealed class RequestHead
         return null;
     }
 
-    private static bool IsWatch(ReadOnlySpan<char> target) =>
-        (target.IndexOf('?') is var query and >= 0 ? target[..query] : target)
+    private static int PathLength(ReadOnlySpan<char> target) =>
+        target.IndexOf('?') is var query and >= 0 ? query : target.Length;
+
+    private static bool IsWatch(ReadOnlySpan<char> target) => target[..PathLength(target)]
         is "/etcdserverpb.Watch/Watch" or "/watch" or "/v3/watch" or "/v3beta/watch" or "/v3alpha/watch";
 
     private bool TryTakePseudo(HeaderField field)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Quorate.Raft;
 
 namespace Quorate.Server;
@@ -12,17 +13,41 @@ internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.Fir
     public const int FirstBytes = 64 * 1024;
 
     private const int KeptBytesMax = 1024 * 1024;
-    private byte[] _bytes = new byte[firstBytes];
+    private byte[] _bytes = [];
     private int _start;
     private int _end;
 
     /// <summary>The unparsed bytes.</summary>
     public ReadOnlySpan<byte> Filled => _bytes.AsSpan(_start, _end - _start);
 
+    /// <summary>The memory that the buffer holds.</summary>
+    public int Capacity => _bytes.Length;
+
+    /// <summary>Gives up the buffer's memory, unless it holds unparsed bytes. No read may be pending.</summary>
+    public bool TryRelease()
+    {
+        if (_end > 0)
+        {
+            return false;
+        }
+
+        if (_bytes.Length == firstBytes)
+        {
+            ArrayPool<byte>.Shared.Return(_bytes);
+        }
+
+        _bytes = [];
+        return true;
+    }
+
     /// <summary>Returns free space to receive into; empty if the buffer is full and at its limit.</summary>
     public Memory<byte> Free()
     {
-        if (_end == _bytes.Length)
+        if (_bytes.Length == 0)
+        {
+            _bytes = ArrayPool<byte>.Shared.Rent(firstBytes);
+        }
+        else if (_end == _bytes.Length)
         {
             MakeRoom();
         }
@@ -51,7 +76,7 @@ internal sealed class InputBuffer(int bytesMax, int firstBytes = InputBuffer.Fir
         _end = 0;
         if (_bytes.Length > KeptBytesMax)
         {
-            _bytes = new byte[firstBytes];
+            _bytes = [];
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed class Handshake : IDisposable
     private readonly CancellationToken _aborted;
     private readonly CancellationTokenSource _cancellation;
     private readonly CancellationTokenRegistration _link;
-    private readonly List<PendingHandshakes.Entry> _entries = [];
+    private readonly List<EvictingLimit.Entry> _entries = [];
     private PresentedCertificate? _presented;
 
     /// <summary>Creates the state of a handshake, and starts its timeout.</summary>
@@ -51,7 +51,7 @@ internal sealed class Handshake : IDisposable
         Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     /// <summary>Counts this handshake toward a limit on pending handshakes, until this object is disposed.</summary>
-    public void Join(PendingHandshakes pending) => _entries.Add(pending.Add(_address, _cancellation));
+    public void Join(EvictingLimit pending) => _entries.Add(pending.Add(_address, _cancellation));
 
     /// <summary>Waits for the client's first bytes, and responds with an explanation if they are plain HTTP.</summary>
     /// <exception cref="IOException">They are not TLS, or there are none.</exception>
@@ -120,7 +120,7 @@ internal sealed class Handshake : IDisposable
     {
         _cancellation.Token.ThrowIfCancellationRequested();
         HandshakeThreads.CheckNotInline();
-        var tls = new SslStream(_transport);
+        var tls = new TlsStream(_transport);
         try
         {
             await authenticate(tls, _cancellation.Token);

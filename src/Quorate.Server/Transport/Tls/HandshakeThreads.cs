@@ -12,7 +12,7 @@ namespace Quorate.Server;
 internal sealed class HandshakeThreads(string name, int count)
 {
     // The queued continuations of each address. Their number is bounded: each handshake queues at most one, and
-    // PendingHandshakes limits the number of handshakes.
+    // HandshakeLimits bounds the number of handshakes.
     private readonly Dictionary<IPAddress, LinkedList<Action>> _steps = [];
     private readonly Queue<IPAddress> _turns = [];
     private readonly WorkerPool _pool = new(name, count);

@@ -19,8 +19,8 @@ internal sealed class TlsContext
     private readonly Reloading<SslStreamCertificateContext>? _certificate;
     private readonly Reloading<SslStreamCertificateContext>? _clientCertificate;
     private readonly SslStreamCertificateContext? _selfSigned;
-    private readonly PendingHandshakes _accepted;
-    private readonly PendingHandshakes _started;
+    private readonly EvictingLimit _accepted;
+    private readonly EvictingLimit _started;
 
     /// <summary>
     /// Loads the certificate files that the validated options name. A context without files can still make outgoing

@@ -1,12 +1,13 @@
 using System.Net;
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 
 namespace Quorate.Server;
 
 /// <summary>
 /// The stream under an <see cref="SslStream"/>. TLS processing resumes on whichever thread completes a read or write,
 /// so during the handshake this stream completes them on the <see cref="HandshakeThreads"/>. After the handshake, reads
-/// and writes pass straight through.
+/// and writes pass through, and show which buffers the <see cref="SslStream"/> holds.
 /// </summary>
 internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAddress address) : Stream
 {
@@ -16,7 +17,12 @@ internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAdd
     // Enough for a ClientHello with a post-quantum key share.
     private const int HelloBytes = 2048;
 
+    // SslStream rents this buffer for a read, and returns it when it is empty.
+    private const int ReadBufferBytes = 32 << 10;
+
     private ReadOnlyMemory<byte> _unread;
+    private TlsRecords _records;
+    private int _chargedBytes;
     private bool _isEstablished;
 
     /// <summary>The first byte from the other side; null if it has sent none.</summary>
@@ -24,6 +30,14 @@ internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAdd
 
     /// <summary>Whether the other side has sent something that is not TLS.</summary>
     public bool IsPlaintext => FirstByte is not (null or AlertRecord or HandshakeRecord);
+
+    /// <summary>Where the buffers are charged; null on a connection that is not a client's.</summary>
+    public ConnectionBuffers? Buffers { get; set; }
+
+    /// <summary>
+    /// Whether to perform the zero-byte read that SslStream makes before each real one. It costs a system call.
+    /// </summary>
+    public bool WaitsWithoutBuffer { get; set; }
 
     public override bool CanRead => true;
 
@@ -56,13 +70,16 @@ internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAdd
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         !_isEstablished ? ReadHandshakeAsync(buffer, cancellationToken)
-
-        // Skip the zero-byte read that SslStream makes before each real one, which would cost two system calls.
-        : buffer.IsEmpty ? default
-        : inner.ReadAsync(buffer, cancellationToken);
+        : buffer.IsEmpty && !WaitsWithoutBuffer ? default
+        : Buffers is null ? inner.ReadAsync(buffer, cancellationToken)
+        : ReadChargedAsync(Buffers, buffer, cancellationToken);
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _isEstablished ? inner.WriteAsync(buffer, cancellationToken) : WriteHandshakeAsync(buffer, cancellationToken);
+        !_isEstablished ? WriteHandshakeAsync(buffer, cancellationToken)
+        : Buffers is null ? inner.WriteAsync(buffer, cancellationToken)
+
+        // The bytes are in a pooled array, which may be twice as long.
+        : Buffers.HoldAsync(2L * buffer.Length, inner.WriteAsync(buffer, cancellationToken));
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
@@ -95,6 +112,26 @@ internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAdd
         base.Dispose(disposing);
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<int> ReadChargedAsync(
+        ConnectionBuffers buffers, Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        var bytes = TlsStream.QueueBytesFor(_records.LongestBytes)
+            + (buffer.IsEmpty && !_records.IsWithinRecord ? 0 : ReadBufferBytes);
+        buffers.Add(bytes - _chargedBytes);
+        _chargedBytes = bytes;
+        var reading = inner.ReadAsync(buffer, cancellationToken);
+        if (!reading.IsCompleted)
+        {
+            buffers.OnWaiting();
+        }
+
+        var count = await reading;
+        await (buffer.IsEmpty ? buffers.WaitToReadAsync(cancellationToken) : default);
+        _records.Advance(buffer.Span[..count]);
+        return count;
+    }
+
     private async ValueTask<int> ReadHandshakeAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         HandshakeThreads.CheckNotInline();
@@ -103,6 +140,7 @@ internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAdd
         {
             _unread[..count].CopyTo(buffer);
             _unread = _unread[count..];
+            _records.Advance(buffer.Span[..count]);
             return count;
         }
 
@@ -113,6 +151,7 @@ internal sealed class TlsTransport(Stream inner, HandshakeThreads threads, IPAdd
             throw new IOException("The other side does not use TLS.");
         }
 
+        _records.Advance(buffer.Span[..count]);
         await threads.EnterAsync(address, isUnderway: true);
         cancellationToken.ThrowIfCancellationRequested();
         return count;

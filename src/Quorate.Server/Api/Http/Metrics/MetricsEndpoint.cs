@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Quorate.Server.Services;
@@ -8,10 +9,43 @@ namespace Quorate.Server.Api.Http.Metrics;
 internal sealed class MetricsEndpoint(
     ServiceLayer services, ServerMetrics metrics, Func<IEnumerable<Route>> routes, NodeTls? tls)
 {
+    private const int PagesOverBudgetMax = 32;
+
+    private readonly EvictingLimit _overBudget = new(PagesOverBudgetMax);
+    private volatile int _lastPageBytes = 256 << 10;
+
     /// <summary><c>GET /metrics</c>. It contacts no other member, so it works without a leader.</summary>
     public Task GetAsync(HttpContext http, ReadOnlySpan<char> rest, ReadOnlySpan<char> query) => SendAsync(http);
 
     private async Task SendAsync(HttpContext http)
+    {
+        // Monitoring must work when memory is short, so a page that does not fit in the budget is sent anyway. Only a
+        // few such requests run at once: a new one aborts the oldest, whose client is probably not reading.
+        using var evicted = new CancellationTokenSource();
+        using var entry = http.Features.Get<MemoryReservation>()?.TryReserve(_lastPageBytes) == false
+            ? _overBudget.Add(http.Connection.RemoteIpAddress ?? IPAddress.Loopback, evicted)
+            : null;
+        await using var aborting = evicted.Token.Register(http.Abort);
+        if (entry is not null)
+        {
+            // Let queued requests go first. A flood then evicts most of its own before their pages are built.
+            await Task.Yield();
+        }
+
+        if (entry is { IsEvicted: true })
+        {
+            http.Abort();
+            return;
+        }
+
+        var text = await BuildPageAsync(http.RequestAborted);
+        _lastPageBytes = text.Length;
+        http.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+        http.Response.ContentLength = text.Length;
+        await ResponseWrites.WriteAsync(http, text, text.Length, http.RequestAborted);
+    }
+
+    private async Task<byte[]> BuildPageAsync(CancellationToken cancellationToken)
     {
         var page = new MetricsPage();
         var figures = services.Monitor.FindFigures();
@@ -35,19 +69,6 @@ internal sealed class MetricsEndpoint(
             BackupSeries.Write(page, backups);
         }
 
-        var text = Encoding.UTF8.GetBytes(await page.PrintAsync(http.RequestAborted));
-
-        // Only HTTP/2 responses are charged to the memory budget. HTTP/1.1 is exempt so that monitoring works when
-        // memory is short. That is safe, because such a connection holds only one response at a time.
-        if (HttpProtocol.IsHttp2(http.Request.Protocol)
-            && http.Features.Get<MemoryReservation>() is { } memory && !memory.TryReserve(text.Length))
-        {
-            await OverBudget.SendAsync(http, memory.Reject());
-            return;
-        }
-
-        http.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-        http.Response.ContentLength = text.Length;
-        await ResponseWrites.WriteAsync(http, text, text.Length, http.RequestAborted);
+        return Encoding.UTF8.GetBytes(await page.PrintAsync(cancellationToken));
     }
 }

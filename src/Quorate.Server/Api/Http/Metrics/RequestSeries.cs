@@ -72,9 +72,7 @@ internal static class RequestSeries
 
     private static void WriteMemory(MetricsPage page, MemoryBudget budget, ConnectionLimit connections)
     {
-        page.Gauge(
-            "quorate_memory_budget_bytes",
-            "Memory budget for client requests, responses and connections.", budget.Limit);
+        page.Gauge("quorate_memory_budget_bytes", "Memory budget for client requests and responses.", budget.Limit);
         page.Gauge("quorate_memory_budget_used_bytes", "Bytes of the memory budget in use.", budget.Used);
         page.Gauge("quorate_memory_budget_waiting", "Requests and streams waiting for memory.", budget.Waiting);
         page.Counter(
@@ -83,6 +81,12 @@ internal static class RequestSeries
             budget.Rejections);
         page.Gauge("quorate_client_connections", "Open client connections.", connections.Open);
         page.Gauge("quorate_client_connections_limit", "Limit on open client connections.", connections.Max);
+        page.Gauge(
+            "quorate_client_connections_memory_bytes",
+            "Memory that client connections hold apart from their requests.", budget.Connections.Used);
+        page.Gauge(
+            "quorate_client_connections_memory_limit_bytes",
+            "Memory of client connections at which new ones are rejected.", budget.Connections.Limit);
         page.Counter(
             "quorate_client_connections_rejected_total",
             "Connections rejected by the connection limit or the memory budget.",

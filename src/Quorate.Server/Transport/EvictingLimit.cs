@@ -3,10 +3,10 @@ using System.Net;
 namespace Quorate.Server;
 
 /// <summary>
-/// Limits the number of unfinished handshakes. At the limit, it finds the address with the most handshakes and cancels
-/// that address's oldest one. Rejecting the newest instead would let stalled connections lock everyone else out.
+/// Limits the number of unfinished operations, such as handshakes. At the limit, it cancels the oldest one of the
+/// address that has the most. Rejecting the newest instead would let stalled clients lock everyone else out.
 /// </summary>
-internal sealed class PendingHandshakes(int max)
+internal sealed class EvictingLimit(int max)
 {
     private readonly Dictionary<IPAddress, LinkedList<Entry>> _byAddress = [];
     private readonly Lock _gate = new();
@@ -15,7 +15,7 @@ internal sealed class PendingHandshakes(int max)
 
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>Adds a handshake. Dispose the result before <paramref name="cancellation"/>.</summary>
+    /// <summary>Adds an operation. Dispose the result before <paramref name="cancellation"/>.</summary>
     public Entry Add(IPAddress address, CancellationTokenSource cancellation)
     {
         var entry = new Entry(this, address, cancellation);
@@ -57,11 +57,11 @@ internal sealed class PendingHandshakes(int max)
         }
     }
 
-    /// <summary>One unfinished handshake.</summary>
-    public sealed class Entry(PendingHandshakes owner, IPAddress address, CancellationTokenSource cancellation)
+    /// <summary>One unfinished operation.</summary>
+    public sealed class Entry(EvictingLimit owner, IPAddress address, CancellationTokenSource cancellation)
         : IDisposable
     {
-        /// <summary>Whether the handshake was cancelled in favor of a newer one.</summary>
+        /// <summary>Whether the operation was cancelled in favor of a newer one.</summary>
         public bool IsEvicted { get; private set; }
 
         internal IPAddress Address => address;
