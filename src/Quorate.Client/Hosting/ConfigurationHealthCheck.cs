@@ -8,27 +8,37 @@ namespace Quorate.Client;
 /// A health check that reports the cluster's health, failures to load application settings from it, and failures of
 /// the client's background work.
 /// </summary>
-internal sealed class ConfigurationHealthCheck(IQuorateClient client, IConfigurationStatus[] sources) : IHealthCheck
+internal sealed class ConfigurationHealthCheck(IQuorateClient[] clients, IConfigurationStatus[] sources) : IHealthCheck
 {
     /// <summary>
     /// Creates the health check. If no service key is given and no default client is registered, it uses the client of
-    /// the first Quorate configuration source.
+    /// the first Quorate configuration source, or else all keyed clients.
     /// </summary>
     public static IHealthCheck Create(IServiceProvider services, object? serviceKey)
     {
         IConfigurationStatus[] sources = [.. IConfigurationStatus.FindAll(services.GetService<IConfiguration>())];
-        var client = serviceKey is null && sources is [var first, ..]
-            ? services.GetService<IQuorateClient>() ?? first.Client
-            : services.GetRequiredKeyedService<IQuorateClient>(serviceKey);
-        return new ConfigurationHealthCheck(client, sources);
+        var client = serviceKey is null
+            ? services.GetService<IQuorateClient>() ?? sources.FirstOrDefault()?.Client
+            : services.GetKeyedService<IQuorateClient>(serviceKey)
+                ?? services.GetKeyedService<IQuorateClient>(ConnectionNames.PathOf($"{serviceKey}"));
+        IQuorateClient[] clients = client is not null ? [client]
+            : serviceKey is null ? [.. services.GetKeyedServices<IQuorateClient>(KeyedService.AnyKey)]
+            : [];
+        return clients.Length > 0
+            ? new ConfigurationHealthCheck(clients, sources)
+            : throw new InvalidOperationException(serviceKey is null
+                ? "The Quorate health check has no client. Call AddQuorateClient."
+                : $"The Quorate health check has no client with the key '{serviceKey}'. Call AddKeyedQuorateClient.");
     }
 
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var result = await new ClusterHealthCheck(client).CheckHealthAsync(context, cancellationToken)
+        var results = await Task.WhenAll(
+            clients.Select(client => new ClusterHealthCheck(client).CheckHealthAsync(context, cancellationToken)))
             .ConfigureAwait(false);
-        var failures = sources.Select(static source => source.Client).Append(client).Distinct()
+        var result = results.MinBy(static one => one.Status);
+        var failures = sources.Select(static source => source.Client).Concat(clients).Distinct()
             .SelectMany(static one => LeaseClient.SupervisorOf(one.Lease).Failures)
             .Concat(sources.Select(static source => source.Failure).OfType<string>()).ToList();
 

@@ -133,6 +133,23 @@ public sealed class QuorateClientSettings
         set => _options = _options with { OnReleaseFailed = value };
     }
 
+    /// <summary>
+    /// Gets or sets a value indicating whether <c>AddQuorateClient</c> on the host builder omits the health check.
+    /// </summary>
+    public bool DisableHealthChecks { get; set; }
+
+    /// <summary>
+    /// Gets or sets a value indicating whether <c>AddQuorateClient</c> on the host builder omits the traces. All
+    /// clients share one activity source, so set it for each of them.
+    /// </summary>
+    public bool DisableTracing { get; set; }
+
+    /// <summary>
+    /// Gets or sets a value indicating whether <c>AddQuorateClient</c> on the host builder omits the metrics. All
+    /// clients share one meter, so set it for each of them.
+    /// </summary>
+    public bool DisableMetrics { get; set; }
+
     /// <inheritdoc cref="QuorateClientOptions.BoundEndpoints"/>
     [ConfigurationKeyName(nameof(Endpoints)), EditorBrowsable(EditorBrowsableState.Never)]
     public IConfigurationSection? BoundEndpoints { get => null; set => Read(() => _options.BoundEndpoints = value); }
@@ -149,6 +166,9 @@ public sealed class QuorateClientSettings
         set => Read(() => _options.BoundCredentials = value);
     }
 
+    /// <summary>The name of the connection string that was looked up, if any.</summary>
+    internal string? ConnectionName { get; set; }
+
     internal bool HasEndpoints => Endpoints.Count > 0 || ConnectionString is not null;
 
     /// <summary>Validates the settings and converts them to options for a <see cref="QuorateClient"/>.</summary>
@@ -158,8 +178,9 @@ public sealed class QuorateClientSettings
         var options = _options with { };
         if (_readError is not null || options.Endpoints.Count == 0)
         {
-            throw new ArgumentException(_readError
-                ?? "no endpoint is configured; set Endpoints or ConnectionString, such as host1:2379,host2:2379");
+            var source = ConnectionName is { } name ? ConnectionNames.PathOf(name) : "Endpoints or ConnectionString";
+            throw new ArgumentException(
+                _readError ?? $"no endpoint is configured; set {source}, such as host1:2379,host2:2379");
         }
 
         var errors = options.FindErrors();

@@ -11,6 +11,10 @@ public static class QuorateHealthChecksBuilderExtensions
     /// <see cref="IQuorateClient"/>, and degraded if it also has an alarm, such as a full disk, if the application's
     /// Quorate configuration cannot be updated, or if a background task of the client failed in the last minute.
     /// </summary>
+    /// <remarks>
+    /// Without a service key or a default client, it checks the client of the Quorate configuration source, or else
+    /// every keyed client, such as those that the Orleans providers create from configuration.
+    /// </remarks>
     /// <param name="builder">The health checks builder.</param>
     /// <param name="name">The name of the check. The default is <c>quorate</c>, followed by the service key.</param>
     /// <param name="failureStatus">The status if the read fails. The default is unhealthy.</param>
@@ -23,9 +27,13 @@ public static class QuorateHealthChecksBuilderExtensions
         IEnumerable<string>? tags = null, TimeSpan? timeout = null, object? serviceKey = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.Add(new HealthCheckRegistration(
-            name ?? (serviceKey is null ? "quorate" : $"quorate_{serviceKey}"),
-            services => ConfigurationHealthCheck.Create(services, serviceKey),
-            failureStatus, tags, timeout));
+        return builder.Add(CreateRegistration(serviceKey, name, failureStatus, tags, timeout));
     }
+
+    internal static HealthCheckRegistration CreateRegistration(
+        object? serviceKey, string? name = null, HealthStatus? failureStatus = null, IEnumerable<string>? tags = null,
+        TimeSpan? timeout = null) => new(
+        name ?? (serviceKey is null ? "quorate" : $"quorate_{serviceKey}"),
+        services => ConfigurationHealthCheck.Create(services, serviceKey),
+        failureStatus, tags, timeout);
 }

@@ -33,6 +33,9 @@ internal static class SettingsReader
         ("MaxBufferedWatchResponses", static (to, setting) => to.MaxBufferedWatchResponses = setting.ToInt32()),
         ("MaxKeyWatches", static (to, setting) => to.MaxKeyWatches = setting.ToInt32()),
         ("FailFast", static (to, setting) => to.FailFast = setting.ToBoolean()),
+        ("DisableHealthChecks", static (to, setting) => to.DisableHealthChecks = setting.ToBoolean()),
+        ("DisableTracing", static (to, setting) => to.DisableTracing = setting.ToBoolean()),
+        ("DisableMetrics", static (to, setting) => to.DisableMetrics = setting.ToBoolean()),
     ];
 
     /// <summary>
@@ -44,6 +47,12 @@ internal static class SettingsReader
         // A section such as ConnectionStrings:Quorate has a value instead of children.
         to.ConnectionString =
             configuration["ConnectionString"] ?? (configuration as IConfigurationSection)?.Value ?? to.ConnectionString;
+        ReadProperties(configuration, to);
+    }
+
+    /// <summary>Applies a configuration section, except for its connection string.</summary>
+    public static void ReadProperties(IConfiguration configuration, QuorateClientSettings to)
+    {
         to.Endpoints = ReadEndpoints(configuration.GetSection("Endpoints")) ?? to.Endpoints;
         Read(key => Find(configuration, key), to);
         to.Tls = ReadTls(configuration.GetSection("Tls"), to.Tls);

@@ -54,7 +54,7 @@ public static class QuorateConfigurationBuilderExtensions
         {
             // Look up the connection string only if the builder is already readable, as a host's builder is. Any other
             // builder would have to be built first, which would load its sources twice.
-            source.ConnectionString = (builder as IConfiguration)?.GetConnectionString("Quorate");
+            source.ConnectionString = (builder as IConfiguration)?.FindConnectionString(source.ConnectionName);
         }
 
         return builder.Add(source);

@@ -16,6 +16,13 @@ public sealed class QuorateConfigurationSource : IConfigurationSource
     /// <summary>Gets or sets the cluster, such as <c>host1:2379,host2:2379;User=app;Password=secret</c>.</summary>
     public string? ConnectionString { get; set; }
 
+    /// <summary>
+    /// Gets or sets the name of the connection string that <c>AddQuorate</c> looks up in the host's earlier sources if
+    /// no cluster is specified, such as the name of an Aspire resource.
+    /// </summary>
+    /// <value>The default is <c>Quorate</c>.</value>
+    public string ConnectionName { get; set; } = "Quorate";
+
     /// <summary>Gets or sets the options of the client that the provider creates.</summary>
     public QuorateClientOptions? ClientOptions { get; set; }
 
@@ -68,7 +75,8 @@ public sealed class QuorateConfigurationSource : IConfigurationSource
                 new QuorateClient(new QuorateClientSettings { ConnectionString = text }.ToOptions()),
             (null, null, null) => throw new InvalidOperationException(
                 $"No cluster is specified for the Quorate configuration prefix '{Prefix}'. Pass a connection string to "
-                + "AddQuorate, or set ConnectionStrings:Quorate in an earlier source of the host's configuration."),
+                + $"AddQuorate, or set ConnectionStrings:{ConnectionName} in an earlier source of the host's "
+                + "configuration."),
             _ => throw new InvalidOperationException("Set only one of ConnectionString, ClientOptions and Client."),
         };
         return new QuorateConfigurationProvider((QuorateConfigurationSource)MemberwiseClone(), client);

@@ -47,10 +47,11 @@ internal static class ProviderConfiguration
     private static string? AddClient(IServiceCollection services, IConfigurationSection section, IConfiguration root)
     {
         var name = section.Find("ConnectionName");
-        var path = section.Find("ConnectionString") is null
-            ? $"ConnectionStrings:{name ?? section["ServiceKey"]}"
-            : $"{section.Path}:ConnectionString";
-        if (root.Find(path) is not { } connectionString)
+        var connectionName = name ?? section["ServiceKey"] ?? "";
+        var (path, connectionString) = section.Find("ConnectionString") is { } own
+            ? ($"{section.Path}:ConnectionString", own)
+            : (ConnectionNames.PathOf(connectionName), root.FindConnectionString(connectionName));
+        if (connectionString is null)
         {
             return name is null ? null : throw new OrleansConfigurationException(
                 $"{section.Path}:ConnectionName is '{name}', but {path} is not set.");

@@ -29,7 +29,7 @@ public sealed class BackgroundFailureTests(OneNode node) : IClassFixture<OneNode
             .WaitAsync(Eventually.Limit);
         await Eventually.IsRenewedAsync(lease);
 
-        var health = await new ConfigurationHealthCheck(client, []).CheckHealthAsync(new HealthCheckContext());
+        var health = await new ConfigurationHealthCheck([client], []).CheckHealthAsync(new HealthCheckContext());
         Assert.Equal(expected, health.Status);
         Assert.Equal(expected == HealthStatus.Degraded, HasFailed("lease renewal"));
         Assert.Equal(expected == HealthStatus.Degraded, HasFailed("watch stream"));

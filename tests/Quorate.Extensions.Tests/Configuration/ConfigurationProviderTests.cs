@@ -63,6 +63,17 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
     }
 
     [Fact]
+    public async Task Connection_name_also_matches_the_form_that_Aspire_uses_in_environment_variables()
+    {
+        await PutAsync(_kv, "named/A=1");
+
+        _configuration.AddCommandLine([$"ConnectionStrings:my_kv={_up}"])
+            .AddQuorate("named", static source => source.ConnectionName = "my-kv");
+
+        Assert.Equal("1", _configuration["A"]);
+    }
+
+    [Fact]
     public async Task With_ReloadOnChange_off_changes_appear_only_after_an_explicit_reload()
     {
         Add("fixed/", _up, static source => source.ReloadOnChange = false);

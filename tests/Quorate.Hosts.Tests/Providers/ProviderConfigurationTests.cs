@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Orleans.Storage;
 
 namespace Quorate.Hosts.Tests;
@@ -10,6 +11,8 @@ public sealed class ProviderConfigurationTests(ProviderFixture node) : IClassFix
     [InlineData("ServiceKey=kv")]
     [InlineData("ServiceKey=keyed")]
     [InlineData("ConnectionName=kv")]
+    [InlineData("ServiceKey=my-kv")]
+    [InlineData("ConnectionName=my-kv")]
     public async Task Configuration_alone_selects_the_providers(string setting)
     {
         var (prefix, grain) = ($"{Guid.NewGuid()}/", GrainId.Create("cart", "ada"));
@@ -31,9 +34,29 @@ public sealed class ProviderConfigurationTests(ProviderFixture node) : IClassFix
     public void Invalid_configuration_is_explained(string setting, string expected) => Assert.Contains(
         expected, Assert.ThrowsAny<Exception>(() => Silo(setting).GetRequiredService<IMembershipTable>()).Message);
 
+    [Theory]
+    [InlineData("up", null, HealthStatus.Healthy)]
+    [InlineData("down", null, HealthStatus.Unhealthy)]
+    [InlineData("down", "up", HealthStatus.Healthy)]
+    public async Task Health_check_covers_the_clients_that_the_providers_create(
+        string reminders, string? serviceKey, HealthStatus expected)
+    {
+        var silo = node.Build(
+            [
+                $"ConnectionStrings:up={node.Cluster.ConnectionString}",
+                $"ConnectionStrings:down={FreePorts.TakeAddress()};LeaderTimeout=0s",
+                "Orleans:Clustering:ProviderType=Quorate", "Orleans:Clustering:ServiceKey=up",
+                "Orleans:Reminders:ProviderType=Quorate", $"Orleans:Reminders:ServiceKey={reminders}",
+            ],
+            builder => builder.UseOrleans().Services.AddHealthChecks().AddQuorate(serviceKey: serviceKey));
+
+        Assert.Equal(expected, (await silo.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
+    }
+
     private IServiceProvider Silo(params string[] settings) => node.Build(
         [
             $"ConnectionStrings:kv={node.Cluster.ConnectionString}",
+            $"ConnectionStrings:my_kv={node.Cluster.ConnectionString}",
             .. from section in Sections
                from setting in settings.Append("ProviderType=Quorate")
                select $"Orleans:{section}:{setting}",
