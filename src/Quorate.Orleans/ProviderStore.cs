@@ -14,7 +14,7 @@ namespace Quorate.Orleans;
 /// original could still arrive after a later delete and recreate the key. Only the Quorate client can resend safely,
 /// because its write ID identifies the duplicate.
 /// </remarks>
-internal sealed class ProviderStore(IKvClient kv, string prefix, TimeSpan startupTimeout, ILogger logger)
+internal sealed class ProviderStore(IQuorateClient client, string prefix, TimeSpan startupTimeout, ILogger logger)
 {
     private static readonly TimeSpan StartupRetryDelay = TimeSpan.FromMilliseconds(500);
 
@@ -28,8 +28,12 @@ internal sealed class ProviderStore(IKvClient kv, string prefix, TimeSpan startu
     /// <summary>The prefix of the service's keys. It ends with a slash.</summary>
     public string Prefix => prefix;
 
+    public IQuorateClient Client => client;
+
+    public ILogger Logger => logger;
+
     public static ProviderStore Create(IServiceProvider services, QuorateProviderOptions options) => new(
-        services.GetQuorateClient(options.ClientKey).Kv,
+        services.GetQuorateClient(options.ClientKey),
         options.Prefix
             + $"{KeySegment.Escape(services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId)}/",
         services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value.MaxJoinAttemptTime,
@@ -61,18 +65,18 @@ internal sealed class ProviderStore(IKvClient kv, string prefix, TimeSpan startu
         GetAsync(keys, options: null, cancellationToken);
 
     public Task<GetAnswer> GetAsync(KeyRange keys, GetOptions? options, CancellationToken cancellationToken) =>
-        TranslateErrorsAsync(kv.GetAsync(keys, options, cancellationToken));
+        TranslateErrorsAsync(client.Kv.GetAsync(keys, options, cancellationToken));
 
     /// <summary>Applies the writes atomically. Returns their ETag, or null if a condition did not hold.</summary>
     public async Task<string?> TryWriteAsync(Compare[] conditions, Op[] writes, CancellationToken cancellationToken)
     {
         var txn = new Txn { If = conditions, Then = writes };
-        var response = await TranslateErrorsAsync(kv.TxnAsync(txn, cancellationToken)).ConfigureAwait(false);
+        var response = await TranslateErrorsAsync(client.Kv.TxnAsync(txn, cancellationToken)).ConfigureAwait(false);
         return response.Succeeded ? ETag.Of(response.Header.Revision) : null;
     }
 
     public Task DeletePrefixAsync(string keyPrefix, CancellationToken cancellationToken) =>
-        TranslateErrorsAsync(kv.DeleteAsync(KeyRange.Prefix(keyPrefix), options: null, cancellationToken));
+        TranslateErrorsAsync(client.Kv.DeleteAsync(KeyRange.Prefix(keyPrefix), options: null, cancellationToken));
 
     // Replaces the Quorate client's exceptions. Orleans sends exceptions to a grain's caller, but cannot serialize
     // these, even as inner exceptions.
@@ -95,7 +99,7 @@ internal sealed class ProviderStore(IKvClient kv, string prefix, TimeSpan startu
         {
             try
             {
-                return await kv.GetAsync(prefix, options: null, cancellationToken).ConfigureAwait(false);
+                return await client.Kv.GetAsync(prefix, options: null, cancellationToken).ConfigureAwait(false);
             }
             catch (QuorateException error) when (TimeProvider.System.GetElapsedTime(startedAt) < startupTimeout
                 && error.Reason is QuorateErrorReason.NoLeader or QuorateErrorReason.Unreachable

@@ -7,9 +7,14 @@ namespace Quorate.Orleans;
 /// Heartbeats have their own keys, because Orleans requires that they invalidate no ETag. A table without a version key
 /// is at version 0, so initialization writes nothing and Orleans clients need only read permission.
 /// </remarks>
-internal sealed class QuorateMembershipTable(ProviderStore store, string ownClusterId) : IMembershipTable
+internal class QuorateMembershipTable(ProviderStore store, string ownClusterId) : IMembershipTable
 {
-    private string Prefix => PrefixOf(ownClusterId);
+    public ProviderStore Store => store;
+
+    /// <summary>The table's keys without the heartbeats, which sort before the rows.</summary>
+    public KeyRange RowsAndVersion => KeyRange.Between(Rows, KeyRange.Prefix(Prefix).End);
+
+    protected string Prefix => PrefixOf(ownClusterId);
 
     private string VersionKey => $"{Prefix}version";
 
@@ -20,7 +25,7 @@ internal sealed class QuorateMembershipTable(ProviderStore store, string ownClus
     public Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken) =>
         store.WaitUntilAvailableAsync(cancellationToken);
 
-    public async Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken)
+    public virtual async Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken)
     {
         var response = await store.GetAsync(KeyRange.Prefix(Prefix), cancellationToken).ConfigureAwait(false);
         var keys = response.KeyValues.ToDictionary(static stored => stored.Key.ToString());
@@ -45,12 +50,13 @@ internal sealed class QuorateMembershipTable(ProviderStore store, string ownClus
 
     public Task<bool> InsertRowAsync(
         MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken) =>
-        TryWriteAsync(entry, [Compare.Missing(RowKey(entry))], tableVersion, cancellationToken);
+        TryWriteRowAsync(entry, etag: null, tableVersion, cancellationToken);
 
-    public Task<bool> UpdateRowAsync(
+    public virtual Task<bool> UpdateRowAsync(
         MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken) =>
-        TryWriteAsync(
-            entry, [Compare.Exists(RowKey(entry)), ETag.Matches(RowKey(entry), etag)], tableVersion, cancellationToken);
+        etag is null or "" or "0" // These would match a missing row.
+            ? Task.FromResult(false)
+            : TryWriteRowAsync(entry, etag, tableVersion, cancellationToken);
 
     // Write the heartbeat only if the silo's row exists. Otherwise, a late heartbeat from a removed silo would leave a
     // key that is never cleaned up.
@@ -96,12 +102,36 @@ internal sealed class QuorateMembershipTable(ProviderStore store, string ownClus
 
     public Task DeleteMembershipTableEntries(string clusterId) => DeleteMembershipTableEntriesAsync(clusterId, default);
 
-    private async Task<bool> TryWriteAsync(
-        MembershipEntry entry, Compare[] rowConditions, TableVersion next, CancellationToken cancellationToken) =>
+    /// <summary>Writes rows and the version if all their ETags are current. A new row has no ETag.</summary>
+    protected async Task<bool> TryWriteAsync(
+        (MembershipEntry Entry, string? ETag)[] rows, TableVersion next, CancellationToken cancellationToken) =>
         await store.TryWriteAsync(
-            [.. rowConditions, ETag.Matches(VersionKey, next.VersionEtag)],
-            [ProviderStore.PutJson(RowKey(entry), SiloRow.Of(entry)), ProviderStore.PutJson(VersionKey, next.Version)],
+            [
+                .. rows.Select(row => ETag.Matches(RowKey(row.Entry), row.ETag)),
+                ETag.Matches(VersionKey, next.VersionEtag),
+            ],
+            [
+                .. rows.Select(row => ProviderStore.PutJson(RowKey(row.Entry), SiloRow.Of(row.Entry))),
+                ProviderStore.PutJson(VersionKey, next.Version),
+            ],
             cancellationToken).ConfigureAwait(false) is not null;
+
+    /// <summary>Called after a row was inserted or updated, with the version that this created.</summary>
+    protected virtual void OnWritten(MembershipEntry entry, int version)
+    {
+    }
+
+    private async Task<bool> TryWriteRowAsync(
+        MembershipEntry entry, string? etag, TableVersion next, CancellationToken cancellationToken)
+    {
+        var isWritten = await TryWriteAsync([(entry, etag)], next, cancellationToken).ConfigureAwait(false);
+        if (isWritten)
+        {
+            OnWritten(entry, next.Version);
+        }
+
+        return isWritten;
+    }
 
     private string PrefixOf(string clusterId) => $"{store.Prefix}clusters/{KeySegment.Escape(clusterId)}/";
 

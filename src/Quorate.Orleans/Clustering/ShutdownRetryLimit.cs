@@ -8,8 +8,9 @@ namespace Quorate.Orleans;
 /// nodes, the last silo to stop is in that situation.
 /// </summary>
 /// <remarks>
-/// Orleans retries each status update of a stopping silo for <c>MaxJoinAttemptTime</c>, which is minutes, regardless of
-/// the host's shutdown timeout. Giving up is safe: to other silos it looks like a crash.
+/// Orleans retries each status update of a stopping silo for a minute or <c>MaxJoinAttemptTime</c>, regardless of the
+/// host's shutdown timeout. Giving up is safe: to other silos it looks like a crash. Conflicts do not use up the limit,
+/// because <see cref="SiloMembershipTable"/> retries them.
 /// </remarks>
 internal sealed class ShutdownRetryLimit(IOptions<ClusterMembershipOptions> options)
     : ILifecycleParticipant<ISiloLifecycle>, ILifecycleObserver

@@ -10,6 +10,13 @@ internal sealed record SiloRow(
         entry.RoleName, entry.UpdateZone, entry.FaultZone, entry.StartTime, entry.IAmAliveTime,
         [.. (entry.SuspectTimes ?? []).Select(static vote => new Vote(vote.Item1.ToParsableString(), vote.Item2))]);
 
+    /// <summary>Changes the status. A death is recorded with a vote, whose time delays the cleanup.</summary>
+    public SiloRow With(SiloStatus status, SiloAddress writer) => this with
+    {
+        Status = status,
+        Votes = status == SiloStatus.Dead ? [.. Votes, new(writer.ToParsableString(), DateTime.UtcNow)] : Votes,
+    };
+
     public MembershipEntry ToEntry(DateTime heartbeat) => new()
     {
         SiloAddress = SiloAddress.FromParsableString(Address),

@@ -15,12 +15,15 @@ internal static class ProviderServices
     private const string Reminders = "Reminders";
 
     public static OptionsBuilder<QuorateProviderOptions> AddMembership(IServiceCollection services) => services
-        .AddSingleton<IMembershipTable>(CreateMembershipTable)
+        .AddSingleton<IMembershipTable>(static provider =>
+            new SiloMembershipTable(CreateStore(provider, Clustering), GetClusterId(provider), provider))
+        .AddSingleton<ILifecycleParticipant<ISiloLifecycle>, ClusteringLifecycle>()
         .AddSingleton<ILifecycleParticipant<ISiloLifecycle>, ShutdownRetryLimit>()
         .AddOptions<QuorateProviderOptions>(Clustering);
 
     public static OptionsBuilder<QuorateProviderOptions> AddGateways(IServiceCollection services) => services
-        .AddSingleton(CreateMembershipTable)
+        .AddSingleton(static provider =>
+            new QuorateMembershipTable(CreateStore(provider, Clustering), GetClusterId(provider)))
         .AddSingleton<IGatewayListProvider, QuorateGatewayListProvider>()
         .AddOptions<QuorateProviderOptions>(Clustering);
 
@@ -35,8 +38,8 @@ internal static class ProviderServices
     public static OptionsBuilder<QuorateGrainStorageOptions> AddStorage(IServiceCollection services, string name) =>
         services.AddGrainStorage(name, CreateStorage).AddOptions<QuorateGrainStorageOptions>(name);
 
-    private static QuorateMembershipTable CreateMembershipTable(IServiceProvider services) =>
-        new(CreateStore(services, Clustering), services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId);
+    private static string GetClusterId(IServiceProvider services) =>
+        services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId;
 
     private static QuorateGrainStorage CreateStorage(IServiceProvider services, string name)
     {

@@ -85,6 +85,25 @@ public sealed class MembershipTableTests(ProviderFixture node) : IClassFixture<P
     }
 
     [Fact]
+    public async Task Member_restores_the_live_rows_of_a_deleted_table_that_exceeds_one_transaction()
+    {
+        var (silo, own) = (node.Silo("large"), Entry(0));
+        var table = silo.GetRequiredService<IMembershipTable>();
+        own.SiloAddress = silo.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        MembershipEntry[] live = [own, .. Enumerable.Range(2, 130).Select(i => Entry(i))];
+        var before = await InsertAsync(table, [Entry(1, SiloStatus.Dead), .. live]);
+        await node.Kv.DeleteAsync(KeyRange.Prefix("orleans/large/"));
+
+        await table.ReadAllAsync();
+
+        var stored = await Table("large").ReadAllAsync();
+        Assert.Equal(before.Version.Version + 1, stored.Version.Version);
+        Assert.Equal(
+            live.Select(row => row.ToFullString()).Order(),
+            stored.Members.Select(row => row.Item1.ToFullString()).Order());
+    }
+
+    [Fact]
     public async Task Gateways_are_the_active_silos_with_a_gateway_port()
     {
         var withoutGateway = Entry(3);
