@@ -1,4 +1,5 @@
 using Aspire.Hosting.ApplicationModel;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Quorate.Aspire.Hosting;
@@ -28,8 +29,10 @@ internal sealed class ClusterState
         QuorateResource cluster, InitializeResourceEvent context, CancellationToken cancellationToken)
     {
         var states = cluster.Nodes.ToDictionary(static IResource (node) => node, static string? (_) => null);
+        var clients = context.Services.GetRequiredKeyedService<ClusterClients>(cluster);
         await foreach (var change in context.Notifications.WatchAsync(cancellationToken).ConfigureAwait(false))
         {
+            clients.OnChanged(change);
             if (!states.ContainsKey(change.Resource))
             {
                 continue;

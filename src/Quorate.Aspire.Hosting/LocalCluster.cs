@@ -1,6 +1,7 @@
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using static Quorate.Aspire.Hosting.QuorateResource;
 
 namespace Quorate.Aspire.Hosting;
@@ -31,6 +32,11 @@ internal static class LocalCluster
                 .WithReadinessCheck([node])
                 .WithArgs(context => BuildArguments(cluster, index, data!).ForEach(context.Args.Add));
         }
+
+        builder.Services
+            .AddKeyedSingleton(cluster, (services, _) =>
+                new ClusterClients(cluster, services.GetRequiredService<ResourceCommandService>()))
+            .AddSingleton<IHostedService>(services => services.GetRequiredKeyedService<ClusterClients>(cluster));
 
         var state = new ClusterState();
         return builder.AddResource(cluster)

@@ -1,3 +1,4 @@
+using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 
 namespace Quorate.Aspire.Hosting;
@@ -24,4 +25,23 @@ public sealed class QuorateResource : Resource, IResourceWithConnectionString
 
     /// <summary>The parent of the nodes' data directories, or null for a temporary one.</summary>
     internal string? DataDirectory { get; set; }
+
+    // In publish mode, the addresses are known only as part of the secret connection string.
+    IEnumerable<KeyValuePair<string, ReferenceExpression>> IResourceWithConnectionString.GetConnectionProperties()
+    {
+        if (Nodes is not [var first, ..])
+        {
+            return [];
+        }
+
+        var endpoint = first.GetEndpoint(ClientEndpoint);
+        var (host, port) = (endpoint.Property(EndpointProperty.IPV4Host), endpoint.Property(EndpointProperty.Port));
+        return
+        [
+            new("Host", ReferenceExpression.Create($"{host}")),
+            new("Port", ReferenceExpression.Create($"{port}")),
+            new("Uri", ReferenceExpression.Create($"http://{host}:{port}")),
+            new("Endpoints", ConnectionStringExpression),
+        ];
+    }
 }

@@ -1,13 +1,16 @@
+using System.Diagnostics;
+using System.Net.Http.Json;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
 using Quorate.Aspire.Hosting;
 using Quorate.Eng;
+using Xunit.Abstractions;
 
 namespace Quorate.Hosts.Tests;
 
 [Collection("Processes")]
-public sealed class AspireTests : IDisposable
+public sealed class AspireTests(ITestOutputHelper output) : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("quorate-apphost-");
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(3));
@@ -20,6 +23,11 @@ public sealed class AspireTests : IDisposable
         {
             (await web.PutAsync("/color?value=green", null)).EnsureSuccessStatusCode();
             await AssertInfoLogsAreNoErrorsAsync(app, cluster.Nodes[0]);
+            var port = cluster.Nodes[0].GetEndpoint("client").Port;
+            string[] properties = ["HOST", "PORT", "URI", "ENDPOINTS"];
+            Assert.Equal(
+                ["127.0.0.1", $"{port}", $"http://127.0.0.1:{port}", (await app.GetConnectionStringAsync("kv"))!],
+                await Task.WhenAll(properties.Select(name => web.GetStringAsync($"/settings/KV_{name}"))));
 
             await app.ResourceCommands.ExecuteCommandAsync(cluster.Nodes[0], KnownResourceCommands.StopCommand);
 
@@ -31,6 +39,29 @@ public sealed class AspireTests : IDisposable
         });
 
         await RunWebAppAsync(async (_, _, web) => Assert.Equal("green", await web.GetStringAsync("/color")));
+    }
+
+    [FactNeeding(Needs.Linux)]
+    [Trait("Tier", "System")]
+    public async Task Orleans_example_keeps_its_data_and_does_not_wait_for_the_silo_of_the_previous_run()
+    {
+        await RunOrleansAsync(followsKill: false, async (silo, _) =>
+            (await silo.PutAsync("/text?value=kept", null)).EnsureSuccessStatusCode());
+
+        await RunOrleansAsync(followsKill: false, async (silo, kv) =>
+        {
+            await AssertKeptAsync(silo, kv);
+            using var process = Process.GetProcessById(await silo.GetFromJsonAsync<int>("/pid"));
+            process.Kill();
+        });
+
+        await RunOrleansAsync(followsKill: true, AssertKeptAsync);
+
+        static async Task AssertKeptAsync(HttpClient silo, IKvClient kv)
+        {
+            await SiloKillTests.WaitForTicksAsync(kv, "shop");
+            Assert.Equal("kept", await silo.GetStringAsync("/text"));
+        }
     }
 
     [FactNeeding(Needs.Linux)]
@@ -130,6 +161,38 @@ public sealed class AspireTests : IDisposable
 
         using var web = app.CreateHttpClient("web");
         await test(app, kv.Resource, web);
+    }
+
+    private async Task RunOrleansAsync(bool followsKill, Func<HttpClient, IKvClient, Task> test)
+    {
+        var clock = Stopwatch.StartNew();
+        await using var builder = CreateBuilder();
+
+        // A real app host generates the cluster ID once, and keeps it in its user secrets.
+        builder.Configuration["Parameters:default-cluster-id"] = "generated";
+        var kv = builder.AddQuorate("my-kv").WithDataDirectory(_folder.FullName);
+        var orleans = builder.AddOrleans("default").WithServiceId("shop")
+            .WithClustering(kv).WithGrainStorage("Default", kv).WithReminders(kv);
+        var silo = builder.AddExecutable("silo", "dotnet", _folder.FullName, Program.Path, "aspire-silo")
+            .WithHttpEndpoint(env: "PORT", isProxied: false).WithHttpHealthCheck("/")
+            .WithEnvironment("Orleans__Endpoints__AdvertisedIPAddress", "127.0.0.1")
+            .WithReference(orleans).WaitFor(kv);
+        await using var app = await builder.BuildAsync();
+        await app.StartAsync(_limit.Token);
+
+        var startup = await app.Services.GetRequiredService<ResourceLoggerService>().WatchAsync(silo.Resource)
+            .SelectMany(lines => lines).Select(line => line.Content)
+            .TakeWhile(line => !line.Contains("Application started")).ToListAsync(_limit.Token);
+        output.WriteLine($"The silo started after {clock.Elapsed}.");
+        Assert.DoesNotContain(startup, line => line.Contains("Failed to get ping responses"));
+        Assert.Equal(followsKill, startup.Any(line => line.Contains("its process has exited")));
+        await app.ResourceNotifications.WaitForResourceHealthyAsync("silo", _limit.Token);
+        using var web = app.CreateHttpClient("silo", "http");
+        await using var client = new QuorateClient((await app.GetConnectionStringAsync("my-kv"))!);
+        await test(web, client.Kv);
+
+        // Ctrl+C stops an app host in the same way. Disposing it would end all processes at once.
+        await app.StopAsync(_limit.Token);
     }
 
     private async Task AssertInfoLogsAreNoErrorsAsync(DistributedApplication app, IResource node)

@@ -88,7 +88,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
     });
 
     // Polls the store instead of calling the grains, so only a reminder can reactivate a grain of the dead silo.
-    private static async Task WaitForTicksAsync(IKvClient kv)
+    internal static async Task WaitForTicksAsync(IKvClient kv, string service = "default")
     {
         var before = await ReadAsync();
         Assert.NotEmpty(before);
@@ -97,7 +97,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
 
         async Task<Counter[]> ReadAsync() =>
         [
-            .. (await kv.GetAsync(KeyRange.Prefix("orleans/default/state/"))).KeyValues
+            .. (await kv.GetAsync(KeyRange.Prefix($"orleans/{service}/state/"))).KeyValues
                 .Select(stored => JsonSerializer.Deserialize<Counter>(stored.Value.Span)!),
         ];
     }

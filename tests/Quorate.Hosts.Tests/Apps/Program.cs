@@ -10,17 +10,41 @@ internal static class Program
 {
     public static string Path => typeof(Program).Assembly.Location;
 
-    public static Task Main(string[] args) => args[0] == "silo" ? RunSiloAsync(args[1..]) : RunWebAsync();
+    public static Task Main(string[] args) => args[0] switch
+    {
+        "silo" => RunSiloAsync(args[1..]),
+        "aspire-silo" => RunAspireSiloAsync(),
+        _ => RunWebAsync(),
+    };
 
     private static Task RunWebAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
-        builder.Services.AddQuorateClient(builder.Configuration.GetConnectionString("kv")!);
+        builder.AddQuorateClient("kv");
         var app = builder.Build();
-        app.MapGet("/", () => "ok");
+        app.MapHealthChecks("/");
+        app.MapGet("/settings/{name}", (string name) => app.Configuration[name]);
         app.MapGet("/{key}", (IQuorateClient client, string key) => client.Kv.GetStringAsync(key));
         app.MapPut("/{key}", async (IQuorateClient client, string key, string value) =>
             (await client.Kv.PutAsync(key, value)).Header.Revision);
+        return app.RunAsync($"http://127.0.0.1:{builder.Configuration["PORT"]}");
+    }
+
+    // The silo of the Aspire README's Orleans example. The app host supplies all of its configuration.
+    private static Task RunAspireSiloAsync()
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.UseOrleans().Services.AddHealthChecks().AddQuorate();
+        builder.Services.Configure<ReminderOptions>(options => options.MinimumReminderPeriod = CounterGrain.Period);
+        var app = builder.Build();
+        app.MapHealthChecks("/");
+        app.MapGet("/pid", () => Environment.ProcessId);
+        app.MapGet("/text", async (IGrainFactory grains) => (await grains.GetGrain<ICounterGrain>(0).GetAsync()).Text);
+        app.MapPut("/text", async (IGrainFactory grains, string value) =>
+        {
+            await grains.GetGrain<ICounterGrain>(0).SetAsync(value);
+            await grains.GetGrain<ICounterGrain>(0).StartCountingAsync();
+        });
         return app.RunAsync($"http://127.0.0.1:{builder.Configuration["PORT"]}");
     }
 
