@@ -44,6 +44,9 @@ data-dir: /var/lib/quorate/data
 # The cache for values read from disk, in addition to the page cache.
 #value-cache-bytes: 8MiB
 
+# How often all stored data is verified in the background.
+#scrub-interval: 24h
+
 # Bytes per second for sending snapshots to members that catch up.
 #snapshot-send-rate: 128MiB
 

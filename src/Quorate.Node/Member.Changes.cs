@@ -41,7 +41,7 @@ public sealed partial class Member
     {
         ArgumentNullException.ThrowIfNull(change);
         ArgumentNullException.ThrowIfNull(waiter);
-        if (!_group.Inbox.TryPost(new NodeInput.ChangeAsked(change, force, Now + deadlineTicks, waiter)))
+        if (!_group.Inbox.TryPost(new NodeInput.ChangeAsked(change, force, DeadlineIn(deadlineTicks), waiter)))
         {
             waiter.Completed(ChangeOutcome.NotDone(ChangeRefusal.ShuttingDown, "this node is stopping"));
         }

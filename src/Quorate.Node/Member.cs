@@ -21,6 +21,7 @@ public sealed partial class Member : IDisposable
     private readonly LogIndex _appliedAtStart;
     private readonly CatchUpTracker _catchUp;
     private readonly bool _startsFromSnapshot;
+    private Ticker? _ticker;
 
     private Member(MemberOptions options, MemberSeams seams, NodeStarter.Recovered start)
     {
@@ -59,6 +60,9 @@ public sealed partial class Member : IDisposable
 
     /// <summary>Whether <see cref="PumpBackground"/> has work to do.</summary>
     public bool BackgroundHasWork => _process.Background.HasWork;
+
+    /// <inheritdoc cref="NodeLoop.IdleTicks"/>
+    internal int IdleTicks => _group.IdleTicks;
 
     /// <summary>A fatal error that was only discovered while the member was stopping, or null.</summary>
     internal Exception? Fault => _group.Fault;
@@ -178,7 +182,7 @@ public sealed partial class Member : IDisposable
     public void Propose(ReadOnlyMemory<byte> encodedCommand, int deadlineTicks, IProposalWaiter waiter)
     {
         ArgumentNullException.ThrowIfNull(waiter);
-        if (!_group.Inbox.TryPost(new ProposalRequest(encodedCommand, Now + deadlineTicks, waiter)))
+        if (!_group.Inbox.TryPost(new ProposalRequest(encodedCommand, DeadlineIn(deadlineTicks), waiter)))
         {
             waiter.Completed(ProposeOutcome.NotDone(WhyNotTaken));
         }
@@ -191,7 +195,7 @@ public sealed partial class Member : IDisposable
     public void ReadIndex(int deadlineTicks, IReadWaiter waiter)
     {
         ArgumentNullException.ThrowIfNull(waiter);
-        if (!_group.Inbox.TryPost(new ReadRequest(Now + deadlineTicks, waiter)))
+        if (!_group.Inbox.TryPost(new ReadRequest(DeadlineIn(deadlineTicks), waiter)))
         {
             waiter.Completed(new ReadOutcome(false, WhyNotTaken, LogIndex.Zero));
         }
@@ -236,6 +240,7 @@ public sealed partial class Member : IDisposable
         var raft = Raft;
         using var view = OpenView();
         var sinceLeader = raft.TicksSinceLeader;
+        sinceLeader += sinceLeader < 0 || raft.Role == RaftRole.Leader ? 0 : _ticker?.Undelivered ?? 0;
         return new MemberStatus
         {
             Raft = raft,
@@ -327,8 +332,22 @@ public sealed partial class Member : IDisposable
     /// <summary>Logs the storage events that occurred just before this member started.</summary>
     internal void LogStorageEvents(IReadOnlyList<StorageFact> facts) => _process.Facts.Log(facts);
 
+    /// <summary>Advances the time by ticks that <see cref="IdleTicks"/> allowed to wait. Wakes no loop.</summary>
+    internal void AddIdleTicks(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            _group.Watches.Tick();
+        }
+
+        _group.Inbox.AddIdleTicks(count);
+    }
+
+    internal void OnStatusPublished(Action published) => _group.Status.Published = published;
+
     internal void OnSignals(HostSignals signals)
     {
+        _ticker = signals.Ticker;
         _group.Watches.Signal = signals.Watches;
         _group.Watches.Loader.Signal = signals.WatchReads;
         _group.Inbox.Signal = signals.Node;
@@ -338,6 +357,13 @@ public sealed partial class Member : IDisposable
     }
 
     private RefusalReason WhyNotTaken => _group.Inbox.IsClosed ? RefusalReason.ShuttingDown : RefusalReason.Overloaded;
+
+    // The clock of an idle member lags, and counting from it would shorten the timeout.
+    private long DeadlineIn(int ticks)
+    {
+        _ticker?.CatchUp();
+        return Math.Max(Now, _group.Inbox.LastIdleTick) + ticks;
+    }
 
     private void LogStartup()
     {

@@ -64,10 +64,9 @@ internal sealed class RaftGroup : IDisposable
             _context, start.Checkpoints, state, _space, eraser, linker, sender, process.Facts, process.Background.Wake,
             process.FreeSpaceFor);
         _snapshots = snapshots;
-        _scrubber = new Scrubber(options, process.Logger, _context.Clock, state, start, snapshots.Want)
-        {
-            WallClock = process.Seams.Clock ?? process.Seams.Stopwatch,
-        };
+        var time = new MemberTime(process.Seams.Clock ?? process.Seams.Stopwatch, Clock, options.TickInterval);
+        var scrubs = new ScrubSchedule(options, time, process.Identity.ClusterId);
+        _scrubber = new Scrubber(options, process.Logger, Clock, scrubs, state, start, snapshots.Want);
         var values = new ValueExchange(state, ranges, link, process.Background.Wake);
         Repairer = new ValueRepairer(_context, state, start.Checkpoints.Segments, values, link, process.Logger)
         {
@@ -75,7 +74,7 @@ internal sealed class RaftGroup : IDisposable
             WantCheckpoint = snapshots.Want,
         };
         var background = new GroupBackground(
-            process.Background, ranges, snapshots, _scrubber, Repairer, _context.Inbox);
+            _context, process.Background, ranges, snapshots, _scrubber, Repairer);
         process.Background.Open(background);
         Receiver = new PeerReceiver(_context.Inbox, process.Notes, snapshots, background, values);
         hub.Open(id, Receiver, new EntryId(core.Term, core.Last.Index));
@@ -85,7 +84,6 @@ internal sealed class RaftGroup : IDisposable
             new ProposalTable(_context.Self, process.Identity.BootNonce),
             new PendingReads(Status.Raft.Applied, options.PendingReadsMax));
         Watches = new WatchHub(state.OpenView, options.WatchStepBytes) { GraceTicks = options.Ticks(WatchGrace) };
-        var time = new MemberTime(process.Seams.Clock ?? process.Seams.Stopwatch, Clock, options.TickInterval);
         Leases = new GroupLeases(_context, view, Status, state, time);
         var checkpoints =
             new CheckpointDriver(options, state, start.Snapshot, snapshots, linker, process.Seams.TrimMemory);
@@ -181,6 +179,9 @@ internal sealed class RaftGroup : IDisposable
 
     /// <summary>Whether there is work to do.</summary>
     public bool HasWork => _loop.HasWork;
+
+    /// <inheritdoc cref="NodeLoop.IdleTicks"/>
+    public int IdleTicks => _loop.IdleTicks;
 
     /// <summary>A fatal error that was only discovered while stopping, or null.</summary>
     public Exception? Fault => _loop.Fault;

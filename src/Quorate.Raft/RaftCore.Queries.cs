@@ -43,4 +43,18 @@ public sealed partial class RaftCore
     /// Whether everything in the log is durable, committed and applied, and no write or held message is pending.
     /// </summary>
     public bool IsIdle => _writes.IsIdle && _applied == _log.LastIndex && _held.Count == 0;
+
+    /// <summary>
+    /// The ticks until a leader's next heartbeat, or until a follower's is overdue or its election timer fires. It is
+    /// at most 1 during an election or a leadership transfer.
+    /// </summary>
+    internal int TicksUntilDue => _role switch
+    {
+        RoleState.Leader { Transfer: null } leader => _options.HeartbeatTicks - leader.TicksSinceBeat,
+
+        // A heartbeat is overdue after two more ticks, because the members' ticks are not aligned.
+        RoleState.Follower when LeaderId != NodeId.None =>
+            (int)Math.Min(_timer.TicksLeft, _options.HeartbeatTicks + 2 - (long)(_tick - _contactAt)),
+        _ => 0,
+    };
 }

@@ -9,7 +9,7 @@ using Quorate.Storage;
 namespace Quorate.Threads.Tests;
 
 /// <summary>
-/// A complete node with all threads except its timer. Ticks stop once it is the leader, so they cannot hide a lost
+/// A complete node with all threads. Ticks stop once it is the leader, so they cannot hide a lost
 /// wakeup between threads.
 /// </summary>
 public sealed class HostTests
@@ -44,7 +44,45 @@ public sealed class HostTests
                 && Array.Exists(real, type => type.IsAssignableFrom(field.FieldType)));
     }
 
-    private static void Serve(int seed)
+    [Fact]
+    public void Request_wakes_the_sleeping_tick_thread_in_any_thread_order()
+    {
+        for (var seed = 1; seed <= 30; seed++)
+        {
+            Schedule.Run(seed, () => WakeTicker(seed));
+        }
+    }
+
+    // The status shows a write only after the next tick, which never comes if the tick thread oversleeps.
+    private static void WakeTicker(int seed)
+    {
+        var (host, runner, clock) = Start(seed);
+        for (var round = 0; round < 3; round++)
+        {
+            for (var tick = 0; host.Member.IdleTicks < 3; tick++)
+            {
+                Assert.True(tick < 10_000, "it does not become idle");
+                AwaitTick();
+            }
+
+            var put = Put(host, $"{round}");
+            Schedule.WaitUntil(() => put.Times > 0, "the put");
+            AwaitTick();
+        }
+
+        runner.DisposeAsync().AsTask().Wait();
+
+        void AwaitTick()
+        {
+            Schedule.WaitForOthers();
+            var (now, ticks) = (host.Member.Now, 1 + host.Member.IdleTicks);
+            clock.Now += ticks * TimeSpan.FromMilliseconds(10);
+            Schedule.WaitForOthers();
+            Assert.Equal(now + ticks, host.Member.Now);
+        }
+    }
+
+    private static (NodeHost Host, HostRunner Runner, ManualClock Clock) Start(int seed)
     {
         var options = new MemberOptions
         {
@@ -52,13 +90,20 @@ public sealed class HostTests
             SegmentBytes = 16 * 1024, SnapshotCount = 5, KeepEntries = 0,
         };
         var host = NodeHost.Start(options, SeamsOf(seed), TimeProvider.System);
-        var runner = HostRunner.Start(host, options, TimeProvider.System);
+        var clock = new ManualClock();
+        var runner = HostRunner.Start(host, options, clock);
         for (var tick = 0; host.Raft.Role != Quorate.Raft.RaftRole.Leader; tick++)
         {
             Assert.True(tick < 100_000, "it does not lead");
             host.Tick();
         }
 
+        return (host, runner, clock);
+    }
+
+    private static void Serve(int seed)
+    {
+        var (host, runner, _) = Start(seed);
         var clients = new Thread[3];
         for (var client = 0; client < clients.Length; client++)
         {

@@ -6,7 +6,7 @@ namespace Quorate.Threads.Tests;
 /// Runs threads one at a time. At each synchronization point (a lock, a signal, a shared variable) the seed chooses the
 /// next thread. If all threads are blocked, a wakeup was lost and the run fails reproducibly.
 /// </summary>
-/// <remarks>Time does not pass, so a wait for a signal never times out.</remarks>
+/// <remarks>Time passes only when a test advances its <see cref="ManualClock"/>.</remarks>
 internal sealed class Schedule
 {
     private const int StepsMax = 2_000_000;
@@ -62,6 +62,13 @@ internal sealed class Schedule
             actor.Schedule.Switch(actor);
             actor.WaitsUntil = null;
         }
+    }
+
+    /// <summary>Runs other threads until all of them are blocked.</summary>
+    public static void WaitForOthers()
+    {
+        var self = _current!;
+        WaitUntil(() => self.Schedule._actors.TrueForAll(actor => actor == self || !actor.CanRun), "the others");
     }
 
     /// <summary>Starts another thread in the caller's schedule.</summary>

@@ -43,30 +43,34 @@ internal sealed class AutoResetEvent(bool initialState)
         _isSet = false;
     }
 
+    public void WaitOne(TimeSpan timeout)
+    {
+        var clock = ManualClock.Current;
+        var end = clock.Now + timeout;
+        Schedule.WaitUntil(() => _isSet || clock.Now >= end, "a signal or a timeout");
+        _isSet = false;
+    }
+
     public void Dispose()
     {
     }
 }
 
-internal sealed class ManualResetEventSlim(bool initialState, int spinCount)
+/// <summary>A clock that only a test advances. Timed waits end by it.</summary>
+internal sealed class ManualClock : TimeProvider
 {
-    private bool _isSet = initialState && spinCount >= 0;
+    private static readonly AsyncLocal<ManualClock> OfTest = new();
 
-    public void Set()
-    {
-        _isSet = true;
-        Schedule.Point();
-    }
+    public ManualClock() => OfTest.Value = this;
 
-    public bool Wait(TimeSpan time)
-    {
-        Schedule.WaitUntil(() => _isSet, $"{time}");
-        return true;
-    }
+    /// <summary>The clock that was created by this thread, or by the one that started it.</summary>
+    public static ManualClock Current => OfTest.Value!;
 
-    public void Dispose()
-    {
-    }
+    public TimeSpan Now { get; set; }
+
+    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+    public override long GetTimestamp() => Now.Ticks;
 }
 
 internal static class Interlocked

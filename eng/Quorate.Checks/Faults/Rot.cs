@@ -56,7 +56,7 @@ internal sealed class Rot(CheckContext context) : ICheck
     private async Task<bool> RunClusterAsync()
     {
         await using var cluster = context.NewCluster(nodes: 3);
-        cluster.Flags = ["--snapshot-count", $"{_snapshotCount}"];
+        cluster.Flags = ["--snapshot-count", $"{_snapshotCount}", "--scrub-interval", "10s"];
         await cluster.StartAllAsync();
         var writers = new Writers(cluster, _connections, "write");
         writers.Start();
@@ -157,7 +157,7 @@ internal sealed class Rot(CheckContext context) : ICheck
         Cluster NewLone(int number)
         {
             var lone = context.NewCluster(nodes: 1, $"lone-{number}", portOffset: 30 + (2 * number));
-            lone.Flags = ["--snapshot-count", "2000"];
+            lone.Flags = ["--snapshot-count", "2000", "--scrub-interval", "10s"];
             return lone;
         }
     }

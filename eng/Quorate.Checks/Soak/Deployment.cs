@@ -82,7 +82,7 @@ internal sealed class Deployment : IAsyncDisposable
         Cluster.Flags =
         [
             "--peer-cert-allowed-cn", "quorate-node", "--auto-compaction-retention", "2m",
-            "--quota-backend-bytes", $"{QuotaBytes}",
+            "--quota-backend-bytes", $"{QuotaBytes}", "--scrub-interval", "10s",
             "--backup-dir", BackupUrl, "--backup-interval", $"{BackupInterval.TotalSeconds}s", "--backup-keep", "3",
             "--enable-distributed-tracing", "--distributed-tracing-address", $"{TraceHost}:{Traces.Port}",
             "--distributed-tracing-sampling-rate", "100000",

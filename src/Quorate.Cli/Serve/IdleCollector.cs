@@ -1,3 +1,4 @@
+using Quorate.Node;
 using Quorate.Raft;
 
 namespace Quorate.Cli.Serve;
@@ -14,7 +15,7 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
     // log entries, which it does after a second without writes.
     private const int IdleChecksMin = 5;
     private const long AllocatedBytesMax = 2 << 20;
-    private const long GrowthBytesMin = 16 << 20;
+    private const long GrowthBytesMin = 8 << 20;
 
     // Skip the collection if small objects take more bytes than this, because the GC pause grows with their number.
     private const long SmallObjectBytesMax = 32 << 20;
@@ -25,6 +26,7 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
     private int _checksWithoutWrites;
     private long _allocated;
     private long _committedAfterCollection;
+    private volatile bool _hasGrown;
 
     /// <summary>Abstracts the garbage collector.</summary>
     internal interface IManagedHeap
@@ -39,11 +41,12 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
         void Collect();
     }
 
-    /// <summary>Calls <c>Check</c> periodically for this process's heap, until the result is disposed.</summary>
-    public static IDisposable Start(Func<LogIndex> commitIndex, TimeProvider time)
+    /// <summary>Calls <c>Check</c> while this process's heap may need a collection, until disposed.</summary>
+    public static IDisposable Start(IHostedMember member, TimeProvider time)
     {
-        var collector = new IdleCollector(commitIndex, new ProcessHeap());
-        return time.CreateTimer(_ => collector.Check(), state: null, Interval, Interval);
+        var heap = new ProcessHeap();
+        var collector = new IdleCollector(() => member.Raft.Commit, heap);
+        return new StatusTimer(member, time, Interval, () => collector._hasGrown || heap.HasChanged, collector.Check);
     }
 
     /// <summary>Runs a garbage collection if the node has been idle and the heap has grown.</summary>
@@ -54,8 +57,9 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
         var isIdle = _checksWithoutWrites == IdleChecksMin && heap.Allocated - _allocated <= AllocatedBytesMax;
         (_lastCommit, _allocated) = (commit, heap.Allocated);
         _committedAfterCollection = Math.Min(_committedAfterCollection, heap.Committed);
-        if (isIdle && heap.Committed - _committedAfterCollection >= GrowthBytesMin
-            && heap.SmallObjects <= SmallObjectBytesMax)
+        _hasGrown = heap.Committed - _committedAfterCollection >= GrowthBytesMin
+            && heap.SmallObjects <= SmallObjectBytesMax;
+        if (isIdle && _hasGrown)
         {
             managedHeap.Collect();
             _committedAfterCollection = managedHeap.Measure().Committed;
@@ -64,8 +68,14 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
 
     private sealed class ProcessHeap : IManagedHeap
     {
+        private volatile int _collections;
+
+        /// <summary>Whether a collection has updated the sizes since they were last measured.</summary>
+        public bool HasChanged => GC.CollectionCount(0) != _collections;
+
         public (long Allocated, long Committed, long SmallObjects) Measure()
         {
+            _collections = GC.CollectionCount(0);
             var info = GC.GetGCMemoryInfo();
             var small = info.GenerationInfo[1].SizeAfterBytes + info.GenerationInfo[2].SizeAfterBytes;
             return (GC.GetTotalAllocatedBytes(), info.TotalCommittedBytes, small);

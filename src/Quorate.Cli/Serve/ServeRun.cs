@@ -64,7 +64,7 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
                 : null;
             var server = await StartAsync(loggers, stop.Token);
             using var collector = IdleCollector.Start(
-                () => server.Member.Raft.Commit, server.Services.Supervisor.TimersFor("idle garbage collection"));
+                server.Host, server.Services.Supervisor.TimersFor("idle garbage collection"));
             var guest = Guest?.Invoke(server, stop.Token);
             await Task.WhenAny(server.Stopped, guest ?? parentGone);
             if (guest is not null)

@@ -71,6 +71,9 @@ internal sealed class HealthMonitor(
     /// </summary>
     public Action<string>? RepairAllowed { get; set; }
 
+    /// <summary>The tick at which an extra round of checks is due.</summary>
+    public long DueTick => _extraTick;
+
     /// <summary>Records a peer's health report.</summary>
     public void OnVitals(Vitals vitals)
     {

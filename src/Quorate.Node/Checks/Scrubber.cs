@@ -6,8 +6,8 @@ using Quorate.Storage;
 namespace Quorate.Node;
 
 /// <summary>
-/// Slowly and continuously verifies what may otherwise go unread for months: the records and their values, the newest
-/// snapshot and its segments, and the log. It runs on the background loop; its results may be read on any thread.
+/// Slowly verifies what may otherwise go unread for months: the records and their values, the newest snapshot and its
+/// segments, and the log. It runs on the background loop; its results may be read on any thread.
 /// </summary>
 /// <remarks>Each scan is an iterator that does a bounded step, then yields the number of ticks to pause.</remarks>
 internal sealed class Scrubber : IDisposable
@@ -31,6 +31,7 @@ internal sealed class Scrubber : IDisposable
     private readonly MemberOptions _options;
     private readonly ILogger _logger;
     private readonly LoopClock _clock;
+    private readonly ScrubSchedule _schedule;
     private readonly StateInUse _state;
     private readonly SnapshotDirectory _snapshots;
     private readonly SegmentStore _segments;
@@ -46,16 +47,18 @@ internal sealed class Scrubber : IDisposable
     /// <param name="options">The settings of the member.</param>
     /// <param name="logger">The logger for I/O errors.</param>
     /// <param name="clock">The group's clock.</param>
+    /// <param name="schedule">Decides when a scan starts.</param>
     /// <param name="state">The state whose records are verified.</param>
     /// <param name="files">The log and snapshots to verify.</param>
     /// <param name="wantSnapshot">Requests a new snapshot to replace a damaged file.</param>
     public Scrubber(
-        MemberOptions options, ILogger logger, LoopClock clock, StateInUse state,
+        MemberOptions options, ILogger logger, LoopClock clock, ScrubSchedule schedule, StateInUse state,
         RecoveredGroup files, Action wantSnapshot)
     {
         _options = options;
         _logger = logger;
         _clock = clock;
+        _schedule = schedule;
         _state = state;
         _snapshots = files.Checkpoints.Snapshots;
         _segments = files.Checkpoints.Segments;
@@ -67,11 +70,12 @@ internal sealed class Scrubber : IDisposable
             (_progress, _isSaved) = (saved, true);
         }
 
-        // The file scan starts late, because startup has just read the files.
+        // The file scan starts late, because startup has just read the files. It runs after every restart,
+        // because its position is not saved.
         _walks =
         [
             (WalkRecords(), _options.ElectionTicks),
-            (WalkFiles(), FileRestFactor * RestTicks),
+            (WalkFiles(done: files.IsFirstStart ? schedule.Period : null), FileRestFactor * RestTicks),
         ];
     }
 
@@ -82,11 +86,11 @@ internal sealed class Scrubber : IDisposable
     public string? Change =>
         _hasFoundChange ? "records in memory have changed since they were last verified" : _segments.MemoryDamage;
 
-    /// <summary>The clock for <see cref="CompletedAt"/>; null if the member has none.</summary>
-    public required TimeProvider? WallClock { get; init; }
-
     /// <inheritdoc cref="ScrubProgress.CompletedAt"/>
     public long CompletedAt => _progress.CompletedAt;
+
+    /// <summary>The tick at which the next step is due.</summary>
+    public long DueTick => Math.Min(Volatile.Read(ref _walks[0].Due), Volatile.Read(ref _walks[1].Due));
 
     private long RestTicks => _options.Ticks(_options.ScrubRest);
 
@@ -95,9 +99,9 @@ internal sealed class Scrubber : IDisposable
     {
         foreach (ref var walk in _walks.AsSpan())
         {
-            if (walk.Due <= _clock.Now && walk.Steps.MoveNext())
+            if (walk.Due <= _clock.Now)
             {
-                walk.Due = _clock.Now + walk.Steps.Current;
+                Volatile.Write(ref walk.Due, walk.Steps.MoveNext() ? _clock.Now + walk.Steps.Current : long.MaxValue);
                 return true;
             }
         }
@@ -110,8 +114,14 @@ internal sealed class Scrubber : IDisposable
 
     private IEnumerator<long> WalkRecords()
     {
+        long? done = _progress is { Next: 0, CompletedAt: > 0 } ? _schedule.PeriodOf(_progress.CompletedAt) : null;
         while (!_hasFoundChange)
         {
+            while (!_schedule.IsDueAfter(done))
+            {
+                yield return _schedule.TicksToWait;
+            }
+
             var steps = 0;
             foreach (var next in RunPass())
             {
@@ -120,7 +130,8 @@ internal sealed class Scrubber : IDisposable
                 yield return _options.HeartbeatTicks;
             }
 
-            _progress = new(Next: 0, Last: 0, WallClock?.GetUtcNow().ToUnixTimeSeconds() ?? 0);
+            done = _schedule.Period;
+            _progress = new(Next: 0, Last: 0, _schedule.UnixSeconds);
             _ = _isSaved && _progress.TrySave(_snapshots);
             yield return RestTicks;
         }
@@ -161,43 +172,67 @@ internal sealed class Scrubber : IDisposable
         }
     }
 
-    // Verifies the files on disk. It checks only applied data, which can be rewritten from memory if it is damaged.
-    private IEnumerator<long> WalkFiles()
+    // Reads the files once per scrub interval. In between, it only checks that they still exist: a deleted file can be
+    // rewritten from its open handle, but only until the next restart.
+    private IEnumerator<long> WalkFiles(long? done)
     {
         while (true)
         {
-            var (begun, applied) = (_clock.Now, Look(static view => new LogIndex(view.Applied.Index)));
-            if (_snapshots.List().FirstOrDefault(snapshot => snapshot.Last.Index <= applied) is { } newest)
+            var (begun, isDue) = (_clock.Now, _schedule.IsDueAfter(done));
+            foreach (var pause in isDue ? VerifyFiles() : VerifySegments(readsIndexes: false))
             {
-                using var reader = Read(newest, () => _snapshots.Open(newest.Last));
-                while (reader is not null && Read(newest, () => reader.VerifyNext(FileStepBytes)))
-                {
-                    yield return 1;
-                }
+                yield return pause;
             }
 
-            foreach (var info in _state.Root.Segments?.Files.Select(static segment => segment.Info) ?? [])
+            done = isDue ? _schedule.Period : done;
+            yield return FileRestFactor * Math.Max(RestTicks, _clock.Now - begun);
+        }
+    }
+
+    // Verifies the files on disk. It checks only applied data, which can be rewritten from memory if it is damaged.
+    private IEnumerable<long> VerifyFiles()
+    {
+        var applied = Look(static view => new LogIndex(view.Applied.Index));
+        if (_snapshots.List().FirstOrDefault(snapshot => snapshot.Last.Index <= applied) is { } newest)
+        {
+            using var reader = Read(newest, () => _snapshots.Open(newest.Last));
+            while (reader is not null && Read(newest, () => reader.VerifyNext(FileStepBytes)))
             {
-                using var file = _segments.TryShare(info.Id);
-                using var steps = file is null ? null : SegmentIndex.Verify(file, info, FileStepBytes).GetEnumerator();
-                while (steps is not null && TryRead(steps.MoveNext))
-                {
-                    yield return 1;
-                }
-
-                file?.CheckFiles();
-                if (file?.Damage == SegmentDamage.Index)
-                {
-                    _wantSnapshot();
-                }
+                yield return 1;
             }
+        }
 
-            for (var done = LogIndex.Zero; done < applied; done = ReadLogBehind(done, applied))
+        foreach (var pause in VerifySegments(readsIndexes: true))
+        {
+            yield return pause;
+        }
+
+        for (var done = LogIndex.Zero; done < applied; done = ReadLogBehind(done, applied))
+        {
+            yield return 1;
+        }
+    }
+
+    private IEnumerable<long> VerifySegments(bool readsIndexes)
+    {
+        foreach (var info in _state.Root.Segments?.Files.Select(static segment => segment.Info) ?? [])
+        {
+            using var file = _segments.TryShare(info.Id);
+            using var steps = file is null || !readsIndexes
+                ? null
+                : SegmentIndex.Verify(file, info, FileStepBytes).GetEnumerator();
+            while (steps is not null && TryRead(steps.MoveNext))
             {
                 yield return 1;
             }
 
-            yield return FileRestFactor * Math.Max(RestTicks, _clock.Now - begun);
+            file?.CheckFiles();
+            if (file?.Damage == SegmentDamage.Index)
+            {
+                _wantSnapshot();
+            }
+
+            yield return 0;
         }
     }
 

@@ -53,6 +53,9 @@ internal sealed class ValueRepairer(
     /// <summary>Describes damage that only a copy of the whole state can repair, if any. Thread-safe.</summary>
     public string? FullCopyReason => _fullCopyReason;
 
+    /// <summary>Whether there is no damage to repair. Thread-safe.</summary>
+    public bool IsIdle => segments.Damaged.Count == 0 && _missingValues == 0;
+
     /// <summary>Does one bounded step. Returns false if there was nothing to do.</summary>
     public bool Step()
     {

@@ -15,6 +15,9 @@ internal sealed class StatusPublisher(RaftStatus first)
     /// <summary>The latest status. It is immutable and cheap to read.</summary>
     public RaftStatus Raft => Volatile.Read(ref _raft);
 
+    /// <summary>Called after each <see cref="Publish"/>.</summary>
+    public Action? Published { get; set; }
+
     /// <summary>Publishes a new status and rechecks the waiters' conditions.</summary>
     public void Publish(RaftStatus raft)
     {
@@ -26,6 +29,8 @@ internal sealed class StatusPublisher(RaftStatus first)
                 waiter.Look();
             }
         }
+
+        Published?.Invoke();
     }
 
     /// <summary>Waits until a condition is true. Returns false on timeout.</summary>

@@ -30,6 +30,9 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
     private LogIndex _applied;
     private ulong _appliedBatch;
     private int _ticks;
+    private int _idleTicks;
+    private long _ticksPosted;
+    private long _lastIdleTick;
     private bool _acknowledged;
     private bool _woken;
     private bool _isWakeDeferred;
@@ -63,6 +66,9 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
             }
         }
     }
+
+    /// <summary>What the loop's clock will show once it has handled all idle ticks that were queued so far.</summary>
+    public long LastIdleTick => Volatile.Read(ref _lastIdleTick);
 
     /// <summary>Whether any input is queued.</summary>
     public bool HasWork
@@ -110,9 +116,20 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
         lock (_gate)
         {
             _ticks++;
+            _ticksPosted++;
         }
 
         Wake();
+    }
+
+    /// <summary>Queues ticks during which the member was idle. Does not wake the loop.</summary>
+    public void AddIdleTicks(int count)
+    {
+        lock (_gate)
+        {
+            _idleTicks += count;
+            Volatile.Write(ref _lastIdleTick, _ticksPosted += count);
+        }
     }
 
     /// <summary>Queues an infrequent event.</summary>
@@ -228,6 +245,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
 
             turn.Ticks = Math.Min(_ticks, turn.TicksMax);
             _ticks -= turn.Ticks;
+            turn.Ticks += _idleTicks;
+            (turn.IdleTicks, _idleTicks) = (_idleTicks, 0);
 
             Move(_inputs, turn.Inputs, int.MaxValue);
             TakeFrames(_frames, _frameBytes, turn.Frames);
@@ -288,8 +307,8 @@ internal sealed class Inbox(InboxBounds bounds, ICompletionDispatcher? dispatche
     }
 
     private bool IsBusy() =>
-        _acknowledged || _ticks > 0 || _inputs.Count > 0 || _frames.Count > 0 || _forwards.Count > 0
-        || _proposals.Count > 0 || _reads.Count > 0;
+        _acknowledged || _ticks > 0 || _idleTicks > 0 || _inputs.Count > 0 || _frames.Count > 0
+        || _forwards.Count > 0 || _proposals.Count > 0 || _reads.Count > 0;
 
     private static void TakeFrames(
         Queue<ArrivedFrame> lane, Dictionary<NodeId, long> bytes, List<ArrivedFrame> taken)
@@ -371,6 +390,9 @@ internal sealed class InboxTurn(int ticksMax)
 
     public int Ticks { get; set; }
 
+    /// <summary>How many of the ticks were delayed on purpose. They do not count toward the limit.</summary>
+    public int IdleTicks { get; set; }
+
     public Queue<NodeInput> Inputs { get; } = [];
 
     public List<ArrivedFrame> Frames { get; } = [];
@@ -384,7 +406,7 @@ internal sealed class InboxTurn(int ticksMax)
 
     public void Clear()
     {
-        Ticks = 0;
+        (Ticks, IdleTicks) = (0, 0);
         Inputs.Clear();
         Frames.Clear();
         Forwards.Clear();

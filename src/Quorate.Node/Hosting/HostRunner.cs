@@ -10,15 +10,14 @@ public sealed class HostRunner : IAsyncDisposable
     private const int WatchReaders = 4;
 
     private readonly NodeHost _host;
-    private readonly MemberOptions _options;
-    private readonly TimeProvider _time;
+    private readonly Ticker _ticker;
     private readonly SharedPump _node;
     private readonly PumpThread _apply;
     private readonly PumpThread _background;
     private readonly PumpThread _steps;
     private readonly PumpThread _watches;
-    private readonly Thread _ticker;
-    private readonly ManualResetEventSlim _stopTicking = new(initialState: false, spinCount: 0);
+    private readonly Thread _tickThread;
+    private readonly AutoResetEvent _tickSignal = new(initialState: false);
     private readonly TaskCompletionSource _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _disposed;
     private bool _failed;
@@ -33,14 +32,14 @@ public sealed class HostRunner : IAsyncDisposable
     private HostRunner(NodeHost host, MemberOptions options, TimeProvider time)
     {
         _host = host;
-        _options = options;
-        _time = time;
+        _ticker = new Ticker(
+            options.TickInterval, options.ElectionTicks, time, host.Tick, host.AddIdleTicks, () => _tickSignal.Set());
         _node = new SharedPump("quorate-node", _ => Turn(), Fail);
         _apply = new PumpThread("quorate-apply", host.PumpApply, Fail);
         _background = new PumpThread("quorate-background", host.PumpBackground, Fail);
         _steps = new PumpThread("quorate-host", host.PumpHost, Fail);
         _watches = new PumpThread("quorate-watch", PumpWatches, Fail);
-        _ticker = new Thread(RunTicker) { Name = "quorate-tick", IsBackground = true };
+        _tickThread = new Thread(RunTicker) { Name = "quorate-tick", IsBackground = true };
     }
 
     /// <summary>
@@ -60,13 +59,14 @@ public sealed class HostRunner : IAsyncDisposable
         {
             BriefApply = () => runner._isApplyDue = true,
             WatchReads = runner.SignalWatchReaders,
+            Ticker = runner._ticker,
         });
         runner._node.Start();
         runner._apply.Start();
         runner._background.Start();
         runner._steps.Start();
         runner._watches.Start();
-        runner._ticker.Start();
+        runner._tickThread.Start();
         return runner;
     }
 
@@ -75,8 +75,8 @@ public sealed class HostRunner : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _disposed, 1) == 0)
         {
-            _stopTicking.Set();
-            _ticker.Join();
+            _tickSignal.Set();
+            _tickThread.Join();
             _steps.Stop();
             _node.Stop();
             _apply.Stop();
@@ -85,7 +85,7 @@ public sealed class HostRunner : IAsyncDisposable
             _watchReaders.ForEach(static reader => reader.Stop());
             _host.Stop();
             _host.Dispose();
-            _stopTicking.Dispose();
+            _tickSignal.Dispose();
         }
 
         return ValueTask.CompletedTask;
@@ -118,7 +118,9 @@ public sealed class HostRunner : IAsyncDisposable
     // iteration's messages have been sent.
     private int Turn()
     {
+        _ticker.CatchUp();
         var turns = _host.PumpNode(1);
+        _ticker.Plan(_host.Member.IdleTicks);
         if (_isApplyDue)
         {
             _isApplyDue = false;
@@ -135,32 +137,17 @@ public sealed class HostRunner : IAsyncDisposable
     {
         try
         {
-            Tick();
+            while (Volatile.Read(ref _disposed) == 0)
+            {
+                if (_ticker.Run() is { Ticks: > 0 } sleep)
+                {
+                    _tickSignal.WaitOne(sleep);
+                }
+            }
         }
         catch (Exception fault)
         {
             Fail(fault);
-        }
-    }
-
-    // Converts elapsed monotonic time to ticks. After a process pause, it delivers at most one election timeout's worth
-    // of ticks at once.
-    private void Tick()
-    {
-        var last = _time.GetTimestamp();
-        while (!_stopTicking.Wait(_options.TickInterval))
-        {
-            var passed = _time.GetElapsedTime(last).Ticks / _options.TickInterval.Ticks;
-            if (passed == 0)
-            {
-                continue;
-            }
-
-            last += (long)(passed * _options.TickInterval.TotalSeconds * _time.TimestampFrequency);
-            for (var i = 0; i < Math.Min(passed, _options.ElectionTicks); i++)
-            {
-                _host.Tick();
-            }
         }
     }
 

@@ -138,4 +138,10 @@ public interface IHostedMember
 
     /// <summary>Takes a node that holds no data out of its cluster, and gives it a new identity.</summary>
     Task<ChangeOutcome> BecomeUnconfiguredAsync();
+
+    /// <summary>
+    /// Has the node loop call an observer after each tick and role change, for as long as the node runs. The observer
+    /// must not block. Returns false if this member has no node loop.
+    /// </summary>
+    internal bool TryObserveStatus(Action observer) => false;
 }

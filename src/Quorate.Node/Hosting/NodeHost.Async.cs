@@ -171,6 +171,13 @@ public sealed partial class NodeHost
     /// <inheritdoc/>
     SpaceMonitor IHostedMember.Space => _member.Space;
 
+    /// <inheritdoc/>
+    bool IHostedMember.TryObserveStatus(Action observer)
+    {
+        StatusPublished += observer;
+        return true;
+    }
+
     private ReplicatedTables Tables
     {
         get

@@ -47,6 +47,8 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         _last = _member.Status();
     }
 
+    private event Action? StatusPublished;
+
     /// <summary>The current member. Do not cache it, because an identity change replaces it.</summary>
     public Member Member => _member;
 
@@ -188,6 +190,9 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         return _member.ApplyHasWork;
     }
 
+    /// <inheritdoc cref="Member.AddIdleTicks"/>
+    internal void AddIdleTicks(int count) => _member.AddIdleTicks(count);
+
     /// <summary>Sets the callbacks that wake idle loops, for the current member and later ones.</summary>
     internal void OnSignals(HostSignals signals)
     {
@@ -286,6 +291,7 @@ public sealed partial class NodeHost : IHostedMember, IDisposable
         var member = Member.Start(_options, _seams);
         member.TakenOver = OnTakenOver;
         member.RepairAllowed = OnRepairAllowed;
+        member.OnStatusPublished(() => StatusPublished?.Invoke());
         return member;
     }
 

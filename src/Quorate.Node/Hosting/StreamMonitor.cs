@@ -50,6 +50,11 @@ internal sealed class StreamMonitor
     public CancellationToken DiskStalled => _diskStalled.Token;
 
     /// <summary>
+    /// Calls <see cref="Check"/> while the member has a fault or a pending write, or is recovering from a fault.
+    /// </summary>
+    public StatusTimer StartTimer(TimeProvider time) => new(_member, time, Interval, NeedsCheck, Check);
+
+    /// <summary>
     /// Call once per <c>Interval</c>. Ends long-lived calls if the member has gone too long without being able to serve
     /// them.
     /// </summary>
@@ -83,6 +88,13 @@ internal sealed class StreamMonitor
 
             return signals;
         }
+    }
+
+    private bool NeedsCheck()
+    {
+        var status = _member.Status;
+        return status.Raft.Persisted < status.Raft.Last.Index || _promptDisk.NeedsUpdate(status)
+            || Array.Exists(_conditions, condition => condition.NeedsUpdate(status));
     }
 
     private static StreamEnd? FindMembershipFault(MemberStatus status) => status switch
@@ -131,6 +143,9 @@ internal sealed class StreamMonitor
         public StreamNeeds Need => need;
 
         public StreamSignal Signal => _signal ??= new StreamSignal(_source.Token);
+
+        public bool NeedsUpdate(MemberStatus status) =>
+            _failedChecks > 0 || _source.IsCancellationRequested || findFault(status) is not null;
 
         public void Update(MemberStatus status, int intervals)
         {

@@ -28,6 +28,10 @@ internal sealed class GroupLeases
     /// <summary>The lease metrics.</summary>
     public LeaseCounters Counters { get; } = new();
 
+    /// <summary>The time from the last tick until a lease command may be due. Only the node loop reads it.</summary>
+    public long MsUntilDue =>
+        _expirer.IsActive ? Math.Min(_expirer.MsUntilDue, _checkpointer.MsUntilDue(_store.Root)) : long.MaxValue;
+
     /// <summary>The remaining time to live, rounded down; negative once it has run out. Thread-safe.</summary>
     public long SecondsLeft(in Lease lease) =>
         (long)Math.Floor(_clock.MsLeft(lease, _store.Root.Tables.LeaseCheckpoints) / 1000.0);

@@ -14,6 +14,12 @@ internal sealed class LeaseCheckpointer(LeaseClock clock, MemberTime time) : IPr
     private volatile LeaseTable? _marked;
     private volatile bool _isInFlight;
 
+    /// <summary>The time until the next checkpoint is due.</summary>
+    public long MsUntilDue(StoreRoot state) =>
+        state.Tables.Leases.Leases.Count == 0 || state.FeatureLevel < state.Tables.LeaseCheckpoints.Level
+            ? long.MaxValue
+            : _proposedMs + (state.Tables.Leases != _marked ? LeaseClock.MarkMs : LeaseClock.CheckpointMs) - time.NowMs;
+
     /// <summary>The command to propose now, or null.</summary>
     /// <param name="state">The state of a leader that has applied an entry of its own term.</param>
     public byte[]? Next(StoreRoot state)
@@ -27,8 +33,7 @@ internal sealed class LeaseCheckpointer(LeaseClock clock, MemberTime time) : IPr
         }
 
         var needsMark = leases != _marked;
-        if (_isInFlight || leases.Leases.Count == 0 || state.FeatureLevel < checkpoints.Level
-            || time.NowMs - _proposedMs < (needsMark ? LeaseClock.MarkMs : LeaseClock.CheckpointMs))
+        if (_isInFlight || MsUntilDue(state) > 0)
         {
             return null;
         }

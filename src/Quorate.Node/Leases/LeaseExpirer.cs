@@ -30,6 +30,11 @@ internal sealed class LeaseExpirer(LeaseClock clock) : IProposalWaiter
     /// <summary>Whether this member is the one that expires leases. Thread-safe.</summary>
     public bool IsActive => Volatile.Read(ref _term) != 0;
 
+    /// <summary>The time from the last tick until a lease must be checked.</summary>
+    public long MsUntilDue => _scan.Next > 0 || !_granted.IsEmpty ? 0
+        : _queue.TryPeek(out _, out var dueMs) ? dueMs - clock.NowMs
+        : long.MaxValue;
+
     /// <summary>Queues a new lease for expiry. Call it once the grant is visible in the state. Thread-safe.</summary>
     public void OnGranted(long id)
     {

@@ -23,6 +23,9 @@ internal sealed class AppendSender(
     private readonly List<AppendToSend> _waiting = [];
     private bool _maySendLarge;
 
+    /// <summary>Whether an append waits to be sent.</summary>
+    public bool HasWaiting => _waiting.Count > 0;
+
     public void Send(in AppendToSend append)
     {
         if (IsWaiting(append.To, _waiting.Count) || !TryStart(append))

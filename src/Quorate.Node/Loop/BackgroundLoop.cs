@@ -62,21 +62,16 @@ internal sealed class BackgroundLoop(
         Wake();
     }
 
-    /// <summary>
-    /// Counts down the retry delay of writes that failed on a full disk, and wakes the loop, because space may have
-    /// been freed.
-    /// </summary>
+    /// <summary>Counts down the retry delay of writes that failed on a full disk.</summary>
     public void Tick()
     {
         lock (_gate)
         {
             _noteBackOff.Tick();
         }
-
-        Prepare();
     }
 
-    /// <summary>Schedules a check of whether the WAL needs a preallocated segment.</summary>
+    /// <summary>Wakes the loop, and has it check whether the WAL needs a preallocated segment.</summary>
     public void Prepare()
     {
         lock (_gate)

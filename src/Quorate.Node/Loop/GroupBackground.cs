@@ -8,12 +8,16 @@ namespace Quorate.Node;
 /// group's loops queue the work, and the process's <see cref="BackgroundLoop"/> runs it.
 /// </summary>
 internal sealed class GroupBackground(
-    BackgroundLoop loop, LogRanges log, SnapshotCoordinator snapshots, Scrubber scrubber, ValueRepairer repairer,
-    Inbox inbox)
+    GroupContext context, BackgroundLoop loop, LogRanges log, SnapshotCoordinator snapshots, Scrubber scrubber,
+    ValueRepairer repairer)
 {
     private const int RangeBytesMax = 1024 * 1024;
     private readonly Lock _gate = new();
     private readonly Queue<AppendToSend> _ranges = new();
+    private long _checkTick;
+
+    /// <summary>The first tick that the background work needs on time.</summary>
+    public long DueTick => snapshots.IsIdle && repairer.IsIdle ? scrubber.DueTick : 0;
 
     /// <summary>Whether there is work to do.</summary>
     public bool HasWork
@@ -39,10 +43,14 @@ internal sealed class GroupBackground(
     }
 
     /// <summary>Queues a background write that saves the id of a peer's data directory.</summary>
-    public void Note(PeerNote note) => loop.Note(note, inbox);
+    public void Note(PeerNote note) => loop.Note(note, context.Inbox);
 
     /// <summary>Advances the timeouts by one tick.</summary>
-    public void Tick()
+    /// <param name="wasIdle">
+    /// Whether the node loop was idle. If so, the background loop is woken only for work that is due, and twice per
+    /// election timeout to check the disk.
+    /// </param>
+    public void Tick(bool wasIdle)
     {
         if (log.HoldsUpDamaged)
         {
@@ -51,6 +59,12 @@ internal sealed class GroupBackground(
 
         snapshots.Tick();
         loop.Tick();
+        var now = context.Clock.Now;
+        if (!wasIdle || now >= Math.Min(_checkTick, DueTick))
+        {
+            _checkTick = now + (context.Options.ElectionTicks / 2);
+            loop.Prepare();
+        }
     }
 
     /// <summary>Reads one queued range of entries from the WAL. Returns false if none is queued.</summary>
@@ -65,14 +79,14 @@ internal sealed class GroupBackground(
             }
         }
 
-        inbox.Post(Read(append));
+        context.Inbox.Post(Read(append));
         return true;
     }
 
     /// <summary>Runs one step of snapshot work. Returns false if there was nothing to do.</summary>
     public bool StepSnapshots() => snapshots.Step();
 
-    /// <summary>Runs one scrubber step, or returns false if none is due. Every tick wakes the loop to check.</summary>
+    /// <summary>Runs one scrubber step, or returns false if none is due.</summary>
     public bool StepScrubber() => scrubber.Step();
 
     /// <inheritdoc cref="ValueRepairer.Step"/>

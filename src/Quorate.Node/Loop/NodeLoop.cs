@@ -84,6 +84,7 @@ internal sealed partial class NodeLoop
 
     private void Turn()
     {
+        NoteActivity();
         TakeAcknowledgements();
         TakeInputs();
         TakeTicks();
@@ -105,6 +106,7 @@ internal sealed partial class NodeLoop
             _ready.Appends.SendLarge();
         }
 
+        PlanIdleTicks();
         _context.Options.Observer?.OnTurnEnded(new CoreView(_core));
         _context.Completions.Dispatch();
     }
@@ -133,7 +135,7 @@ internal sealed partial class NodeLoop
         {
             _context.Clock.Advance();
             _log.Tick(_core.Commit);
-            _background.Tick();
+            _background.Tick(wasIdle: IdleTicks > 0 || _turn.IdleTicks > 0);
             _ready.Tick();
             if (_membership.TakesPart)
             {
@@ -146,14 +148,19 @@ internal sealed partial class NodeLoop
             return;
         }
 
-        // Tick the peer connections only once, even if several ticks have elapsed. Otherwise, after a process pause, a
-        // connection could time out although the peer's messages are waiting in the inbox.
-        _link.Tick();
+        // Ticks that were not delayed on purpose count only once for the peer connections. Otherwise, after a process
+        // pause, a connection could time out although the peer's messages are waiting in the inbox.
+        var linkTicks = Math.Min(_turn.Ticks, _turn.IdleTicks + 1);
+        for (var i = 0; i < linkTicks; i++)
+        {
+            _link.Tick();
+        }
+
         _entries.Tick(_context.Clock.Now);
         MeasureLines();
         _ = TryCommitWithoutSpace();
         _requests.Tick();
-        _own.TickClock();
+        _own.TickClock(linkTicks);
         _own.AddTo(_turn.Proposals);
         if (_membership.TakesPart || _health.Corruption is not null)
         {

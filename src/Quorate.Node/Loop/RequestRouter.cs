@@ -43,6 +43,9 @@ internal sealed class RequestRouter
     /// <summary>Whether more than two proposals and reads are pending, which suggests several active clients.</summary>
     public bool AreMany => _waiters.Proposals.Count + _waiters.Reads.Count > Few;
 
+    /// <summary>Whether no request is pending.</summary>
+    public bool IsIdle => _waiters.Proposals.Count + _waiters.Reads.Count == 0;
+
     /// <summary>The headers of the current batch of proposals.</summary>
     public IReadOnlyList<ProposalHeader> Headers => _headers;
 

@@ -15,6 +15,9 @@ internal sealed class ClockCorrector(int settleTicks) : IProposalWaiter
     private (long FromMs, long ToMs) _passed;
     private int _dueTicks;
 
+    /// <summary>Whether it is counting the ticks until a correction.</summary>
+    public bool IsCounting => _dueTicks > 0;
+
     /// <summary>Returns the timestamp correction to propose at this tick, or null if none is due.</summary>
     /// <param name="state">The applied state.</param>
     /// <param name="nowMs">The cluster time.</param>

@@ -37,8 +37,13 @@ internal sealed class InternalProposals(
 
     private readonly ClockCorrector _corrector = new(ClusterClock.ReportTicks * 3 / 2);
 
-    /// <summary>Updates the cluster clock. Called at startup and at each tick.</summary>
-    public void TickClock() => clusterClock.Tick(core.Config.Config, store.Root.LastStampMs);
+    /// <summary>The ticks until a proposal that must be on time may be due.</summary>
+    public int TicksUntilDue => store.Claims.Claims.Any() || _corrector.IsCounting
+        ? 1
+        : context.Options.Ticks(TimeSpan.FromMilliseconds(Math.Clamp(leases.MsUntilDue, 0, int.MaxValue)));
+
+    /// <summary>Updates the cluster clock. Called at startup, and after ticks have passed.</summary>
+    public void TickClock(int ticks = 1) => clusterClock.Tick(core.Config.Config, store.Root.LastStampMs, ticks);
 
     /// <summary>Enqueues a proposal for each internal command that is due.</summary>
     public void AddTo(Queue<ProposalRequest> proposals)

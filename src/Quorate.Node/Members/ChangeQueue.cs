@@ -44,6 +44,8 @@ internal sealed class ChangeQueue
     /// <summary>Whether this node is adding a member, in which case it must not join another cluster itself.</summary>
     public bool IsInviting => _waiting.Exists(pending => pending.Token != 0 || pending.Found is not null);
 
+    public bool IsEmpty => _waiting.Count == 0;
+
     private NodeId Self => _context.Self;
 
     private long Now => _context.Clock.Now;

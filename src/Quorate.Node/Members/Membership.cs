@@ -75,6 +75,9 @@ internal sealed class Membership
     /// <summary>Whether this node was removed and has applied all entries up to its final commit index.</summary>
     public bool HasLeft => _isSilent && _core.AppliedIndex >= _core.Commit;
 
+    /// <summary>Whether this node participates in Raft and no membership change is pending.</summary>
+    public bool IsIdle => WhyNoProposals is null && _queue.IsEmpty && !_core.IsChanging;
+
     // Whether the node has no data, still has its initial configuration, and is not adding a member.
     private bool IsEmpty => _core.Config.Index <= LogIndex.Zero.Next && !_queue.IsInviting && !_membership.HoldsData;
 

@@ -16,6 +16,8 @@ public sealed class MemberOptions
     private volatile IReadOnlyList<string> _clientUrls = [];
     private readonly bool _hasQuota;
     private readonly bool _hasHistory;
+    private readonly bool _hasScrubRest;
+    private readonly TimeSpan? _scrubInterval;
     private bool _derivesClientUrls;
 
     /// <summary>This member's name. It selects this member's entry in <see cref="InitialCluster"/>.</summary>
@@ -141,7 +143,7 @@ public sealed class MemberOptions
     /// <summary>Bytes of one log segment.</summary>
     public int SegmentBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>Bytes of recent entries kept in memory for slow followers.</summary>
+    /// <summary>The most bytes of recent entries that a leader keeps in memory for slow followers.</summary>
     public long EntryCacheBytes { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>The maximum number of proposals, and separately of reads, queued for the node loop.</summary>
@@ -226,10 +228,20 @@ public sealed class MemberOptions
     public TimeSpan? ForwardGrace { get; init; }
 
     /// <summary>
-    /// The pause between background integrity checks of the store's records. The checks of the files on disk use a
-    /// longer pause.
+    /// The shortest pause between background integrity checks of the store's records. The checks of the files on disk
+    /// use a longer pause.
     /// </summary>
-    public TimeSpan ScrubRest { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan ScrubRest { get; init => (field, _hasScrubRest) = (value, true); } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// How often all stored data is verified in the background. The default is one day, or <see cref="ScrubRest"/> if
+    /// that is set.
+    /// </summary>
+    public TimeSpan ScrubInterval
+    {
+        get => _scrubInterval ?? (_hasScrubRest ? ScrubRest : TimeSpan.FromDays(1));
+        init => _scrubInterval = value;
+    }
 
     /// <summary>How many bytes of records the scrubber verifies per heartbeat.</summary>
     internal int ScrubStepBytes { get; init; } = 1024 * 1024;
@@ -320,6 +332,7 @@ public sealed class MemberOptions
         Require(SnapshotBytesPerSecond >= 1, "snapshot write rate must be at least 1 byte per second");
         Require(SnapshotSendBytesPerSecond >= 1, "snapshot send rate must be at least 1 byte per second");
         Require(ValueCacheBytes is >= 0 and <= 1L << 40, "value cache size must be from 0 to 1 TiB");
+        Require(_scrubInterval is not { Ticks: <= 0 }, "scrub interval must be greater than 0");
         Require(SnapshotsKept >= 1, "at least one snapshot must be kept");
         Require(
             SegmentBytes >= WalOptions.SegmentBytesMin,

@@ -99,7 +99,8 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
     /// </summary>
     /// <param name="config">The latest configuration.</param>
     /// <param name="lastStampMs">The time of the last applied revision, or 0.</param>
-    public void Tick(ClusterConfig config, long lastStampMs)
+    /// <param name="ticks">The ticks since the last call.</param>
+    public void Tick(ClusterConfig config, long lastStampMs, int ticks = 1)
     {
         if (time is null)
         {
@@ -109,7 +110,7 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         double skewMs;
         lock (_gate)
         {
-            (_config, _lastStampMs, _ticks) = (config, lastStampMs, _ticks + 1);
+            (_config, _lastStampMs, _ticks) = (config, lastStampMs, _ticks + ticks);
             for (var i = _peers.Count - 1; i >= 0; i--)
             {
                 if (_ticks - _peers[i].Tick > ReportTicks)
@@ -127,7 +128,7 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
             skewMs = _local - _offset;
         }
 
-        LogSkew(skewMs);
+        LogSkew(skewMs, ticks);
     }
 
     private void Update()
@@ -185,10 +186,10 @@ internal sealed class ClusterClock(NodeId self, TimeProvider? time, ILogger logg
         return known - early <= late - known ? early : late;
     }
 
-    private void LogSkew(double skewMs)
+    private void LogSkew(double skewMs, int ticks)
     {
         var isSkewed = Math.Abs(skewMs) > AgreementMs;
-        _changedTicks = isSkewed == _isSkewed || double.IsNaN(skewMs) ? 0 : _changedTicks + 1;
+        _changedTicks = isSkewed == _isSkewed || double.IsNaN(skewMs) ? 0 : _changedTicks + ticks;
         if (_changedTicks < WarningTicks)
         {
             return;

@@ -29,6 +29,7 @@ internal sealed class SnapshotCoordinator : IDisposable
     private (StateCheckpoint State, SnapshotMetadata Metadata)? _asked;
     private StateCheckpoint? _finished;
     private bool _busy;
+    private volatile bool _isIdle;
     private volatile bool _mayTake = true;
     private volatile bool _mayRewrite = true;
     private volatile bool _isTaking;
@@ -81,6 +82,9 @@ internal sealed class SnapshotCoordinator : IDisposable
             }
         }
     }
+
+    /// <summary>Whether no work is in progress that ticks pace, retry or time out.</summary>
+    public bool IsIdle => _isIdle && !_isTaking;
 
     /// <summary>
     /// Whether a snapshot may start: none is being written, and the backoff after a failure has passed.
@@ -193,6 +197,7 @@ internal sealed class SnapshotCoordinator : IDisposable
             var isTaking = _asked is not null || _taker.IsUnderWay;
             hasEnded = _isTaking && !isTaking;
             _busy = _taker.HasWork || _sender.HasWork || _receiver.HasWork || _store.MayHaveGarbage;
+            _isIdle = !_busy && _taker.IsIdle && _sender.IsIdle && !_receiver.IsUnderWay;
             _mayTake = _asked is null && _finished is null && _taker.MayBegin;
             (_isTaking, _hasFailed, _mayRewrite) = (isTaking, _taker.HasFailed, _taker.MayRewrite);
         }

@@ -21,6 +21,8 @@ internal sealed class SnapshotSender(
     /// <summary>Whether there is work to do.</summary>
     public bool HasWork => _allowance > 0 && NextToServe() is not null;
 
+    public bool IsIdle => _transfers.Count == 0;
+
     public void Begin(SnapshotToSend request)
     {
         End(_transfers.Find(transfer => transfer.To == request.To), succeeded: false, notify: false);

@@ -44,6 +44,9 @@ internal sealed class SnapshotTaker(
     /// <summary>Whether a checkpoint is being written.</summary>
     public bool IsUnderWay => _checkpoint is not null;
 
+    /// <summary>Whether no checkpoint is being written, wanted or expected.</summary>
+    public bool IsIdle => MayBegin && !_isWanted && !eraser.IsErasing && space.Pressure == DiskPressure.None;
+
     private long UnflushedBytes => state.Root.Stats.UnflushedBytes;
 
     /// <summary>Requests a checkpoint regardless of the schedule, because something on disk is damaged.</summary>

@@ -20,6 +20,9 @@ internal sealed record HostSignals(
     /// </summary>
     public Action? WatchReads { get; init; }
 
+    /// <summary>The source of ticks, if it delivers them late to an idle member.</summary>
+    public Ticker? Ticker { get; init; }
+
     /// <summary>Wakes the node, apply and background loops.</summary>
     public void All()
     {

@@ -8,8 +8,7 @@ namespace Quorate.Server;
 /// <summary>Keeps gRPC load balancers away from a member that would fail their calls.</summary>
 internal static class AvailabilityMonitor
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan CatchUpInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
 
     /// <summary>
     /// Keeps the listener informed of whether this member can serve calls, until the node stops. The first check runs
@@ -18,30 +17,39 @@ internal static class AvailabilityMonitor
     public static async Task RunAsync(
         IHostedMember member, ClientListener listener, ILogger logger, TimeProvider time, CancellationToken stopping)
     {
-        var current = listener.Availability;
-        while (!stopping.IsCancellationRequested)
+        var gate = new Lock();
+        Check();
+        using var timer = new StatusTimer(member, time, Interval, HasChanged, Check);
+        await Task.Delay(Timeout.Infinite, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // Wait for a check in progress, which must not change the availability that the shutdown sets.
+        gate.EnterScope().Dispose();
+
+        bool HasChanged() => Compute(member) != listener.Availability;
+
+        void Check()
         {
-            var isStalled = member.DiskStall == DiskStall.Lasting;
-            if ((isStalled ? Availability.Excluded : Compute(member)) is var next && next != current)
+            using var scope = gate.EnterScope();
+            if (stopping.IsCancellationRequested || Compute(member) is var next && next == listener.Availability)
             {
-                listener.SetAvailability(current = next);
-                if (isStalled)
-                {
-                    logger.DiskStalled();
-                }
-                else if (next == Availability.Excluded)
-                {
-                    logger.GrpcClosed();
-                }
+                return;
             }
 
-            await Task.Delay(current == Availability.CatchingUp ? CatchUpInterval : Interval, time, stopping)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            listener.SetAvailability(next);
+            if (member.DiskStall == DiskStall.Lasting)
+            {
+                logger.DiskStalled();
+            }
+            else if (next == Availability.Excluded)
+            {
+                logger.GrpcClosed();
+            }
         }
     }
 
     private static Availability Compute(IHostedMember member) =>
-        member.HasLeft || (member.Raft.Leader == NodeId.None && member.Status.IsRejected) ? Availability.Excluded
+        member.DiskStall == DiskStall.Lasting || member.HasLeft
+            || (member.Raft.Leader == NodeId.None && member.Status.IsRejected) ? Availability.Excluded
         : member.CatchUp == CatchUp.Done ? Availability.Serving
         : Availability.CatchingUp;
 }

@@ -87,6 +87,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     /// </summary>
     public Member Member => _node.Host.Member;
 
+    /// <summary>The member, across identity changes.</summary>
+    internal IHostedMember Host => _node.Host;
+
     /// <summary>The service layer, which all APIs share.</summary>
     internal ServiceLayer Services => _services;
 
@@ -276,7 +279,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         if (_listener is not null)
         {
             _availability = Supervise("availability monitor", stopping => AvailabilityMonitor.RunAsync(
-                _node.Host, _listener, _logger, TimeProvider.System, stopping));
+                _node.Host, _listener, _logger, _supervisor.TimersFor("availability monitor"), stopping));
             await _listener.StartAsync(cancellationToken);
             _logger.ServingClients(string.Join(", ", ClientUrls));
         }

@@ -77,6 +77,43 @@ public sealed class ScrubTests : IDisposable
         Assert.Equal(now, CompletedAt);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Scrub_runs_once_a_day_by_default(bool restarts)
+    {
+        _cluster.Until(() => CompletedAt > 0);
+        var completions = new HashSet<long> { CompletedAt };
+
+        // Each round lasts two hours, and has enough ticks for a whole pass.
+        for (var round = 0; round < 24; round++)
+        {
+            _cluster.Clock!.Advance(milliseconds: (2 * 3_600_000) - (restarts ? 15_000 : 80_000));
+            if (restarts)
+            {
+                Restart();
+            }
+
+            _cluster.Tick(restarts ? 1500 : 8000);
+            completions.Add(CompletedAt);
+        }
+
+        Assert.Equal(3, completions.Count);
+    }
+
+    [Fact]
+    public void Members_that_started_at_different_times_scrub_together()
+    {
+        var (clock, ticks) = (new TestClock(), new LoopClock());
+        var options = _node.Options!;
+        ScrubSchedule Start() => new(options, new MemberTime(clock, ticks, options.TickInterval), clusterId: 5000);
+        var early = Start();
+        clock.Advance(milliseconds: 86_400_000 - 6000);
+        var late = Start();
+
+        Assert.Equal((100, 100), (early.TicksToWait, late.TicksToWait));
+    }
+
     private void Restart()
     {
         _node.Stop();

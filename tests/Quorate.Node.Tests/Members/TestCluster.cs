@@ -29,6 +29,9 @@ internal sealed class TestCluster : IDisposable
     /// </summary>
     public TestClock? Clock { get; init; }
 
+    /// <summary>Whether ticks come from a <c>Ticker</c> that sleeps as in production. Needs a clock.</summary>
+    public bool Sleeps { get; init; }
+
     /// <summary>Nodes take turns on one thread. This is the most work items that a node processes per turn.</summary>
     public int PumpUnits { get; set; } = PumpMax;
 
@@ -79,7 +82,7 @@ internal sealed class TestCluster : IDisposable
             Clock?.Advance(milliseconds: 10);
             foreach (var node in _nodes.Where(node => node.IsRunning))
             {
-                node.Member.Tick();
+                node.Tick();
             }
 
             Settle();
@@ -176,7 +179,8 @@ internal sealed class TestCluster : IDisposable
         }
     }
 
-    private void Settle()
+    /// <summary>Runs all nodes until they are idle, without a tick.</summary>
+    public void Settle()
     {
         for (var round = 0; PumpAll(); round++)
         {

@@ -15,6 +15,8 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     private bool _startsUnconfigured;
     private HeldDisk? _disk;
     private NodeHost? _host;
+    private Ticker? _ticker;
+    private long _wakeMs;
 
     public int Number { get; } = number;
 
@@ -68,6 +70,10 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
 
     public long UnloadBeforeInstallBytes { get; set; } = long.MaxValue;
 
+    public int TickerWakeups { get; private set; }
+
+    public int BackgroundWakeups { get; private set; }
+
     public bool IsRunning => _host is not null && !IsPaused;
 
     public bool Leads => _host?.Raft.Role == RaftRole.Leader;
@@ -106,7 +112,32 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
                 Clock = cluster.Clock,
             },
             TimeProvider.System);
-        _host.OnSignals(HostSignals.None with { Host = () => Steps++ });
+        _wakeMs = 0;
+        _ticker = cluster.Sleeps
+            ? new Ticker(
+                Usual().TickInterval, Usual().ElectionTicks, cluster.Clock!, _host.Tick, _host.AddIdleTicks,
+                () => _wakeMs = 0)
+            : null;
+        _host.OnSignals(HostSignals.None with
+        {
+            Host = () => Steps++, Background = () => BackgroundWakeups++, Ticker = _ticker,
+        });
+    }
+
+    /// <summary>Delivers a tick, or runs the ticker if its sleep is over.</summary>
+    public void Tick()
+    {
+        if (_ticker is null)
+        {
+            Member.Tick();
+        }
+        else if (cluster.Clock!.NowMs >= _wakeMs)
+        {
+            TickerWakeups++;
+            _ticker.Run();
+            PumpNode(int.MaxValue);
+            _wakeMs = cluster.Clock.NowMs + (long)_ticker.Run().TotalMilliseconds;
+        }
     }
 
     /// <summary>Starts a process that belongs to no cluster.</summary>
@@ -184,7 +215,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
 
     public bool Pump(int max)
     {
-        var done = Host.PumpNode(max) + Host.PumpApply(max) + (IsBackgroundPaused ? 0 : Host.PumpBackground(max));
+        var done = PumpNode(max) + Host.PumpApply(max) + (IsBackgroundPaused ? 0 : Host.PumpBackground(max));
         return RunDisk() || done > 0;
     }
 
@@ -201,6 +232,7 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         SnapshotCount = snapshotCount,
         KeepEntries = 0,
         SnapshotsKept = snapshotsKept,
+        ScrubInterval = TimeSpan.FromSeconds(10),
     };
 
     private void CopyDirectory(string path, MemoryFileSystem copy)
@@ -222,8 +254,22 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         }
     }
 
+    private int PumpNode(int max)
+    {
+        if (_ticker is null || !Member.NodeHasWork)
+        {
+            return Host.PumpNode(max);
+        }
+
+        _ticker.CatchUp();
+        var turns = Host.PumpNode(max);
+        _ticker.Plan(Member.IdleTicks);
+        return turns;
+    }
+
     private MemberOptions Usual(params string[] advertised) => new()
     {
+        ScrubInterval = TimeSpan.FromSeconds(10),
         Name = Name, DataDirectory = Path, InitialCluster = list, SegmentBytes = 64 * 1024,
         StartsUnconfigured = _startsUnconfigured,
         SnapshotCount = cluster.SnapshotCount,

@@ -22,6 +22,7 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
     private readonly Queue<(SimProcess Life, Action Action)> _whenRunning = new();
     private readonly PumpState[] _pumps = new PumpState[6];
     private NodeHost? _host;
+    private Ticker? _ticker;
     private SimLogDisk? _logDisk;
     private SilentStreamChecker? _streams;
     private bool _heardPeer;
@@ -190,8 +191,9 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         _cluster.RunsOrNot();
 
         // Deliver the ticks missed during the pause, up to one election timeout, as the real timer thread does.
+        _ticker?.Run();
         var missed = Math.Min((Now - _pausedUs) / _cluster.TickUs, _cluster.Plan.ElectionTicks);
-        for (var i = 1; i < missed; i++)
+        for (var i = 1; _ticker is null && i < missed; i++)
         {
             _host?.Tick();
         }
@@ -294,11 +296,17 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         _streams = new SilentStreamChecker(_cluster, this, host, options);
         MemberStarts(host.Member);
         host.MemberReplaced = MemberIsReplaced;
+        _ticker = _cluster.Plan.DelaysIdleTicks
+            ? new Ticker(
+                options.TickInterval, options.ElectionTicks, _time, () => _host?.Tick(),
+                count => _host?.AddIdleTicks(count), wake: () => { })
+            : null;
         host.OnSignals(new HostSignals(
             _ => Signal(Pump.Node), () => Signal(Pump.Apply), () => Signal(Pump.Background), () => Signal(Pump.Host),
             () => Signal(Pump.Watch))
         {
             WatchReads = () => Signal(Pump.WatchReads),
+            Ticker = _ticker,
         });
         for (var pump = Pump.Node; pump < Pump.Watch; pump++)
         {
@@ -346,9 +354,13 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
 
     private void Tick(SimProcess life)
     {
-        _host!.Tick();
+        if (_ticker?.Run() is null)
+        {
+            _host!.Tick();
+        }
+
         Ticks++;
-        DemandQuorumOfLeader(_host.Member);
+        DemandQuorumOfLeader(_host!.Member);
         _streams!.Tick(_heardPeer);
         _heardPeer = false;
         if (_host.Member.Core.Role.Role == RaftRole.Leader)
@@ -434,7 +446,9 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
         {
             case Pump.Node:
                 var before = RaftInvariants.MarkOf(host.Member.Core);
+                _ticker?.CatchUp();
                 host.PumpNode(max);
+                _ticker?.Plan(host.Member.IdleTicks);
                 RaftInvariants.Check(host.Member.Core);
                 RaftInvariants.CheckStep(before, RaftInvariants.MarkOf(host.Member.Core));
                 Watched?.Pumped(Number, host.Member.Core);

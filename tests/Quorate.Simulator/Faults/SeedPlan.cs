@@ -45,6 +45,7 @@ internal sealed class SeedPlan
         UnloadsBeforeInstall = random.Fork("unload").Chance(0.5);
         SnapshotSendBytesPerSecond = random.Fork("send rate").Pick([256, 128 << 10, 128 << 10]) << 10;
         ValueCacheBytes = random.Fork("value cache").Pick([0, 4096, 64 * 1024]);
+        DelaysIdleTicks = random.Fork("idle ticks").Chance(0.5);
         ScrubSeconds = random.Fork("scrub").Pick([2, 10, 10]);
         HistorySeconds = Has(FaultKind.OwnCompaction) ? random.Fork("history").Between(1, 20) : 0;
         Spares = workload.Spares ?? (Has(FaultKind.MemberAdded) && Has(FaultKind.MemberRemoved) ? Spares : 0);
@@ -82,6 +83,9 @@ internal sealed class SeedPlan
 
     /// <summary>How many seconds of history automatic compaction keeps; 0 if clients compact instead.</summary>
     public int HistorySeconds { get; }
+
+    /// <summary>Whether the production <c>Ticker</c> delivers the ticks, which it delays on an idle node.</summary>
+    public bool DelaysIdleTicks { get; }
 
     /// <summary>The pause between scrubs, the background scans that look for damaged values.</summary>
     public int ScrubSeconds { get; }

@@ -123,6 +123,9 @@ public sealed class EmbeddedNodeOptions
     /// <summary>Gets or sets the size of the cache for values read from disk. The default is 8 MiB.</summary>
     public long ValueCacheBytes { get; set; } = Member.ValueCacheBytes;
 
+    /// <summary>Gets or sets how often all stored data is verified in the background. The default is one day.</summary>
+    public TimeSpan ScrubInterval { get; set; } = Member.ScrubInterval;
+
     /// <summary>Gets or sets the rate limit for sending snapshots to peers. The default is 128 MiB a second.</summary>
     public long SnapshotSendBytesPerSecond { get; set; } = Member.SnapshotSendBytesPerSecond;
 
@@ -353,6 +356,7 @@ public sealed class EmbeddedNodeOptions
         HasDefaultQuota = HasDefaultQuota,
         DiskReserveBytes = DiskReserveBytes,
         ValueCacheBytes = ValueCacheBytes,
+        ScrubInterval = ScrubInterval,
         SnapshotSendBytesPerSecond = SnapshotSendBytesPerSecond,
         History = History,
         HasDefaultHistory = HasDefaultHistory,

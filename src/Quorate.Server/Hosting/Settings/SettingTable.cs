@@ -136,6 +136,8 @@ internal static class SettingTable
             (o, v) => o.DiskReserveBytes = v, o => o.DiskReserveBytes),
         Row("value-cache-bytes", "ValueCacheBytes", Size, "Minimum cache for values read from disk; 0 disables it.",
             (o, v) => o.ValueCacheBytes = v, o => o.ValueCacheBytes),
+        Row("scrub-interval", "ScrubInterval", Duration, "How often to verify all stored data in the background.",
+            (o, v) => o.ScrubInterval = v, o => o.ScrubInterval),
         Row("snapshot-send-rate", "SnapshotSendBytesPerSecond", Size.ZeroIs(long.MaxValue),
             "Bytes per second for sending snapshots, to all peers together; 0 for no limit.",
             (o, v) => o.SnapshotSendBytesPerSecond = v, o => o.SnapshotSendBytesPerSecond),

@@ -10,7 +10,7 @@ namespace Quorate.Server.Services;
 internal sealed class LongCalls : IDisposable
 {
     private readonly CancellationToken _stopping;
-    private readonly ITimer _timer;
+    private readonly StatusTimer _timer;
 
     /// <param name="monitor">Decides when calls end.</param>
     /// <param name="time">The clock for the monitor's timer.</param>
@@ -18,8 +18,7 @@ internal sealed class LongCalls : IDisposable
     public LongCalls(StreamMonitor monitor, TimeProvider time, CancellationToken stopping)
     {
         (Monitor, _stopping) = (monitor, stopping);
-        _timer = time.CreateTimer(
-            static state => ((StreamMonitor)state!).Check(), monitor, monitor.Interval, monitor.Interval);
+        _timer = monitor.StartTimer(time);
     }
 
     /// <summary>Decides when this member can no longer serve a long-running call.</summary>

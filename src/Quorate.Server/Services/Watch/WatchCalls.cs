@@ -15,7 +15,7 @@ internal sealed class WatchCalls : IDisposable
     private readonly UserLimits _limits;
     private readonly ValueReads _values;
     private readonly TimeProvider _time;
-    private readonly ITimer _timer;
+    private readonly StatusTimer _timer;
     private AuthTable _checked = AuthTable.Empty;
 
     /// <param name="member">The local member.</param>
@@ -29,8 +29,7 @@ internal sealed class WatchCalls : IDisposable
         CancellationToken stopping)
     {
         (_member, _auth, _limits, _values, _time, Stopping) = (member, auth, limits, values, time, stopping);
-        _timer = time.CreateTimer(
-            static state => ((WatchCalls)state!).Recheck(), this, RecheckInterval, RecheckInterval);
+        _timer = new StatusTimer(member, time, RecheckInterval, () => _auth.Table != _checked, Recheck);
     }
 
     /// <summary>Cancelled when the node stops, which ends every watch.</summary>

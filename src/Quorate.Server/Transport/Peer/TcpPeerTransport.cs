@@ -121,7 +121,6 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
 
     private async Task AcceptAllAsync(Listener listener)
     {
-        using var pause = new PeriodicTimer(_options.AcceptPause, _options.Time);
         while (!_stopping.IsCancellationRequested)
         {
             try
@@ -131,7 +130,7 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
             catch (SocketException exception) when (!_stopping.IsCancellationRequested)
             {
                 _logger.AcceptFailed(exception.Message);
-                await pause.WaitForNextTickAsync();
+                await Task.Delay(_options.AcceptPause, _options.Time);
             }
             catch (SocketException)
             {

@@ -1,0 +1,46 @@
+namespace Quorate.Node;
+
+/// <content>Computes how long the loop can do without ticks.</content>
+internal sealed partial class NodeLoop
+{
+    // No tick is delayed by more than this. It bounds the lateness of the timers that ComputeIdleTicks leaves out, such
+    // as keep-alives, redials, health reports and auto-compaction.
+    private const int IdleTicksMax = 11;
+
+    // Whether the loop has handled more than heartbeats and health reports since its last tick. The next tick must then
+    // be on time, because it publishes the status and starts the ages of new leases.
+    private bool _isActive = true;
+
+    /// <summary>How many of the next ticks may be delivered late, because nothing is due in them.</summary>
+    public int IdleTicks { get; private set; }
+
+    private void NoteActivity() => _isActive = (_isActive && _turn.Ticks == 0)
+        || _turn.Persisted > _persisted || _turn.Applied > _applied
+        || _turn.Inputs.Count + _turn.Proposals.Count + _turn.Reads.Count + _turn.Forwards.Count > 0
+        || !_turn.Frames.TrueForAll(static frame => PeerFrame.KindOf(frame.Body.Span)
+            is PeerFrameKind.HeartbeatRequest or PeerFrameKind.HeartbeatResponse or PeerFrameKind.Vitals);
+
+    private void PlanIdleTicks()
+    {
+        IdleTicks = _isActive ? 0 : ComputeIdleTicks();
+        if (IdleTicks > 0 && _turn.Frames.Count > 0 && _core.Leader != _context.Self)
+        {
+            // No tick will soon publish that the leader was heard.
+            _membership.PublishStatus();
+        }
+    }
+
+    private int ComputeIdleTicks()
+    {
+        var isIdle = _core.IsIdle && _requests.IsIdle && _membership.IsIdle && !_log.NoSpace
+            && !_ready.Appends.HasWaiting && (_core.Leader == _context.Self || _link.IsUp(_core.Leader));
+        if (!isIdle)
+        {
+            return 0;
+        }
+
+        var dueTick = Math.Min(_health.DueTick, _background.DueTick);
+        var dueIn = Math.Min(dueTick - _context.Clock.Now, Math.Min(_core.TicksUntilDue, _own.TicksUntilDue));
+        return (int)Math.Clamp(dueIn - 1, 0, IdleTicksMax);
+    }
+}
