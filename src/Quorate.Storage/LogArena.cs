@@ -15,6 +15,9 @@ namespace Quorate.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogArena
 {
+    // Records that no peer needs are cached only up to this size, for transactions that read the end of the log.
+    private const long ReplicatedBytesMax = 4 << 20;
+
     private readonly LogArenaOptions _options;
     private readonly Queue<ArenaChunk> _chunks = new();
     private readonly Stack<byte[]> _free = new();
@@ -49,6 +52,9 @@ public sealed class LogArena
 
     /// <summary>Bytes of the chunks in use.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>The index up to which the records are applied, and no peer will need them from memory.</summary>
+    internal LogIndex Replicated { get; set; }
 
     /// <summary>
     /// Reserves space for the next record, which the caller must fill immediately. Its index must follow the last one,
@@ -216,7 +222,8 @@ public sealed class LogArena
         && chunk.LastIndex <= _handed
         && chunk.LastWrite <= _persisted
         && chunk.LastApply <= _applied
-        && Bytes - chunk.Bytes.Length >= cacheBytes;
+        && Bytes - chunk.Bytes.Length
+            >= (chunk.LastIndex <= Replicated ? Math.Min(cacheBytes, ReplicatedBytesMax) : cacheBytes);
 
     private bool TryFind(LogIndex index, out Place place)
     {

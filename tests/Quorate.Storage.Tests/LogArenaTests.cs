@@ -20,6 +20,25 @@ public sealed class LogArenaTests
         Assert.False(_arena.TryGet(new LogIndex(0), out _));
     }
 
+    [Theory]
+    [InlineData(0, 16)]
+    [InlineData(14, 10)]
+    [InlineData(24, 4)]
+    public void Cache_keeps_few_of_the_records_that_all_peers_have(int replicated, int cachedMebibytes)
+    {
+        var arena = new LogArena(new LogArenaOptions { CacheBytes = 16 << 20 });
+        for (var index = 1ul; index <= 24; index++)
+        {
+            arena.Reserve(WalHarness.Id(index, 1), 1 << 20);
+        }
+
+        arena.HandedToDisk(new WriteId(1), Range(1, 24));
+        arena.Replicated = new LogIndex((ulong)replicated);
+        arena.Persisted(new WriteId(1));
+
+        Assert.Equal(cachedMebibytes << 20, arena.Bytes);
+    }
+
     [Fact]
     public void Truncated_records_are_not_found_but_their_memory_stays_valid_for_the_pending_write()
     {

@@ -44,6 +44,9 @@ internal readonly struct CoreView(RaftCore core)
     /// <inheritdoc cref="RaftCore.ConfigAt"/>
     public ConfigEntry ConfigAt(LogIndex index) => core.ConfigAt(index);
 
+    /// <summary>Lowers an index to the last entry of each follower that is at most <c>bytesMax</c> behind.</summary>
+    public LogIndex SpareCatchingUp(LogIndex upTo, long bytesMax) => core.SpareCatchingUp(upTo, bytesMax, bytesMax);
+
     /// <inheritdoc cref="RaftCore.Status"/>
     public RaftStatus Status() => core.Status();
 }

@@ -23,12 +23,14 @@ internal sealed class EntryRecords
     private readonly CoreView _core;
     private readonly GroupId _group;
     private readonly long _idleTicks;
+    private readonly long _cacheBytes;
     private LogIndex _last;
     private (LogIndex Last, long Since) _unchanged;
 
     public EntryRecords(GroupContext context, CoreView core)
     {
-        _arena = new LogArena(new LogArenaOptions { CacheBytes = context.Options.EntryCacheBytes });
+        _cacheBytes = context.Options.EntryCacheBytes;
+        _arena = new LogArena(new LogArenaOptions { CacheBytes = _cacheBytes });
         _core = core;
         _group = context.Group;
         _idleTicks = context.Options.Ticks(IdleAfter);
@@ -42,10 +44,12 @@ internal sealed class EntryRecords
     public void AppliedBatch(ulong number) => _arena.AppliedBatch(number);
 
     /// <summary>
-    /// Frees the cached records once the log has stopped growing. Entries for lagging peers are then read from the WAL.
+    /// Lets go of the cached records that all peers have, and of the rest once the log has stopped growing. Entries for
+    /// lagging peers are then read from the WAL.
     /// </summary>
     public void Tick(long now)
     {
+        _arena.Replicated = _core.SpareCatchingUp(_core.AppliedIndex, _cacheBytes);
         _unchanged = _unchanged.Last == _last ? _unchanged : (_last, now);
 
         // Free the cached entries only if all are committed, because CopyTail reads uncommitted entries from memory.
