@@ -38,6 +38,7 @@ var (page, title, nodes) = settings.Subject switch
     Subject.Growth => ("growth", "As the store grows", "The node"),
     Subject.TlsCost => ("tls", "Beside plaintext", "Three nodes of each"),
     Subject.Distance => ("beside-etcd-distance", "Beside etcd, across regions", "Three nodes of each"),
+    Subject.Footprint => ("beside-etcd-footprint", "Beside etcd, on a small cluster", "Three nodes of each"),
     _ => ("beside-etcd", "Beside etcd", "Three nodes of each"),
 };
 var baseline = settings.Contenders[0];
@@ -69,6 +70,7 @@ var isClean = await (settings.Subject switch
     Subject.Growth => new Growth(settings, report).MeasureAsync(),
     Subject.TlsCost => new TlsCost(settings, report).MeasureAsync(),
     Subject.Distance => new Distance(settings, report).MeasureAsync(),
+    Subject.Footprint => new Footprint(settings, report).MeasureAsync(),
     _ => new Throughput(settings, report).MeasureAsync(),
 });
 report.End();

@@ -25,13 +25,14 @@ internal sealed record Settings(
           --etcd PATH            etcd's executable; /usr/bin/etcd, or the one that .ci/run has unpacked
           --forms NAMES          folders in artifacts/package, or paths of prebuilt executables: aot,server
           --before PATH          compare with this build of Quorate instead of etcd; selects {PairedRows}
-          --alone                measure the forms without etcd; not with --tls, --distance or --growth
+          --alone                measure the forms without etcd; only for throughput and --large
           --all                  all rows but the sustained one, instead of the main ones
           --sustained            add the row of sustained puts with periodic compaction
           --sustained-seconds N  its duration for each contender: 600
           --only ROWS            only these rows: ids separated by commas, or a part of a row's description
           --tls                  compare TLS and a token with plaintext instead
           --large                memory, disk use, restart, failover and a fresh member instead
+          --footprint            CPU, memory and file reads of a small or idle cluster, and idle TLS watchers instead
           --distance             latency and catch-up with members 100 ms apart instead; needs unshare, ip and TUN
           --growth               a lone node of Quorate with 10000 keys, ten times as many, and so on
           --keys N               keys in the store: 100000; with --large 1000000; with --growth up to 10000000 (5 GiB)
@@ -76,6 +77,7 @@ internal sealed record Settings(
             : arguments.Switch("--growth") ? (Subject.Growth, 10_000_000)
             : arguments.Switch("--tls") ? (Subject.TlsCost, 100_000)
             : arguments.Switch("--distance") ? (Subject.Distance, 0)
+            : arguments.Switch("--footprint") ? (Subject.Footprint, 100_000)
             : (Subject.Throughput, 100_000);
         var isPaired = before.Length > 0;
         var isAlone = !isPaired && subject is Subject.Throughput or Subject.LargeStore && arguments.Switch("--alone");
@@ -151,6 +153,7 @@ internal enum Subject
     Growth,
     TlsCost,
     Distance,
+    Footprint,
 }
 
 /// <summary>One of the systems that are compared. <c>IsNative</c> is true if it is compiled ahead of time.</summary>

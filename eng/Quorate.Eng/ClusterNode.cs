@@ -117,10 +117,10 @@ public sealed class ClusterNode(
     }
 
     /// <summary>The bytes that the node has written to disk so far. Only Linux counts them.</summary>
-    public long WrittenBytes => !OperatingSystem.IsLinux() ? 0 : long.Parse(
-        File.ReadLines($"/proc/{_process!.Pid}/io").Select(line => line.Split(' '))
-            .First(words => words[0] == "write_bytes:")[1],
-        CultureInfo.InvariantCulture);
+    public long WrittenBytes => ReadIoCounter("write_bytes:");
+
+    /// <summary>The bytes that it has read with system calls, from the page cache too; 0 except on Linux.</summary>
+    public long ReadBytes => ReadIoCounter("rchar:");
 
     /// <summary>Anonymous memory in bytes, resident or swapped out; 0 if it is not running.</summary>
     public long AnonymousBytes => _process is null ? 0 : MemoryLimit.AnonymousBytes(_process.Process);
@@ -166,4 +166,8 @@ public sealed class ClusterNode(
     private static long SizeOf(string path) => new DirectoryInfo(path) is { Exists: true } directory
         ? directory.EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0)
         : 0;
+
+    private long ReadIoCounter(string name) => !OperatingSystem.IsLinux() ? 0 : long.Parse(
+        File.ReadLines($"/proc/{_process!.Pid}/io").Select(line => line.Split(' ')).First(words => words[0] == name)[1],
+        CultureInfo.InvariantCulture);
 }
