@@ -74,6 +74,31 @@ public sealed class DirectMethodTests(GrpcNode node) : IClassFixture<GrpcNode>
         Assert.Equal(before.Select(static count => count + 1), await ReadCountersAsync());
     }
 
+    [Theory]
+    [InlineData(100, 7)]
+    [InlineData(65_536, 16_384)]
+    [InlineData(131_050, 5_000)]
+    [InlineData(131_055, 16_384)]
+    public async Task Put_that_arrives_in_several_frames_stores_the_same_bytes(int valueBytes, int frameBytes)
+    {
+        var value = new byte[valueBytes];
+        new Random(valueBytes).NextBytes(value);
+        var put = new PutRequest { Key = Bytes("joined"), Value = ByteString.CopyFrom(value) };
+        var pieces = Http2Wire.Message(put.ToByteArray()).Chunk(frameBytes);
+        using var wire = await Http2Wire.ConnectAsync(node.Node.ClientUrl);
+        await wire.SettleAsync();
+
+        await wire.SendAsync(
+        [
+            Http2Wire.Frame(Http2Wire.Headers, Http2Wire.EndHeaders, 1, Http2Wire.HeadersOf("/etcdserverpb.KV/Put")),
+            .. pieces.Select(static piece => Http2Wire.Frame(Http2Wire.Data, 0, 1, piece)),
+            Http2Wire.Frame(Http2Wire.Data, Http2Wire.EndStream, 1, []),
+        ]);
+
+        Assert.Equal(0, await wire.StatusOfAsync(1));
+        Assert.Equal(put.Value, Assert.Single((await node.Kv.RangeAsync(new() { Key = put.Key })).Kvs).Value);
+    }
+
     private async Task<long[]> ReadCountersAsync()
     {
         using var http = new HttpClient();

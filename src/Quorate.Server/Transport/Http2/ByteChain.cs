@@ -58,6 +58,24 @@ internal sealed class ByteChain : IBufferWriter<byte>
         }
     }
 
+    /// <summary>Appends a copy of the bytes.</summary>
+    public void Append(ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(GetSpan(bytes.Length));
+        Advance(bytes.Length);
+    }
+
+    /// <summary>Copies all bytes to the start of the target, and consumes them.</summary>
+    public void MoveTo(Span<byte> target)
+    {
+        while (_first is not null)
+        {
+            Front.CopyTo(target);
+            target = target[Front.Length..];
+            Skip(Front.Length);
+        }
+    }
+
     /// <summary>Takes over an array from the shared pool, without copying it.</summary>
     public void Adopt(byte[] rented, int length)
     {

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 
@@ -6,9 +7,9 @@ namespace Quorate.Server.Transport.Http2;
 /// <summary>Processes one connection's frames in order, and dispatches its requests to handlers (RFC 9113).</summary>
 internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
 {
-    // The largest request body that is buffered for the fast path, which bypasses Grpc.AspNetCore. Larger requests gain
-    // little from that path.
-    private const int DirectBytesMax = 64 << 10;
+    // The largest request body that is buffered for the fast path, which bypasses Grpc.AspNetCore. A larger one needs
+    // window updates, which only a RequestPipe sends.
+    private const int DirectBytesMax = RequestPipe.NarrowBytes;
 
     // During a slow upload, a client's pings queue behind its data. Window updates show it that the server is alive.
     private const int ProgressBytesMin = 16 << 10;
@@ -218,13 +219,12 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
         else if (stream.Direct is { IsStreaming: false } direct && !isEnd && stream.Received <= DirectBytesMax
             && (stream.Gathered is not null || direct.AnnouncedLength(bytes) <= DirectBytesMax))
         {
-            (stream.Gathered ??= []).AddRange(bytes);
+            (stream.Gathered ??= new()).Append(bytes);
         }
         else if (stream.Gathered is { } gathered)
         {
             stream.Gathered = null;
-            gathered.AddRange(bytes);
-            Handle(stream, CollectionsMarshal.AsSpan(gathered), isEnd);
+            HandleJoined(stream, gathered, bytes, isEnd);
         }
         else
         {
@@ -250,6 +250,16 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
         var error = handlers.RejectBody(client.Unsent.Account.Reject());
         stream.Body?.Fail(error);
         stream.Inline?.End(error);
+    }
+
+    private void HandleJoined(Http2Stream stream, ByteChain first, ReadOnlySpan<byte> last, bool isEnd)
+    {
+        var length = (int)first.Length + last.Length;
+        var joined = ArrayPool<byte>.Shared.Rent(length);
+        last.CopyTo(joined.AsSpan((int)first.Length));
+        first.MoveTo(joined);
+        Handle(stream, joined.AsSpan(0, length), isEnd);
+        ArrayPool<byte>.Shared.Return(joined);
     }
 
     private void Handle(Http2Stream stream, ReadOnlySpan<byte> bytes, bool isEnd)

@@ -32,7 +32,7 @@ internal sealed class Http2Stream(int id, RequestHead head, MemoryAccount accoun
     public IDirectMethod? Direct { get; set; }
 
     /// <summary>The request body buffered so far for the fast-path handler, <see cref="Direct"/>.</summary>
-    public List<byte>? Gathered { get; set; }
+    public ByteChain? Gathered { get; set; }
 
     /// <summary>The pipe that streams the request body to its handler when the gRPC fast path is not used.</summary>
     public RequestPipe? Body { get; set; }
