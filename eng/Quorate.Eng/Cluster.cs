@@ -120,7 +120,7 @@ public sealed class Cluster : IAsyncDisposable
     public async Task<ClusterNode> WaitForLeaderAsync(TimeSpan limit)
     {
         ClusterNode? leader = null;
-        await WaitAsync("a leader", limit, async () =>
+        await WaitAsync("leader", limit, async () =>
         {
             foreach (var node in Nodes.Where(node => node.IsRunning))
             {

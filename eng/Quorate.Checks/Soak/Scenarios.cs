@@ -6,7 +6,8 @@ namespace Quorate.Checks;
 /// The steps of a soak run. After the first rolling restart, the first node is never restarted, so that leaks show.
 /// </summary>
 internal sealed class Scenarios(
-    Deployment deployment, IQuorateClient admin, Tenant[] tenants, Workloads workloads, Random random)
+    Deployment deployment, IQuorateClient admin, Tenant[] tenants, ServiceFleet fleet, Workloads workloads,
+    Random random)
 {
     private const int ImportedKeys = 500;
 
@@ -35,6 +36,8 @@ internal sealed class Scenarios(
             leader => On(PickFavoring(leader), leader, "partition", node => CutAsync(node, Nodes)),
             leader => On(PickFavoring(leader), leader, "cut clients off", node => CutAsync(node, Deployment.ClientHost))
                 with { Impact = Impact.Calls },
+            _ => new("redeploy the service", Impact.None, RedeployServiceAsync, IsFault: false),
+            _ => new("crash a service instance and lose the quorum", Impact.Leader, LoseQuorumAsync),
             _ => new("reset connections", Impact.Calls, ResetConnectionsAsync),
             _ => new("reset during writes", Impact.Calls, ResetDuringWritesAsync),
             _ => new("slow S3 and traces", Impact.None, SlowDownServicesAsync),
@@ -175,6 +178,25 @@ internal sealed class Scenarios(
         await node.KillAsync();
         await Task.WhenAll(HoldFaultAsync(), Cluster.WaitForLeaderAsync(Deployment.RecoveryLimit));
         Cluster.Start(node);
+    }
+
+    private async Task RedeployServiceAsync()
+    {
+        for (var replaced = 0; replaced < ServiceFleet.Size; replaced++)
+        {
+            await fleet.ReplaceOldestAsync();
+        }
+    }
+
+    // The crashed instance stays registered for the whole outage, and the others lose their leases.
+    private async Task LoseQuorumAsync()
+    {
+        await fleet.CrashOldestAsync();
+        var links = deployment.Network.Between(Nodes, Nodes);
+        links.ForEach(link => link.IsCut = true);
+        await Task.Delay(ServiceFleet.LeaseDuration);
+        links.ForEach(link => link.IsCut = false);
+        await fleet.AddInstanceAsync();
     }
 
     private async Task PauseAsync(ClusterNode node)

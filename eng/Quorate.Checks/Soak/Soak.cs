@@ -69,6 +69,7 @@ internal sealed class Soak(CheckContext context) : ICheck
         var monitor = new ResourceMonitor(deployment, _timeline);
         try
         {
+            await using var fleet = new ServiceFleet(tenants[^1], deployment, _timeline);
             await using var workloads = new Workloads(_timeline);
             workloads.Run("The resource monitor", monitor.SampleAsync);
             workloads.Run("The stall detector", monitor.DetectStallsAsync);
@@ -76,8 +77,9 @@ internal sealed class Soak(CheckContext context) : ICheck
                 applications, new ParallelOptions { MaxDegreeOfParallelism = ClientsPerTenant },
                 async (application, _) => await application.StartAsync(workloads));
             await new GoClient(tenants[0], deployment).StartAsync(workloads, random);
+            await fleet.StartAsync(workloads, random);
             await workloads.WaitForRecoveryAsync();
-            var scenarios = new Scenarios(deployment, admin, tenants, workloads, random);
+            var scenarios = new Scenarios(deployment, admin, tenants, fleet, workloads, random);
             await RunRoundsAsync(deployment.Cluster, scenarios, workloads);
             await deployment.WaitForBackupAndTracesAsync();
         }
