@@ -108,10 +108,12 @@ internal sealed class ServiceRegistration(
         _isUnhealthy = fault is not null;
     }
 
+    // This must fail without a quorum. A transaction that has only conditions would be served from local state.
     private async Task<bool> AreKeysStoredAsync()
     {
-        var read = new Txn { If = [.. _addresses.Select(address => Compare.Exists(KeyOf(address)))] };
-        return (await _client.Kv.TxnAsync(read, _stopping.Token).ConfigureAwait(false)).Succeeded;
+        var read = new Txn { Then = [.. _addresses.Select(address => new Op.Get(KeyOf(address)))] };
+        var response = await _client.Kv.TxnAsync(read, _stopping.Token).ConfigureAwait(false);
+        return response.Answers.All(static one => one is GetAnswer { Count: > 0 });
     }
 
     private async Task<string?> FindFaultAsync()
