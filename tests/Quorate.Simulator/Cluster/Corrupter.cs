@@ -20,6 +20,7 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
     // message that reports such an alarm may still be in flight.
     private readonly HashSet<(SimNode By, Alarm Alarm)> _named = [];
     private SimNode? _victim;
+    private long _compacted;
     private bool _isFound;
     private bool _isDamageFound;
 
@@ -50,12 +51,16 @@ internal sealed class Corrupter(SimCluster cluster, SimRandom random)
             _named.UnionWith(view.Alarms.Alarms.Select(alarm => (node, alarm)));
         }
 
+        _compacted = Math.Max(_compacted, member.Machine.CompactRevision.Value);
         if (member.Corruption is not { } finding)
         {
             return;
         }
 
-        if (node.IsRottedSegmentIn(finding) && !cluster.Plan.Has(FaultKind.SeveralDamaged))
+        // SpreadDamage leaves an intact copy of each version, but a compaction beyond this member's revision can remove
+        // one that its next entry needs.
+        if (node.IsRottedSegmentIn(finding)
+            && (!cluster.Plan.Has(FaultKind.SeveralDamaged) || _compacted > member.Machine.CurrentRevision.Value))
         {
             _isDamageFound = true;
             return;

@@ -7,7 +7,7 @@ namespace Quorate.Simulator;
 /// <summary>
 /// Damages the segments of all members at once, with flipped bits and unreadable blocks. Every live version with an
 /// intact copy must be repaired on all members, and exactly those without one must be reported as lost. No member may
-/// take itself out of service.
+/// take itself out of service, unless its peers have compacted a value that it needs.
 /// </summary>
 internal sealed class SpreadDamage(SimCluster cluster, SimRandom random)
 {
