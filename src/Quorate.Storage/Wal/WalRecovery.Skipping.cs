@@ -69,7 +69,7 @@ internal sealed partial class WalRecovery
             {
                 var mayBeStale = beginsSegment && tail.Number == frame.Number && _readError is null;
                 _skipped.Add(new StorageFact.WalPrefixSkipped(MissingFrame(tail.Proof), mayBeStale));
-                (_replay, _end, _start) = (new WalReplay(), default, (i, frame.Start));
+                (_replay, _end, _start, _slotConflict) = (new WalReplay(), default, (i, frame.Start), null);
                 _segments[..(beginsSegment ? i : i + 1)].ForEach(static segment => segment.IsRetired = true);
             }
             else if (!beginsSegment || frame.Number != _end.Number + 1 || frame.PreviousHash != _end.Hash)

@@ -48,6 +48,9 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     private byte[]? _spare;
     private (SegmentImage Image, FoundFrame Frame)? _last;
 
+    // Set if the replayed log contradicts the slots file. That is harmless in a stale file that is skipped later.
+    private DamageException? _slotConflict;
+
     /// <summary>Recovers the log. Returns null if there is no log yet.</summary>
     public RecoveredLog? Run()
     {
@@ -223,7 +226,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
             tail = SearchTail();
         }
         while (tail.Kind == TailKind.LaterFrame && TryResume(tail));
-        return tail;
+        return _slotConflict is null ? tail : throw _slotConflict;
     }
 
     /// <summary>Finds frame n+1, which is right after frame n or at the start of the next segment.</summary>
@@ -267,7 +270,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         _last = (_image!, found);
         if (slot.Number == _end.Number && slot.Hash != _end.Hash)
         {
-            throw new DamageException(
+            _slotConflict = new DamageException(
                 _image!.Segment.File.Path, frame.Offset, $"batch {frame.Number} is not the one that was acknowledged");
         }
     }

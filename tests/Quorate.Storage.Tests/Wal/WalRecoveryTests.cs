@@ -28,6 +28,33 @@ public sealed class WalRecoveryTests
         Assert.Equal(30ul, log.Reopen().HardState.Term.Value);
     }
 
+    // A copy of a running node can hold a frame that a power failure later discards, and whose number is used again.
+    [Theory]
+    [InlineData(30, true)]
+    [InlineData(0, false)]
+    public void Stale_file_with_another_version_of_the_slots_frame_is_rejected_unless_it_is_skipped(
+        int laterFrames, bool isSkipped)
+    {
+        var (log, lost) = (new WalHarness(), new WalHarness());
+        lost.Begin(term: 1, vote: 2).Write();
+        log.Begin(term: 1, vote: 1).Write();
+        for (var i = 0; i < laterFrames; i++)
+        {
+            log.Begin().Write();
+        }
+
+        (isSkipped ? log.Disk.Create(First) : log.Disk.Open(First, writable: true)).Write(0, lost.Disk.Content(First));
+
+        if (isSkipped)
+        {
+            Assert.Equal(log.HardState, log.Reopen().HardState);
+        }
+        else
+        {
+            Assert.Contains("is not the one that was acknowledged", Assert.Throws<DamageException>(log.Reopen).Message);
+        }
+    }
+
     [Fact]
     public void Unsynced_frame_truncated_at_any_byte_is_recovered_whole_or_not_at_all()
     {
