@@ -68,6 +68,9 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
             await wire.SettleAsync();
         }
 
+        // A large range releases its first reservation when it switches to pieces, so usage rises and falls until the
+        // last ones have been rejected.
+        await Eventually.HoldsAsync(() => Task.FromResult(kind != "large Range" || Budget.Rejections > rejections));
         await Eventually.HoldsAsync(() => Task.FromResult(Budget.Used >= Budget.Limit / 4));
         await AssertOthersAreServedAsync();
         Assert.InRange(Budget.Used, Budget.Limit / 4, Budget.Limit);
