@@ -122,7 +122,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         // The WAL still has space in its preallocated segments, so write until those are full too.
         await Cluster.WaitAsync("full log", TimeSpan.FromMinutes(2), async () =>
         {
-            await _cluster.Client.PutAsync(_cluster.Nodes[1].Url, "large", new string('x', 500_000));
+            await PutLargeAsync();
             return await _cluster.Client.StatusAsync(Small.Url) is { NoSpace: true };
         });
         await Cluster.WaitAsync("report of the full disk", TimeSpan.FromMinutes(2), () => Task.FromResult(
@@ -131,7 +131,18 @@ internal sealed class FullDisk(CheckContext context) : ICheck
 
         var moment = Stopwatch.GetTimestamp();
         await Cluster.WaitAsync("leader with free space", TimeSpan.FromMinutes(1), async () =>
-            await _cluster.Client.StatusAsync(Small.Url) is { IsLeader: false, Leader.Length: > 0 });
+        {
+            if (await _cluster.Client.StatusAsync(Small.Url) is { IsLeader: false, Leader.Length: > 0 })
+            {
+                return true;
+            }
+
+            // A leader hands over after its WAL has stalled for an election timeout. It may free some space before
+            // that, so keep the disk full.
+            await Fill(filling, leftBytes: 0);
+            await PutLargeAsync();
+            return false;
+        });
         var isServed = await ServeAsync();
         Console.WriteLine($"longest gap of writes: {writers.LongestGapSince(moment).TotalMilliseconds:F0} ms");
 
@@ -210,6 +221,8 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         }
     }
 
+    private Task PutLargeAsync() => _cluster.Client.PutAsync(_cluster.Nodes[1].Url, "large", new string('x', 500_000));
+
     private Task GiveLeadershipAsync() => Cluster.WaitAsync("change of leader", TimeSpan.FromMinutes(1), async () =>
     {
         if ((await _cluster.WaitForLeaderAsync(TimeSpan.FromSeconds(30)) == Small) == _isLeader)
@@ -223,7 +236,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
 
     private static async Task Fill(string path, long leftBytes)
     {
-        await using var file = new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
+        await using var file = new FileStream(path, FileMode.Append, FileAccess.Write, FileShare.None, bufferSize: 0);
         var zeros = new byte[1 << 16];
         try
         {
