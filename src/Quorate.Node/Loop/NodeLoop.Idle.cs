@@ -7,18 +7,33 @@ internal sealed partial class NodeLoop
     // as keep-alives, redials, health reports and auto-compaction.
     private const int IdleTicksMax = 11;
 
-    // Whether the loop has handled more than heartbeats and health reports since its last tick. The next tick must then
-    // be on time, because it publishes the status and starts the ages of new leases.
+    // Whether the loop has handled more than periodic heartbeats and health reports since its last tick. The next tick
+    // must then be on time, because it publishes the status and starts the ages of new leases.
     private bool _isActive = true;
+    private bool _hasHeartbeat;
 
     /// <summary>How many of the next ticks may be delivered late, because nothing is due in them.</summary>
     public int IdleTicks { get; private set; }
 
-    private void NoteActivity() => _isActive = (_isActive && _turn.Ticks == 0)
-        || _turn.Persisted > _persisted || _turn.Applied > _applied
-        || _turn.Inputs.Count + _turn.Proposals.Count + _turn.Reads.Count + _turn.Forwards.Count > 0
-        || !_turn.Frames.TrueForAll(static frame => PeerFrame.KindOf(frame.Body.Span)
-            is PeerFrameKind.HeartbeatRequest or PeerFrameKind.HeartbeatResponse or PeerFrameKind.Vitals);
+    private void NoteActivity()
+    {
+        if (_turn.Ticks > 0)
+        {
+            (_isActive, _hasHeartbeat) = (false, false);
+        }
+
+        _isActive = _isActive || _turn.Persisted > _persisted || _turn.Applied > _applied
+            || _turn.Inputs.Count + _turn.Proposals.Count + _turn.Reads.Count + _turn.Forwards.Count > 0;
+        for (var i = 0; i < _turn.Frames.Count && !_isActive; i++)
+        {
+            // A second heartbeat within a tick is for a read at the leader, and many more may follow.
+            var kind = PeerFrame.KindOf(_turn.Frames[i].Body.Span);
+            _isActive = kind == PeerFrameKind.HeartbeatRequest
+                ? _hasHeartbeat
+                : kind is not (PeerFrameKind.HeartbeatResponse or PeerFrameKind.Vitals);
+            _hasHeartbeat |= kind == PeerFrameKind.HeartbeatRequest;
+        }
+    }
 
     private void PlanIdleTicks()
     {

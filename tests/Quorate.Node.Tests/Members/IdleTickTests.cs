@@ -93,6 +93,25 @@ public sealed class IdleTickTests : IDisposable
         Assert.Equal(Enumerable.Range(0, 10).Select(static tick => (long?)(10 * tick)), seen.Order());
     }
 
+    [Theory]
+    [MemberData(nameof(Phases))]
+    public void Follower_does_not_publish_its_status_for_each_read_at_the_leader(int phase)
+    {
+        _cluster.Tick(phase);
+        var published = 0;
+        ((IHostedMember)_cluster.Follower.Host).TryObserveStatus(() => published++);
+
+        for (var number = 0; number < 100; number++)
+        {
+            var read = new ToldRead();
+            _cluster.Leader.Member.ReadIndex(deadlineTicks: 100, read);
+            _cluster.Settle();
+            Assert.Equal((1, null), (read.Times, read.Refused));
+        }
+
+        Assert.InRange(published, 0, 2);
+    }
+
     [Fact]
     public void Status_timer_is_armed_only_while_its_condition_holds()
     {
