@@ -30,8 +30,15 @@ internal sealed class MemoryAccount(MemoryBudget budget, RejectionLogger? log = 
     public MemoryBudget Budget => budget;
 
     /// <summary>What a connection may hold for one use, however scarce memory is.</summary>
-    public long SmallShare =>
-        Math.Max(GuaranteeFor(MemoryUse.Buffers), (budget.Limit - budget.Used) / SmallShareDivisor);
+    public long SmallShare
+    {
+        get
+        {
+            // Every response reads this several times, so skip the guarantee's division when it cannot matter.
+            var share = (budget.Limit - budget.Used) / SmallShareDivisor;
+            return share >= GuaranteedBytesMax ? share : Math.Max(GuaranteeFor(MemoryUse.Buffers), share);
+        }
+    }
 
     /// <summary>The bytes charged for one kind of use.</summary>
     public long HeldFor(MemoryUse use) => Math.Max(0, Volatile.Read(ref _used[(int)use]));
