@@ -97,11 +97,20 @@ public sealed class ClusterNode(
     public Task WaitForEndAsync() => _process?.AwaitExitAsync() ?? Task.CompletedTask;
 
     /// <summary>Processor time so far, in user and kernel mode.</summary>
+    /// <exception cref="InvalidOperationException">The node has exited. The message has the end of its log.</exception>
     public TimeSpan ProcessorTime
     {
         get
         {
-            _process!.Process.Refresh();
+            if (!_process!.IsRunning)
+            {
+                _process.Process.WaitForExit();
+                throw new InvalidOperationException(
+                    $"{Name} ({string.Join(' ', Build.Command)}) exited with code {_process.Process.ExitCode}:\n"
+                    + string.Join('\n', _process.Lines.TakeLast(50)));
+            }
+
+            _process.Process.Refresh();
             return _process.Process.TotalProcessorTime;
         }
     }
