@@ -71,8 +71,8 @@ internal sealed class DurableLog
     public bool IsSameAs(HardState hardState, RaftLog log)
     {
         // Special case: the process stopped after it stored a snapshot from the leader, but before its log recorded the
-        // install. Recovery then replaces the log with the snapshot, and may adopt the snapshot's newer term.
-        if (log.Last == log.Before && log.Before.Index > LastIndex)
+        // install. Recovery then replaces a shorter or conflicting log with the snapshot, and may adopt its newer term.
+        if (log.Last == log.Before && !Holds(log.Before))
         {
             return hardState == HardState
                 || (log.Before.Term > HardState.Term && hardState == new HardState(log.Before.Term, NodeId.None));
