@@ -38,6 +38,13 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
         return watch.Find(keyPrefix);
     }
 
+    /// <summary>Returns the instances of a service that have recently lost their registration.</summary>
+    public ServiceInstance[] FindRemoved(string host)
+    {
+        var (watch, keyPrefix) = Locate(host);
+        return watch.FindRemoved(keyPrefix);
+    }
+
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
@@ -12,13 +13,14 @@ internal sealed class WatchedPrefix
     // Reading the prefix again notices a restore from a backup that the watch cannot detect.
     private static readonly TimeSpan ResyncInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RemovedLifetime = TimeSpan.FromMinutes(1);
 
     private readonly TaskCompletionSource _attempted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConditionalWeakTable<KeyValue, ServiceInstance?> _decoded = [];
     private readonly IQuorateClient _client;
     private readonly string _prefix;
     private readonly ILogger _logger;
-    private volatile State _state = new([]);
+    private volatile State _state = new([], []);
     private bool _isFailing;
 
     public WatchedPrefix(IQuorateClient client, string prefix, ILogger logger, CancellationToken stopped)
@@ -43,15 +45,20 @@ internal sealed class WatchedPrefix
         }
 
         // Any host name can be looked up, so only registered services are cached.
-        Bytes start = keyPrefix;
-        found =
-        [
-            .. state.Keys.Where(one => one.Key.Span.StartsWith(start.Span))
-                .Select(one => _decoded.GetValue(one, Decode)).OfType<ServiceInstance>()
-                .DistinctBy(static one => one.Address),
-        ];
+        found = Select(state.Keys, keyPrefix);
         return found.Length == 0 ? found : state.Services[keyPrefix] = found;
     }
+
+    /// <summary>Returns the registrations that were removed within the last minute.</summary>
+    public ServiceInstance[] FindRemoved(string keyPrefix) =>
+        Select(_state.RecentlyRemoved.Select(static one => one.Stored), keyPrefix);
+
+    private ServiceInstance[] Select(IEnumerable<KeyValue> keys, Bytes prefix) =>
+    [
+        .. keys.Where(one => one.Key.Span.StartsWith(prefix.Span))
+            .Select(one => _decoded.GetValue(one, Decode)).OfType<ServiceInstance>()
+            .DistinctBy(static one => one.Address),
+    ];
 
     private ServiceInstance? Decode(KeyValue stored)
     {
@@ -77,7 +84,7 @@ internal sealed class WatchedPrefix
                 await foreach (var snapshot in view.WatchAsync(stopped).ConfigureAwait(false))
                 {
                     var previous = _state;
-                    _state = new State(snapshot.Values);
+                    _state = previous.Next(snapshot);
                     _attempted.TrySetResult();
                     _ = supervisor.ObserveAsync("service discovery callback", previous.Replaced.CancelAsync());
                 }
@@ -124,10 +131,20 @@ internal sealed class WatchedPrefix
         }
     }
 
-    private sealed record State(IEnumerable<KeyValue> Keys)
+    private sealed record State(IEnumerable<KeyValue> Keys, (KeyValue Stored, long At)[] Removed)
     {
         public CancellationTokenSource Replaced { get; } = new();
 
         public ConcurrentDictionary<string, ServiceInstance[]> Services { get; } = new(StringComparer.Ordinal);
+
+        public IEnumerable<(KeyValue Stored, long At)> RecentlyRemoved =>
+            Removed.Where(static one => Stopwatch.GetElapsedTime(one.At) < RemovedLifetime);
+
+        public State Next(PrefixSnapshot snapshot)
+        {
+            var now = Stopwatch.GetTimestamp();
+            var known = Keys.Select(one => (Stored: one, At: now)).Concat(RecentlyRemoved);
+            return new(snapshot.Values, [.. known.Where(one => !snapshot.ContainsKey(one.Stored.Key))]);
+        }
     }
 }

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Grpc.Health.V1;
 using Grpc.HealthCheck;
 using Microsoft.AspNetCore.Builder;
@@ -144,6 +146,44 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
 
         Assert.All(responses, address => Assert.Equal(healthy.Address, address));
         Assert.Equal(1, requests);
+    }
+
+    [Theory]
+    [InlineData("http", false)]
+    [InlineData("https+http", false)]
+    [InlineData("http", true)]
+    public async Task An_instance_that_just_lost_its_registration_is_the_last_resort(string scheme, bool deadOneStays)
+    {
+        await using var service = await WebService.StartAsync(node.Client, $"{_name}-other");
+        await node.Client.Kv.PutAsync($"{Keys}alive", $$"""{"Addr":"{{service.Address}}","Metadata":"http"}""");
+        await node.Client.Kv.PutAsync($"{Keys}dead", """{"Addr":"dead.invalid:1","Metadata":"http"}""");
+        await using var caller = await StartCallerAsync(node.Client, static services => services
+            .ConfigureHttpClientDefaults(static http => http.UseSocketsHttpHandler(static (handler, _) =>
+                handler.ConnectCallback = ConnectWithoutDnsAsync)));
+        Assert.Equal(2, (await ResolveAsync(caller, $"http://{_name}")).Length);
+
+        await node.Client.Kv.DeleteAsync($"{Keys}alive");
+        await UntilResolvedAsync(caller, $"http://{_name}", "http://dead.invalid:1/");
+        if (!deadOneStays)
+        {
+            await node.Client.Kv.DeleteAsync($"{Keys}dead");
+            await Wait.UntilAsync(async () => (await ResolveAsync(caller, $"http://{_name}"))[0].Contains(_name));
+        }
+
+        var http = caller.Get<HttpClient>();
+        Assert.Equal(service.Address, await http.GetStringAsync($"{scheme}://{_name}"));
+        await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync($"https://{_name}"));
+    }
+
+    private static async ValueTask<Stream> ConnectWithoutDnsAsync(
+        SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    {
+        var address = IPAddress.TryParse(context.DnsEndPoint.Host, out var parsed)
+            ? parsed
+            : throw new SocketException((int)SocketError.HostNotFound);
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(address, context.DnsEndPoint.Port, cancellationToken);
+        return new NetworkStream(socket, ownsSocket: true);
     }
 
     private static Task<App> StartCallerAsync(IQuorateClient client, Action<IServiceCollection>? add = null) =>
