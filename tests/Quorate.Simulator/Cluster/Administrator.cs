@@ -116,10 +116,11 @@ internal sealed class Administrator(SimCluster cluster, SimRandom random)
             case FaultKind.LoneBegun when machine is { IsFree: true, IsPaused: false }:
                 machine.Become(isAlone: true);
                 break;
-            case FaultKind.LoneDissolved when machine is { IsForeign: true, IsUp: true, IsPaused: false }:
-                machine.Become(isAlone: false);
+            case FaultKind.LoneDissolved:
+                cluster.Nodes.Find(static one => one is { IsForeign: true, IsUp: true, IsPaused: false })
+                    ?.Become(isAlone: false);
                 break;
-            case FaultKind.LoneBegun or FaultKind.LoneDissolved:
+            case FaultKind.LoneBegun:
                 break;
             case FaultKind.ChangeFlurry when cluster.Nodes.Find(IsLeader) is { } leader && _loss.MayChange(deed):
                 BeginFlurry(leader);

@@ -129,7 +129,9 @@ internal sealed class SimInode
         switch (random.Below(4))
         {
             case 0:
-                ApplyPart(offset, bytes, 0, random.Below(bytes.Length + 1));
+                // Most of a small WAL frame is padding, so a uniformly placed tear would rarely hit its records.
+                var length = random.Chance(0.75) ? bytes.AsSpan().TrimEnd((byte)0).Length : bytes.Length;
+                ApplyPart(offset, bytes, 0, random.Below(length + 1));
                 break;
             case 1:
                 var sectors = bytes.Length / SectorBytes;
