@@ -68,7 +68,7 @@ internal static partial class NodeLog
 
     [LoggerMessage(
         1057, LogLevel.Warning,
-        "Found a damaged file: {Because}. Moved it to {Path} and continuing without it. Check the disk.")]
+        "Found a damaged file, {Path}: {Because}. Continuing without it. Check the disk.")]
     public static partial void DamageFound(this ILogger logger, string path, string because);
 
     [LoggerMessage(

@@ -11,7 +11,7 @@ namespace Quorate.Node;
 /// </summary>
 /// <remarks>
 /// A root is renamed into place only after it and its segments are durable and have been read back. A segment is
-/// deleted only when no root lists it and nothing has it open.
+/// deleted only when no root lists it, no unreadable root may still need it, and nothing has it open.
 /// </remarks>
 internal sealed class CheckpointStore
 {
@@ -148,7 +148,9 @@ internal sealed class CheckpointStore
             var closed = Segments.ListClosed();
             if (closed.Count > 0)
             {
-                closed.Except(Snapshots.List().SelectMany(ListSegments)).ToList().ForEach(_garbage.Enqueue);
+                var listed = Snapshots.List().SelectMany(ListSegments).ToList();
+                var reserved = Snapshots.ReservedSegmentIdMax;
+                closed.Except(listed).Where(id => id > reserved).ToList().ForEach(_garbage.Enqueue);
             }
         }
     }

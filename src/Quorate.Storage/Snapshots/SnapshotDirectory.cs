@@ -8,8 +8,8 @@ namespace Quorate.Storage;
 /// call.
 /// </summary>
 /// <remarks>
-/// A damaged file is not used again. It is renamed only once the node is known to work without it, because a read error
-/// may be transient and the file may be the last copy.
+/// A damaged file is not used again, and is renamed once the node is known to work without it. After a read error it
+/// keeps its name, because the error may be transient and the file may be the last copy.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotDirectory
@@ -23,6 +23,7 @@ public sealed class SnapshotDirectory
     // Newest first.
     private readonly List<SnapshotMetadata> _snapshots = [];
     private readonly List<(string Name, string Because, bool Stays)> _damaged = [];
+    private readonly List<(LogIndex Last, ulong SegmentIdMax)> _unreadable = [];
     private long _newestBytes;
     private int _writers;
 
@@ -77,6 +78,22 @@ public sealed class SnapshotDirectory
 
     /// <summary>The directory's path.</summary>
     internal string Location => _directory;
+
+    /// <summary>
+    /// The highest id of a segment file that an unreadable snapshot may list; 0 if there is none. The next startup may
+    /// need such a snapshot, until another one covers its entries.
+    /// </summary>
+    internal ulong ReservedSegmentIdMax
+    {
+        get
+        {
+            lock (_gate)
+            {
+                _unreadable.RemoveAll(file => _snapshots is [var newest, ..] && newest.Last.Index >= file.Last);
+                return _unreadable.Select(static file => file.SegmentIdMax).DefaultIfEmpty().Max();
+            }
+        }
+    }
 
     /// <summary>The snapshots whose header and footer are good, newest first.</summary>
     public IReadOnlyList<SnapshotMetadata> List()
@@ -137,12 +154,16 @@ public sealed class SnapshotDirectory
         return null;
     }
 
-    /// <summary>Stops using an unreadable snapshot and renames its file to <c>*.damaged</c>.</summary>
+    /// <summary>Stops using a snapshot, and renames its file to <c>*.damaged</c> if its content is wrong.</summary>
     public void SetAside(EntryId last, StorageException fault)
     {
         ArgumentNullException.ThrowIfNull(fault);
-        Forget(last);
-        Note(SnapshotFormat.NameOf(last), fault);
+        lock (_gate)
+        {
+            Forget(last);
+            Note(SnapshotFormat.NameOf(last), fault);
+        }
+
         SetDamagedAside();
     }
 
@@ -369,8 +390,25 @@ public sealed class SnapshotDirectory
 
         lock (_gate)
         {
-            _damaged.Add((name, what, Stays: damage is not { MayPass: false }));
+            var stays = damage is not { MayPass: false };
+            _damaged.Add((name, what, stays));
             Unreadable ??= damage is { MayPass: true } ? damage : null;
+            if (stays)
+            {
+                _unreadable.Add((SnapshotFormat.LastOf(name)!.Value.Index, FindSegmentIdMax()));
+            }
+        }
+    }
+
+    private ulong FindSegmentIdMax()
+    {
+        try
+        {
+            return _files.List(_directory).Max(SnapshotFormat.SegmentIdOf) ?? 0;
+        }
+        catch (StorageException)
+        {
+            return ulong.MaxValue;
         }
     }
 

@@ -44,6 +44,31 @@ public sealed class DiskStoreTests
         Assert.InRange(Segments(node).Sum(path => node.Files.Open(path, writable: false).Length), 50_000, 85_000);
     }
 
+    // The read may succeed at the next startup.
+    [Theory]
+    [InlineData(".snap")]
+    [InlineData(".seg")]
+    public void An_unreadable_checkpoint_keeps_its_segments_until_a_newer_one_is_saved(string extension)
+    {
+        using var cluster = Start(1);
+        var node = cluster.Leader;
+        Fill(cluster, keys: 5);
+        cluster.Tick(300);
+        Fill(cluster, keys: 10);
+        cluster.Tick(300);
+        node.Stop();
+        var newest = Segments(node)[^1];
+        node.Seen = new FullDisk { Unreadable = Rot.FilesOf(node, "snapshots", extension)[^1] }.Over;
+
+        node.Start();
+        cluster.Tick(20);
+
+        Assert.Equal(ValueOf(9), Get(node, 9));
+        Assert.Contains(newest, Segments(node));
+        cluster.UntilLed();
+        cluster.Until(() => !Segments(node).Contains(newest));
+    }
+
     [Fact]
     public void A_large_segment_is_freed_over_several_ticks()
     {
