@@ -36,4 +36,8 @@ internal static partial class DiscoveryLog
         "Avoiding the instance {Address} of '{Service}' for {Seconds} s after a failed request: {Cause}")]
     public static partial void InstanceFailed(
         this ILogger logger, ServiceAddress address, string service, double seconds, string cause);
+
+    [LoggerMessage(414, LogLevel.Warning,
+        "No registered instance of '{Service}' is reachable. Trying {Address}, which recently lost its registration.")]
+    public static partial void UsingRemovedInstance(this ILogger logger, string service, ServiceAddress address);
 }

@@ -78,7 +78,9 @@ public static class QuorateServiceDiscoveryExtensions
         services.AddSingleton(static provider =>
         {
             var settings = provider.GetRequiredService<IOptions<ServiceEndpointProviderOptions>>().Value;
-            return new ServiceCatalog(provider.GetQuorateClient(settings.ClientKey), settings, CreateLogger(provider));
+            return new ServiceCatalog(
+                provider.GetQuorateClient(settings.ClientKey), settings,
+                provider.GetService<TimeProvider>() ?? TimeProvider.System, CreateLogger(provider));
         });
         services.AddHostedService(static provider => provider.GetRequiredService<ServiceCatalog>());
         services.AddSingleton<IServiceEndpointProviderFactory, EndpointProviderFactory>();

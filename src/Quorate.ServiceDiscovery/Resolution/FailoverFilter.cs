@@ -146,7 +146,18 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
         private ServiceInstance? PickNext(Route route, string scheme, List<ServiceAddress> tried)
         {
             var host = route.Original.Host;
-            return Pick(Catalog.Find(host).Where(IsUntried)) ?? Pick(Catalog.FindRemoved(host).Where(IsUntried));
+            if (Pick(Catalog.Find(host).Where(IsUntried)) is { } registered)
+            {
+                return registered;
+            }
+
+            var removed = Pick(Catalog.FindRemoved(host).Where(IsUntried));
+            if (removed?.TryMarkAsFallback() == true)
+            {
+                Catalog.Logger.UsingRemovedInstance(host, removed.Address);
+            }
+
+            return removed;
 
             bool IsUntried(ServiceInstance one) => one.Serves(scheme) && !tried.Contains(one.Address);
         }

@@ -15,14 +15,15 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
     private readonly WatchedPrefix _services;
     private readonly string _prefix;
 
-    public ServiceCatalog(IQuorateClient client, ServiceEndpointProviderOptions options, ILogger logger)
+    public ServiceCatalog(
+        IQuorateClient client, ServiceEndpointProviderOptions options, TimeProvider time, ILogger logger)
     {
         (_prefix, Logger) = (options.Prefix, logger);
-        _services = new WatchedPrefix(client, _prefix, logger, _stopped.Token);
+        _services = new WatchedPrefix(client, _prefix, time, logger, _stopped.Token);
         _targets = options.Targets.ToDictionary(
             static target => target.Key, target => Watch($"{target.Value}/"), StringComparer.OrdinalIgnoreCase);
 
-        (WatchedPrefix, string) Watch(string keys) => (new(client, keys, logger, _stopped.Token), keys);
+        (WatchedPrefix, string) Watch(string keys) => (new(client, keys, time, logger, _stopped.Token), keys);
     }
 
     public ILogger Logger { get; }

@@ -9,6 +9,7 @@ internal sealed class ServiceInstance(ServiceAddress address)
     public static readonly TimeSpan AvoidanceTime = TimeSpan.FromSeconds(5);
 
     private long _failedAt;
+    private bool _isFallback;
 
     public ServiceAddress Address => address;
 
@@ -16,6 +17,9 @@ internal sealed class ServiceInstance(ServiceAddress address)
         && Stopwatch.GetElapsedTime(at) < AvoidanceTime;
 
     public void OnFailed() => Volatile.Write(ref _failedAt, Stopwatch.GetTimestamp());
+
+    /// <summary>Records that the instance is used after its removal. Returns true only the first time.</summary>
+    public bool TryMarkAsFallback() => !Interlocked.Exchange(ref _isFallback, true);
 
     /// <summary>Whether the instance can serve a request with this scheme.</summary>
     public bool Serves(string scheme) => address.Scheme is null || address.Scheme == scheme;

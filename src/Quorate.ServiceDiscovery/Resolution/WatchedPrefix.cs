@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
@@ -19,13 +18,15 @@ internal sealed class WatchedPrefix
     private readonly ConditionalWeakTable<KeyValue, ServiceInstance?> _decoded = [];
     private readonly IQuorateClient _client;
     private readonly string _prefix;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private volatile State _state = new([], []);
     private bool _isFailing;
 
-    public WatchedPrefix(IQuorateClient client, string prefix, ILogger logger, CancellationToken stopped)
+    public WatchedPrefix(
+        IQuorateClient client, string prefix, TimeProvider time, ILogger logger, CancellationToken stopped)
     {
-        (_client, _prefix, _logger) = (client, prefix, logger);
+        (_client, _prefix, _time, _logger) = (client, prefix, time, logger);
         _ = Task.Run(() => RunAsync(stopped), CancellationToken.None);
     }
 
@@ -51,7 +52,7 @@ internal sealed class WatchedPrefix
 
     /// <summary>Returns the registrations that were removed within the last minute.</summary>
     public ServiceInstance[] FindRemoved(string keyPrefix) =>
-        Select(_state.RecentlyRemoved.Select(static one => one.Stored), keyPrefix);
+        Select(_state.RecentlyRemoved(_time).Select(static one => one.Stored), keyPrefix);
 
     private ServiceInstance[] Select(IEnumerable<KeyValue> keys, Bytes prefix) =>
     [
@@ -84,7 +85,7 @@ internal sealed class WatchedPrefix
                 await foreach (var snapshot in view.WatchAsync(stopped).ConfigureAwait(false))
                 {
                     var previous = _state;
-                    _state = previous.Next(snapshot);
+                    _state = previous.Next(snapshot, _time);
                     _attempted.TrySetResult();
                     _ = supervisor.ObserveAsync("service discovery callback", previous.Replaced.CancelAsync());
                 }
@@ -137,13 +138,13 @@ internal sealed class WatchedPrefix
 
         public ConcurrentDictionary<string, ServiceInstance[]> Services { get; } = new(StringComparer.Ordinal);
 
-        public IEnumerable<(KeyValue Stored, long At)> RecentlyRemoved =>
-            Removed.Where(static one => Stopwatch.GetElapsedTime(one.At) < RemovedLifetime);
+        public IEnumerable<(KeyValue Stored, long At)> RecentlyRemoved(TimeProvider time) =>
+            Removed.Where(one => time.GetElapsedTime(one.At) < RemovedLifetime);
 
-        public State Next(PrefixSnapshot snapshot)
+        public State Next(PrefixSnapshot snapshot, TimeProvider time)
         {
-            var now = Stopwatch.GetTimestamp();
-            var known = Keys.Select(one => (Stored: one, At: now)).Concat(RecentlyRemoved);
+            var now = time.GetTimestamp();
+            var known = Keys.Select(one => (Stored: one, At: now)).Concat(RecentlyRemoved(time));
             return new(snapshot.Values, [.. known.Where(one => !snapshot.ContainsKey(one.Stored.Key))]);
         }
     }

@@ -157,7 +157,10 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
         await using var service = await WebService.StartAsync(node.Client, $"{_name}-other");
         await node.Client.Kv.PutAsync($"{Keys}alive", $$"""{"Addr":"{{service.Address}}","Metadata":"http"}""");
         await node.Client.Kv.PutAsync($"{Keys}dead", """{"Addr":"dead.invalid:1","Metadata":"http"}""");
-        await using var caller = await StartCallerAsync(node.Client, static services => services
+        var (log, clock) = (new LogLines(), new Clock());
+        await using var caller = await StartCallerAsync(node.Client, services => services
+            .AddSingleton<ILoggerProvider>(log)
+            .AddSingleton<TimeProvider>(clock)
             .ConfigureHttpClientDefaults(static http => http.UseSocketsHttpHandler(static (handler, _) =>
                 handler.ConnectCallback = ConnectWithoutDnsAsync)));
         Assert.Equal(2, (await ResolveAsync(caller, $"http://{_name}")).Length);
@@ -173,6 +176,13 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
         var http = caller.Get<HttpClient>();
         Assert.Equal(service.Address, await http.GetStringAsync($"{scheme}://{_name}"));
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync($"https://{_name}"));
+
+        clock.Elapsed = TimeSpan.FromSeconds(59);
+        Assert.Equal(service.Address, await http.GetStringAsync($"{scheme}://{_name}"));
+        Assert.Single(log.All, line => line.StartsWith("Warning: No registered") && line.Contains(service.Address));
+
+        clock.Elapsed = TimeSpan.FromSeconds(60);
+        await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync($"{scheme}://{_name}"));
     }
 
     private static async ValueTask<Stream> ConnectWithoutDnsAsync(
@@ -202,6 +212,15 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
 
     private static Task UntilResolvedAsync(App caller, string url, string expected) =>
         Wait.UntilAsync(async () => (await ResolveAsync(caller, url)).SequenceEqual([expected]));
+
+    private sealed class Clock : TimeProvider
+    {
+        public TimeSpan Elapsed { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Elapsed.Ticks;
+    }
 
     private sealed class Aborting(Action onRequest) : IStartupFilter
     {
