@@ -95,6 +95,22 @@ internal sealed class Side : IAsyncDisposable
         await SettleAsync();
     }
 
+    /// <summary>
+    /// Stops the nodes with SIGSTOP. An idle cluster still wakes up, and would slow down the one being measured.
+    /// </summary>
+    public void Suspend() => Cluster.Nodes.ToList().ForEach(node => node.Pause());
+
+    /// <summary>Resumes the suspended nodes for one measurement, which starts once they are healthy and idle.</summary>
+    public async Task<T> ResumeForAsync<T>(Func<Task<T>> measure)
+    {
+        Cluster.Nodes.ToList().ForEach(node => node.Continue());
+        await SettleAsync(afterWrites: false);
+        await Cluster.WaitForHealthAsync(Patience);
+        var result = await measure();
+        Suspend();
+        return result;
+    }
+
     /// <summary>Runs a workload once, with a user's token if authentication is enabled.</summary>
     public async Task<LoadReport> RunAsync(Workload workload, int seconds, Func<Task>? afterSetup = null)
     {

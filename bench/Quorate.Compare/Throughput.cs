@@ -4,7 +4,7 @@ namespace Quorate.Compare;
 
 /// <summary>
 /// Runs every workload against every contender, for several rounds. One run of a workload against one contender is
-/// called a turn. The order of the contenders changes with each round.
+/// called a turn. The order of the contenders changes with each round, and a cluster is suspended between its turns.
 /// </summary>
 internal sealed class Throughput(Settings settings, Report report)
 {
@@ -60,6 +60,7 @@ internal sealed class Throughput(Settings settings, Report report)
             foreach (var side in sides)
             {
                 await side.PrepareAsync();
+                side.Suspend();
             }
 
             foreach (var kind in series.GroupBy(workload => workload.KeysPut > 0))
@@ -80,7 +81,7 @@ internal sealed class Throughput(Settings settings, Report report)
         foreach (var side in sides)
         {
             var warmUp = rows[0] with { Outstanding = 16, IsAtLeader = false };
-            await TurnAsync(side, warmUp, side.Contender.IsNative ? 1 : JitWarmUpSeconds);
+            await side.ResumeForAsync(() => TurnAsync(side, warmUp, side.Contender.IsNative ? 1 : JitWarmUpSeconds));
         }
 
         for (var round = 0; round < settings.Rounds; round++)
@@ -89,8 +90,9 @@ internal sealed class Throughput(Settings settings, Report report)
             {
                 foreach (var side in round % 2 == 0 ? sides : sides.Reverse())
                 {
+                    var turn = await side.ResumeForAsync(() => TurnAsync(side, row, settings.Seconds));
                     _turns.TryAdd((row, side.Contender), []);
-                    _turns[(row, side.Contender)].Add(await TurnAsync(side, row, settings.Seconds));
+                    _turns[(row, side.Contender)].Add(turn);
                 }
             }
         }
@@ -102,7 +104,7 @@ internal sealed class Throughput(Settings settings, Report report)
         {
             foreach (var side in sides)
             {
-                var (load, calls) = await side.CountSyscallsAsync(row, settings.Seconds);
+                var (load, calls) = await side.ResumeForAsync(() => side.CountSyscallsAsync(row, settings.Seconds));
                 _errors += load.Errors;
                 _syscallsEach[(row, side.Contender)] = calls / CountOf(load);
             }
