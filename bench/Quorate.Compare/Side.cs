@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Quorate.Eng;
@@ -18,6 +19,7 @@ internal sealed class Side : IAsyncDisposable
     private readonly HttpClient _http;
     private readonly string _folder;
     private readonly int _keys;
+    private PosixSignalRegistration? _onInterrupt;
     private string? _rootToken;
     private int _runs;
 
@@ -98,12 +100,17 @@ internal sealed class Side : IAsyncDisposable
     /// <summary>
     /// Stops the nodes with SIGSTOP. An idle cluster still wakes up, and would slow down the one being measured.
     /// </summary>
-    public void Suspend() => Cluster.Nodes.ToList().ForEach(node => node.Pause());
+    public void Suspend()
+    {
+        // A suspended node would not act on Ctrl+C, and would keep its ports after this process exits.
+        _onInterrupt ??= PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => Resume());
+        Cluster.Nodes.ToList().ForEach(node => node.Pause());
+    }
 
     /// <summary>Resumes the suspended nodes for one measurement, which starts once they are healthy and idle.</summary>
     public async Task<T> ResumeForAsync<T>(Func<Task<T>> measure)
     {
-        Cluster.Nodes.ToList().ForEach(node => node.Continue());
+        Resume();
         await SettleAsync(afterWrites: false);
         await Cluster.WaitForHealthAsync(Patience);
         var result = await measure();
@@ -222,6 +229,7 @@ internal sealed class Side : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _onInterrupt?.Dispose();
         _http.Dispose();
         await Cluster.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
@@ -240,6 +248,8 @@ internal sealed class Side : IAsyncDisposable
             return null;
         }
     }
+
+    private void Resume() => Cluster.Nodes.Where(node => node.IsRunning).ToList().ForEach(node => node.Continue());
 
     private async Task<Usage> ReadUsageAsync(ClusterNode leader)
     {
