@@ -14,6 +14,13 @@ namespace Quorate.Server.Tests.OddRequests;
 public sealed class OddRequestTests(ITestOutputHelper output)
 {
     private const int Rounds = 4;
+    private const int WritesPerTarget = 30;
+
+    private static readonly string[] Writes =
+    [
+        "/etcdserverpb.KV/Put", "/etcdserverpb.KV/Txn", "/quorate.v1.Transactions/Commit", "/v3/kv/put", "PUT /key/**",
+        "PUT /key", "POST /key", "POST /txn",
+    ];
 
     public static TheoryData<int> Seeds
     {
@@ -34,9 +41,7 @@ public sealed class OddRequestTests(ITestOutputHelper output)
         await Task.WhenAll(cluster.Nodes.Select(static node => node.StartAsync()));
         for (var round = 0; round < Rounds; round++)
         {
-            await PrepareAsync(cluster);
-            await cluster.SendRoundAsync(targets);
-            await cluster.AssertEqualStatesAsync();
+            await FuzzAsync(cluster, targets);
         }
 
         // Restart two members from snapshots. The third keeps running, so the comparison reveals any state that a
@@ -46,14 +51,10 @@ public sealed class OddRequestTests(ITestOutputHelper output)
         await cluster.Nodes[seed % 3].StartAsync();
         await cluster.Nodes[(seed + 1) % 3].StartAsync();
         await cluster.AssertEqualStatesAsync();
-        await PrepareAsync(cluster);
-        await cluster.SendRoundAsync(targets);
-        await cluster.AssertEqualStatesAsync();
+        await FuzzAsync(cluster, targets);
 
         output.WriteLine($"Accepted: {string.Join(", ", cluster.Accepted.OrderBy(static pair => pair.Key))}");
-        Assert.All(
-            ["/etcdserverpb.KV/Put", "/etcdserverpb.KV/Txn", "/quorate.v1.Transactions/Commit", "PUT /key/**"],
-            name => Assert.True(cluster.Accepted[name] > 0, $"no request to {name} was accepted"));
+        Assert.All(Writes, name => Assert.True(cluster.Accepted[name] > 0, $"no request to {name} was accepted"));
     }
 
     // Setup requests need their own test, because only a node without data accepts a new name, address or cluster.
@@ -80,6 +81,17 @@ public sealed class OddRequestTests(ITestOutputHelper output)
         await using var api = await ApiUnderTest.StartAsync();
         var targets = OddRpcs.Of(api.Grpc.Methods).Concat(OddRoutes.Of(api.Api.Routes));
         return [.. targets.OrderBy(static target => target.Name, StringComparer.Ordinal)];
+    }
+
+    // Writes get their own batch first. In a mixed batch most writes are rejected, because another fuzzed request has
+    // set a limit, raised an alarm or started a leadership transfer.
+    private static async Task FuzzAsync(OddCluster cluster, OddTarget[] targets)
+    {
+        await PrepareAsync(cluster);
+        await cluster.SendRoundAsync(
+            from target in targets where Writes.Contains(target.Name) select target with { Weight = WritesPerTarget });
+        await cluster.SendRoundAsync(targets);
+        await cluster.AssertEqualStatesAsync();
     }
 
     // Clears state that would fail a whole round, such as alarms, and creates what the fuzzed requests refer to.
