@@ -33,7 +33,7 @@ public sealed class CrashingFileSystem : IFileSystem
     /// <summary>The number of mutating calls so far.</summary>
     public int Calls { get; private set; }
 
-    /// <summary>Reads of this file fail.</summary>
+    /// <summary>Reads of this file or directory fail.</summary>
     public string? Unreadable { get; set; }
 
     public IEnumerable<string> Paths => _names.Keys.Select(Slashes);
@@ -49,6 +49,11 @@ public sealed class CrashingFileSystem : IFileSystem
 
     public IReadOnlyList<string> List(string directory)
     {
+        if (Unreadable == Slashes(directory))
+        {
+            throw new StorageException(directory, $"Cannot list {directory}: input/output error", inner: null);
+        }
+
         var prefix = Slashes(directory) + "/";
         return Paths
             .Where(path => path.StartsWith(prefix, StringComparison.Ordinal))

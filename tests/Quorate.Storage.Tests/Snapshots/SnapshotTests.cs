@@ -244,6 +244,25 @@ public sealed class SnapshotTests
         Assert.Contains("belongs to n3 of cluster", other.TakeFacts()[0].ToString());
     }
 
+    [Theory]
+    [InlineData(true, 7UL)]
+    [InlineData(false, ulong.MaxValue)]
+    public void Unreadable_snapshot_reserves_every_segment_it_may_list_until_it_is_replaced(bool canList, ulong idMax)
+    {
+        var (snapshots, newest) = (Open(), WalHarness.Snapshot(20, 2));
+        Take(snapshots, WalHarness.Snapshot(10, 2), Content(100));
+        Take(snapshots, newest, Content(100));
+        _disk.Create($"{Path}/{SnapshotFormat.SegmentNameOf(7)}").Dispose();
+        _disk.Unreadable = canList ? null : Path;
+
+        snapshots.SetAside(newest.Last, new DamageException(Path, 0, "it cannot be read", new IOException()));
+
+        Assert.Equal(idMax, snapshots.ReservedSegmentIdMax);
+        _disk.Unreadable = null;
+        Take(snapshots, WalHarness.Snapshot(30, 2), Content(100));
+        Assert.Equal(0UL, snapshots.ReservedSegmentIdMax);
+    }
+
     private static byte[] Content(int length)
     {
         var content = new byte[length];
