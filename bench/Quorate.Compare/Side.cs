@@ -20,6 +20,7 @@ internal sealed class Side : IAsyncDisposable
     private readonly string _folder;
     private readonly int _keys;
     private PosixSignalRegistration? _onInterrupt;
+    private PosixSignalRegistration? _onTerminate;
     private string? _rootToken;
     private int _runs;
 
@@ -102,8 +103,9 @@ internal sealed class Side : IAsyncDisposable
     /// </summary>
     public void Suspend()
     {
-        // A suspended node would not act on Ctrl+C, and would keep its ports after this process exits.
+        // A suspended node would not act on SIGINT or SIGTERM, and would keep its ports after this process exits.
         _onInterrupt ??= PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => Resume());
+        _onTerminate ??= PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => Resume());
         Cluster.Nodes.ToList().ForEach(node => node.Pause());
     }
 
@@ -230,6 +232,7 @@ internal sealed class Side : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _onInterrupt?.Dispose();
+        _onTerminate?.Dispose();
         _http.Dispose();
         await Cluster.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
