@@ -49,6 +49,21 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
+    public async Task Heap_metrics_include_an_object_that_survived_a_full_collection()
+    {
+        var held = new byte[64 << 20];
+        GC.Collect();
+
+        // A young collection does not visit large objects, and must not replace the figure.
+        GC.Collect(0);
+        var page = await ScrapeAsync();
+
+        Assert.InRange(page["dotnet_gc_live_bytes"], held.Length, double.MaxValue);
+        Assert.InRange(page["dotnet_gc_committed_bytes"], held.Length, double.MaxValue);
+        GC.KeepAlive(held);
+    }
+
+    [Fact]
     public async Task Lease_metrics_use_the_etcd_metric_names()
     {
         var revoked = await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 1000 });

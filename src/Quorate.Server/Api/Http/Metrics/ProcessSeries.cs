@@ -25,6 +25,14 @@ internal static class ProcessSeries
 
         page.Gauge(
             "dotnet_total_memory_bytes", "Size of the managed heap.", GC.GetTotalMemory(forceFullCollection: false));
+        page.Gauge(
+            "dotnet_gc_committed_bytes",
+            "Memory committed to the managed heap at the last collection, including garbage and free space.",
+            GC.GetGCMemoryInfo().TotalCommittedBytes);
+        page.Gauge(
+            "dotnet_gc_live_bytes", "Size of the objects that survived the last full collection.",
+            new[] { GCKind.Background, GCKind.FullBlocking }.Select(GC.GetGCMemoryInfo)
+                .MaxBy(static collection => collection.Index).PromotedBytes);
         page.Counter(
             "dotnet_gc_allocated_bytes_total",
             "Total bytes allocated on the managed heap.", GC.GetTotalAllocatedBytes());
