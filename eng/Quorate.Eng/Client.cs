@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -78,6 +79,14 @@ public sealed class Client(TimeSpan timeout, SslClientAuthenticationOptions? tls
             return null;
         }
     }
+
+    /// <summary>The value of each series in the node's metrics, by its name and labels.</summary>
+    public async Task<Dictionary<string, double>> ReadMetricsAsync(string node, CancellationToken cancellationToken) =>
+        (await _http.GetStringAsync($"{node}/metrics", cancellationToken))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(static line => line[0] != '#')
+            .ToDictionary(
+                static line => line[..line.LastIndexOf(' ')],
+                static line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
 
     /// <summary>Whether a Quorate or etcd node reports that it is healthy.</summary>
     public async Task<bool> IsHealthyAsync(string node)

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Quorate.Checks;
 
 /// <summary>
@@ -33,7 +31,7 @@ internal sealed class Repair(CheckContext context) : ICheck
         await Cluster.WaitAsync("checkpoint", Patience, () => damaged.HasCheckpoint(index: 1));
         await followers[1].StopAsync();
 
-        var (path, before) = (FindSegment(damaged, value)!, await MeasureTrafficAsync(damaged));
+        var (path, before) = (FindSegment(damaged, value)!, await MeasureTrafficAsync(cluster, damaged));
         Rot.Flip(path, Rot.Find(path, value));
         var isRead = await cluster.Client.GetAsync(damaged.Url, "key0") == value;
         var outcomes = new List<Outcome>();
@@ -43,7 +41,7 @@ internal sealed class Repair(CheckContext context) : ICheck
             return !File.Exists(path);
         });
 
-        var bytes = await MeasureTrafficAsync(damaged) - before;
+        var bytes = await MeasureTrafficAsync(cluster, damaged) - before;
         var failed = outcomes.Count(static outcome => outcome != Outcome.Acknowledged);
         Console.WriteLine(
             $"Store of {_megabytes:N0} MB: {bytes:N0} bytes of peer traffic; {failed} of {outcomes.Count} writes "
@@ -56,14 +54,11 @@ internal sealed class Repair(CheckContext context) : ICheck
         .Select(static file => file.FullName).Order(StringComparer.Ordinal)
         .FirstOrDefault(path => Rot.Find(path, value) >= 0);
 
-    private static async Task<double> MeasureTrafficAsync(ClusterNode node)
-    {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        return (await http.GetStringAsync(new Uri($"{node.Url}/metrics"))).Split('\n')
-            .Where(static line => line.StartsWith("etcd_network_peer_", StringComparison.Ordinal)
-                && line.Contains("_bytes_total", StringComparison.Ordinal))
-            .Sum(static line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
-    }
+    private static async Task<double> MeasureTrafficAsync(Cluster cluster, ClusterNode node) =>
+        (await cluster.Client.ReadMetricsAsync(node.Url, CancellationToken.None))
+            .Where(static series => series.Key.StartsWith("etcd_network_peer_", StringComparison.Ordinal)
+                && series.Key.Contains("_bytes_total", StringComparison.Ordinal))
+            .Sum(static series => series.Value);
 
     private async Task FillAsync(Cluster cluster, ClusterNode node, string first)
     {

@@ -8,25 +8,32 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
     /// <summary>Each resource, with the growth that still counts as level in addition to a quarter.</summary>
     public static readonly (string Name, Func<Timeline.Usage, double> Of, double Slack)[] Resources =
     [
-        ("Anonymous memory, MiB", usage => usage.MemoryMiB, 64),
+        // Garbage can triple a leader's memory for a minute, depending on when full collections happen to run.
+        ("Memory without garbage, MiB", usage => Math.Max(0, usage.MemoryMiB - usage.GarbageMiB), 64),
         ("Threads", usage => usage.Threads, 16),
         ("File descriptors", usage => usage.Descriptors, 48),
     ];
 
     private const string Clients = "clients";
+    private const double MiB = 1 << 20;
 
     // Half of the default election timeout.
     private const double StallSeconds = 0.5;
+
+    private static readonly TimeSpan ScrapeTimeout = TimeSpan.FromMilliseconds(500);
 
     public async Task SampleAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
         while (await timer.WaitForNextTickAsync(stop))
         {
-            Sample(Clients, Environment.ProcessId);
-            foreach (var node in deployment.Cluster.Nodes)
+            var full = new[] { GCKind.Background, GCKind.FullBlocking }.Select(GC.GetGCMemoryInfo)
+                .MaxBy(collection => collection.Index);
+            Sample(Clients, Environment.ProcessId, GC.GetGCMemoryInfo().TotalCommittedBytes - full.PromotedBytes);
+            var nodes = deployment.Cluster.Nodes;
+            foreach (var (node, garbageBytes) in nodes.Zip(await Task.WhenAll(nodes.Select(ReadGarbageBytesAsync))))
             {
-                Sample(node.Name, node.Pid);
+                Sample(node.Name, node.Pid, garbageBytes);
             }
         }
     }
@@ -66,14 +73,31 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
         }
     }
 
-    private void Sample(string name, int pid)
+    // Returns 0 if the node does not respond or is too old to have these metrics, so that all of its memory counts.
+    private async Task<double> ReadGarbageBytesAsync(ClusterNode node)
+    {
+        try
+        {
+            using var limit = new CancellationTokenSource(ScrapeTimeout);
+            var metrics = await deployment.Cluster.Client.ReadMetricsAsync(node.Url, limit.Token);
+            return metrics.GetValueOrDefault("dotnet_gc_committed_bytes")
+                - metrics.GetValueOrDefault("dotnet_gc_live_bytes");
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException)
+        {
+            return 0;
+        }
+    }
+
+    private void Sample(string name, int pid, double garbageBytes)
     {
         try
         {
             using var process = Process.GetProcessById(pid);
             if (MemoryLimit.AnonymousBytes(process) is > 0 and var bytes)
             {
-                timeline.Usages.Enqueue(new(name, pid, timeline.Now, bytes / 1048576.0, Count("task"), Count("fd")));
+                timeline.Usages.Enqueue(
+                    new(name, pid, timeline.Now, bytes / MiB, garbageBytes / MiB, Count("task"), Count("fd")));
             }
         }
         catch (Exception e) when (e is ArgumentException or IOException or UnauthorizedAccessException)

@@ -32,6 +32,7 @@ internal sealed class SoakReport(Timeline timeline)
         Triangles mark stalls of the test machine. Times are minutes and seconds.</p>
         {{LatencyChart("put", "get", "large put", "watch", GoClient.Program)}}
         {{LatencyChart("lock", "election", "lease", "cache", "configuration", "health")}}
+        {{UsageChart("Anonymous memory, MiB", usage => usage.MemoryMiB)}}
         {{string.Concat(ResourceMonitor.Resources.Select(resource => UsageChart(resource.Name, resource.Of)))}}
         {{Table("Calls", ["Feature", "Calls", "Failed", "p50, ms", "p99, ms", "Maximum, ms"], CallRows())}}
         {{Table("Steps", ["Step", "Start", "Duration, s", "Recovery, s", "New terms", "Failed calls"], StepRows())}}

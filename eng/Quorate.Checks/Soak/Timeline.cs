@@ -49,7 +49,8 @@ internal sealed class Timeline
     public readonly record struct Call(string Feature, double Start, double Seconds, string? Error);
 
     /// <summary>The resources that a process holds.</summary>
-    public sealed record Usage(string Name, int Pid, double Time, double MemoryMiB, int Threads, int Descriptors);
+    public sealed record Usage(
+        string Name, int Pid, double Time, double MemoryMiB, double GarbageMiB, int Threads, int Descriptors);
 
     /// <summary>A fault or an administrative task. <c>Recovered</c> is null if the run ended first.</summary>
     public sealed record Step(string Name, bool IsFault, double Start, double End, double? Recovered, long NewTerms);
