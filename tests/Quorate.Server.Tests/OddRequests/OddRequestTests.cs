@@ -54,7 +54,12 @@ public sealed class OddRequestTests(ITestOutputHelper output)
         await FuzzAsync(cluster, targets);
 
         output.WriteLine($"Accepted: {string.Join(", ", cluster.Accepted.OrderBy(static pair => pair.Key))}");
-        Assert.All(Writes, name => Assert.True(cluster.Accepted[name] > 0, $"no request to {name} was accepted"));
+        Assert.All(
+            [
+                "/etcdserverpb.KV/Put", "/etcdserverpb.KV/Txn", "/quorate.v1.Transactions/Commit",
+                .. Writes.Select(InWriteBatch),
+            ],
+            name => Assert.True(cluster.Accepted[name] > 0, $"no request to {name} was accepted"));
     }
 
     // Setup requests need their own test, because only a node without data accepts a new name, address or cluster.
@@ -89,10 +94,14 @@ public sealed class OddRequestTests(ITestOutputHelper output)
     {
         await PrepareAsync(cluster);
         await cluster.SendRoundAsync(
-            from target in targets where Writes.Contains(target.Name) select target with { Weight = WritesPerTarget });
+            from target in targets
+            where Writes.Contains(target.Name)
+            select target with { Name = InWriteBatch(target.Name), Weight = WritesPerTarget });
         await cluster.SendRoundAsync(targets);
         await cluster.AssertEqualStatesAsync();
     }
+
+    private static string InWriteBatch(string name) => $"{name} (write batch)";
 
     // Clears state that would fail a whole round, such as alarms, and creates what the fuzzed requests refer to.
     private static Task PrepareAsync(OddCluster cluster) => cluster.RetryAsync(async () =>
