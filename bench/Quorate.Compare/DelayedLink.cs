@@ -3,7 +3,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text;
-using Quorate.Eng;
+using Quorate.TestKit;
 
 namespace Quorate.Compare;
 

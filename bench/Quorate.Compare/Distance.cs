@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Google.Protobuf;
-using Quorate.Eng;
+using Quorate.TestKit;
 using Quorate.Protocol;
-using Cluster = Quorate.Eng.Cluster;
+using Cluster = Quorate.TestKit.Cluster;
 
 namespace Quorate.Compare;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Quorate.Eng;
+using Quorate.TestKit;
 using Quorate.Protocol;
 
 namespace Quorate.Compare;

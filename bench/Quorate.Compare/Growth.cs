@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Quorate.Eng;
+using Quorate.TestKit;
 
 namespace Quorate.Compare;
 

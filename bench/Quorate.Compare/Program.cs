@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using Quorate.Compare;
-using Quorate.Eng;
+using Quorate.TestKit;
 
 if (args.Contains("--help"))
 {

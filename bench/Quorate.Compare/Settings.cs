@@ -1,4 +1,4 @@
-using Quorate.Eng;
+using Quorate.TestKit;
 
 namespace Quorate.Compare;
 

@@ -1,10 +1,9 @@
 using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
 using Grpc.Core;
-using Quorate.Eng;
-using Quorate.Eng.Etcd;
+using Quorate.TestKit;
 using Quorate.Protocol;
-using Cluster = Quorate.Eng.Cluster;
+using Cluster = Quorate.TestKit.Cluster;
 
 namespace Quorate.Compare;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using static Shared.GeneratedPage;
+using static Quorate.TestKit.GeneratedPage;
 
 namespace Quorate.Architecture.Tests;
 

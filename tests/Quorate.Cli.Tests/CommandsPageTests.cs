@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
 using Quorate.Cli.Help;
-using static Shared.GeneratedPage;
+using static Quorate.TestKit.GeneratedPage;
 
 namespace Quorate.Cli.Tests;
 

@@ -23,7 +23,7 @@ public sealed class CompletionTests(RealNode node) : IClassFixture<RealNode>
 
     [Fact]
     public async Task Completion_offers_no_keys_if_the_node_is_unreachable() =>
-        Assert.Empty(await CompleteAsync($"get --endpoints {FreePorts.TakeAddress()} "));
+        Assert.Empty(await CompleteAsync($"get --endpoints {Ports.TakeAddress()} "));
 
     [Fact]
     public async Task Keys_and_members_are_completed_from_the_endpoints_on_the_command_line()

@@ -41,7 +41,7 @@ public sealed class ErrorJsonTests
     [MemberData(nameof(Commands))]
     public async Task Unreachable_node_is_a_json_error(string[] words)
     {
-        var nobody = FreePorts.TakeAddress();
+        var nobody = Ports.TakeAddress();
 
         var plain = await TestRun.OfAsync([.. words, "--endpoints", nobody]);
         var run = await TestRun.OfAsync([.. words, "--endpoints", nobody, "--json"]);
@@ -131,7 +131,7 @@ public sealed class ErrorJsonTests
     [Fact]
     public async Task Status_failures_of_several_nodes_are_combined_into_one_error()
     {
-        var (first, second) = (FreePorts.TakeAddress(), FreePorts.TakeAddress());
+        var (first, second) = (Ports.TakeAddress(), Ports.TakeAddress());
 
         var run = await TestRun.OfAsync(["status", "--json", "--endpoints", $"{first},{second}"]);
 
@@ -147,7 +147,7 @@ public sealed class ErrorJsonTests
     [InlineData("--write-out=json")]
     public async Task Aliases_of_the_json_flag_also_give_json_errors(params string[] words)
     {
-        var nobody = FreePorts.TakeAddress();
+        var nobody = Ports.TakeAddress();
 
         var behind = await TestRun.OfAsync(["get", "a", "--endpoints", nobody, .. words]);
         var before = await TestRun.OfAsync([.. words, "get"]);
@@ -159,7 +159,7 @@ public sealed class ErrorJsonTests
     [Fact]
     public async Task Json_flag_after_a_double_dash_does_not_enable_json_errors()
     {
-        var run = await TestRun.OfAsync(["get", "--endpoints", FreePorts.TakeAddress(), "--", "--json"]);
+        var run = await TestRun.OfAsync(["get", "--endpoints", Ports.TakeAddress(), "--", "--json"]);
 
         Assert.StartsWith("error: cannot reach", run.Error);
     }

@@ -22,7 +22,7 @@ public sealed class PortOwnerTests
     [Fact]
     public void An_unused_port_is_reported_as_free()
     {
-        var port = FreePorts.Take();
+        var port = Ports.Take();
 
         Assert.Null(PortOwner.Find(port));
         Assert.Null(PortOwner.WhyTaken(IPAddress.Loopback, port));

@@ -54,7 +54,7 @@ public sealed class ProgramNameTests : IDisposable
     [Fact]
     public async Task Suggested_commands_use_the_program_name_that_the_user_typed()
     {
-        var nobody = FreePorts.TakeAddress();
+        var nobody = Ports.TakeAddress();
 
         var run = await TestRun.OfAsync(["get", "a", "--endpoints", nobody], called: "./quorate");
         var wrong = await TestRun.OfAsync(["get"], called: "./quorate");

@@ -42,7 +42,7 @@ public sealed class ScreenTests
     public async Task Unreachable_node_matches_its_golden_screen()
     {
         await using var cluster = await ScreenCluster.StartAsync();
-        string[] words = ["status", "--endpoints", $"{cluster.Endpoints},{FreePorts.TakeAddress()}"];
+        string[] words = ["status", "--endpoints", $"{cluster.Endpoints},{Ports.TakeAddress()}"];
 
         ScreenFile.Demand(
             "status-no-answer",

@@ -16,7 +16,7 @@ public sealed class StatusCommandTests
     public async Task Status_prints_a_line_for_each_endpoint()
     {
         await using var node = await FakeNode.StartAsync(200, Status);
-        var dead = FreePorts.TakeAddress();
+        var dead = Ports.TakeAddress();
 
         var run = await TestRun.OfAsync(["status", "--cluster=false", "--endpoints", $"{node.Endpoint},{dead}"]);
 

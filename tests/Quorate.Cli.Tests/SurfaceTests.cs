@@ -9,7 +9,6 @@ using Quorate.Cli.Serve;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Serve.Spellings;
 using Quorate.Cli.Shell;
-using Shared;
 using Xunit.Sdk;
 
 namespace Quorate.Cli.Tests;
@@ -27,7 +26,7 @@ public sealed partial class SurfaceTests
     public async Task Shell_commands_and_their_flags_are_never_removed()
     {
         var context = NewSurroundings();
-        var unused = new ConnectionOptions { Endpoints = [FreePorts.TakeAddress()] };
+        var unused = new ConnectionOptions { Endpoints = [Ports.TakeAddress()] };
         await using var call = new ClientCall(unused, context);
         await using var session = new ReplSession(
             call, new ReplSettings(), new ReplNotices(context, static (_, _) => { }));

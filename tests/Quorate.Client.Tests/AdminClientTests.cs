@@ -37,7 +37,7 @@ public sealed class AdminClientTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task Error_names_every_endpoint_that_cannot_be_reached()
     {
-        string[] closed = [FreePorts.TakeAddress(), FreePorts.TakeAddress()];
+        string[] closed = [Ports.TakeAddress(), Ports.TakeAddress()];
         await using var client = new QuorateClient(new QuorateClientOptions
         {
             Endpoints = closed,
@@ -57,7 +57,7 @@ public sealed class AdminClientTests(OneNode node) : IClassFixture<OneNode>
         await using var nodes = new CalmNodes();
         var first = await nodes.StartFirstAsync();
         var second = await nodes.GrowAsync(first, "n2");
-        var admin = nodes.NewClient(FreePorts.TakeAddress(), second.Endpoint, first.Endpoint).Admin;
+        var admin = nodes.NewClient(Ports.TakeAddress(), second.Endpoint, first.Endpoint).Admin;
 
         var fault = await Assert.ThrowsAsync<QuorateException>(() => second.Client.Admin.StepDownAsync());
         await admin.StepDownAsync();

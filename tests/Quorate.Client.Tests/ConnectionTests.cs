@@ -21,7 +21,7 @@ public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDis
     [Fact]
     public async Task Constructor_accepts_a_connection_string()
     {
-        var closed = FreePorts.TakeAddress();
+        var closed = Ports.TakeAddress();
         await using var client = new QuorateClient($"{closed},{_good};Timeout=2m");
         Assert.Equal(Idle, client.ConnectionState);
 
@@ -53,7 +53,7 @@ public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDis
         client.ConnectionStateChanged += static (_, _) => throw new InvalidOperationException();
         client.ConnectionStateChanged += (_, change) => states.Enqueue(change.State);
 
-        _proxy.Reconnect(FreePorts.TakeAddress());
+        _proxy.Reconnect(Ports.TakeAddress());
         await Eventually.HoldsAsync(() => states.Count == 1);
         var put = client.Kv.PutAsync("fast", "1");
         Assert.Equal(QuorateErrorReason.Unreachable, (put.Exception?.InnerException as QuorateException)?.Reason);

@@ -15,7 +15,7 @@ public sealed class EmbeddedNodeTests
     [Fact]
     public async Task Host_services_can_be_constructed_before_the_node_starts()
     {
-        var peerUrl = $"http://{FreePorts.TakeAddress()}";
+        var peerUrl = $"http://{Ports.TakeAddress()}";
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddQuorateServer(

@@ -13,7 +13,7 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task Call_fails_over_when_the_connection_is_refused()
     {
-        await using var client = new QuorateClient(FreePorts.TakeAddress(), _good);
+        await using var client = new QuorateClient(Ports.TakeAddress(), _good);
 
         var put = await client.Kv.PutAsync("elsewhere", "1");
 
@@ -64,7 +64,7 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task Error_lists_the_endpoints_when_none_responds()
     {
-        var closed = FreePorts.TakeAddress();
+        var closed = Ports.TakeAddress();
         await using var client = new QuorateClient(new QuorateClientOptions
         {
             Endpoints = [closed], LeaderTimeout = TimeSpan.Zero,

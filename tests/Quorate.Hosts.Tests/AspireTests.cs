@@ -4,7 +4,6 @@ using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
 using Quorate.Aspire.Hosting;
-using Quorate.Eng;
 using Xunit.Abstractions;
 
 namespace Quorate.Hosts.Tests;
@@ -69,7 +68,7 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
     public async Task Single_node_listens_on_the_given_port_and_its_temporary_data_is_deleted_at_shutdown()
     {
         await using var builder = CreateBuilder();
-        var (port, data) = (FreePorts.Take(), "");
+        var (port, data) = (Ports.Take(), "");
         builder.AddQuorate("kv", port: port).WithTemporaryData().ConfigureNodes(node => node.WithArgs(
             context => data = (string)context.Args[context.Args.IndexOf("--data-dir") + 1]));
         builder.AddQuorate("broken").WithTemporaryData().WithExecutable("no/such/quorate");
@@ -129,7 +128,7 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
 
     private IDistributedApplicationTestingBuilder CreateBuilder()
     {
-        var ports = FreePorts.Take(20);
+        var ports = Ports.Take(20);
         return DistributedApplicationTestingBuilder.Create(
             "ASPIRE_DASHBOARD_TELEMETRY_OPTOUT=true", "ASPIRE_VERSION_CHECK_DISABLED=true",
 

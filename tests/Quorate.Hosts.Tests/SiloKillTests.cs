@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Quorate.Eng;
 using Xunit.Abstractions;
 
 namespace Quorate.Hosts.Tests;
@@ -12,7 +11,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("quorate-silos-");
     private readonly List<ChildProcess> _silos = [];
-    private readonly int[] _ports = FreePorts.Take(3);
+    private readonly int[] _ports = Ports.Take(3);
 
     [Fact]
     public async Task State_and_reminders_survive_the_kill_of_a_silo_and_of_the_leader()
@@ -20,7 +19,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
         var build = Environment.GetEnvironmentVariable("QUORATE") is { Length: > 0 }
             ? Build.UnderTest
             : Build.In(Path.Combine(AppContext.BaseDirectory, "quorate-tool"));
-        await using var cluster = new Cluster(_folder.FullName, FreePorts.TakeRow(30), 3, build);
+        await using var cluster = new Cluster(_folder.FullName, Ports.TakeRow(30), 3, build);
         await cluster.StartAllAsync();
         while (_silos.Count < 3)
         {
@@ -37,8 +36,8 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Silos_with_embedded_nodes_survive_the_kill_of_the_leader_and_a_full_restart()
     {
-        var addresses = _ports.Select(_ => FreePorts.TakeAddress()).ToArray();
-        var members = string.Join(',', _ports.Select((_, i) => $"n{i}=http://{FreePorts.TakeAddress()}"));
+        var addresses = _ports.Select(_ => Ports.TakeAddress()).ToArray();
+        var members = string.Join(',', _ports.Select((_, i) => $"n{i}=http://{Ports.TakeAddress()}"));
         await using var client = new QuorateClient(
             new QuorateClientOptions { Endpoints = addresses, CallTimeout = Limit, LeaderTimeout = Limit });
         StartEmbedded(0);
@@ -138,7 +137,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
         [
             "dotnet", Program.Path, "silo", .. settings, "Orleans:Endpoints:AdvertisedIPAddress=127.0.0.1",
             $"Orleans:Endpoints:SiloPort={_ports[_silos.Count % 3]}",
-            $"Orleans:Endpoints:GatewayPort={FreePorts.Take()}",
+            $"Orleans:Endpoints:GatewayPort={Ports.Take()}",
         ],
         keepsInputOpen: true));
 }

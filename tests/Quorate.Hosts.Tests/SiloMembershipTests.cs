@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Orleans.Storage;
-using Quorate.Eng;
 using Quorate.Testing;
 using Xunit.Abstractions;
 
@@ -56,8 +55,8 @@ public sealed class SiloMembershipTests(ITestOutputHelper output) : IAsyncLifeti
     [Fact]
     public async Task Starting_silo_marks_only_the_exited_silos_of_its_own_machine_as_dead()
     {
-        using var listening = new TcpListener(IPAddress.Loopback, FreePorts.Take());
-        using var exiting = new TcpListener(IPAddress.Loopback, FreePorts.Take());
+        using var listening = new TcpListener(IPAddress.Loopback, Ports.Take());
+        using var exiting = new TcpListener(IPAddress.Loopback, Ports.Take());
         listening.Start();
         exiting.Start();
         await using var writer = new TestSilo(_store.ConnectionString);
@@ -65,12 +64,12 @@ public sealed class SiloMembershipTests(ITestOutputHelper output) : IAsyncLifeti
         var host = writer.Host.Services.GetRequiredService<ILocalSiloDetails>().DnsHostName;
         SiloAddress[] exited =
         [
-            await InsertAsync(host, new IPEndPoint(IPAddress.Loopback, FreePorts.Take())),
+            await InsertAsync(host, new IPEndPoint(IPAddress.Loopback, Ports.Take())),
             await InsertAsync(host, exiting.LocalEndpoint),
         ];
         await InsertAsync(host, listening.LocalEndpoint);
-        await InsertAsync("another-host", new IPEndPoint(IPAddress.Loopback, FreePorts.Take()));
-        await InsertAsync(host, new IPEndPoint(IPAddress.IPv6Loopback, FreePorts.Take()));
+        await InsertAsync("another-host", new IPEndPoint(IPAddress.Loopback, Ports.Take()));
+        await InsertAsync(host, new IPEndPoint(IPAddress.IPv6Loopback, Ports.Take()));
 
         var starting = StartSiloAsync();
         await Cluster.WaitAsync("a first dead silo", Limit, () => Marked().Length > 0);

@@ -12,7 +12,7 @@ public sealed class TlsTests
     {
         using TestCertificates ca = new(), otherCa = new("Other CA");
         var (server, client) = (ca.Node(), ca.Client("not-a-user"));
-        string plain = $"http://{FreePorts.TakeAddress()}", secure = $"https://{FreePorts.TakeAddress()}";
+        string plain = $"http://{Ports.TakeAddress()}", secure = $"https://{Ports.TakeAddress()}";
         await using var cluster = new TestCluster();
         cluster.AddNode(node =>
         {

@@ -1,4 +1,3 @@
-using Shared;
 using static Quorate.Mvcc.Tests.StoreDriver;
 
 namespace Quorate.Mvcc.Tests;

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Quorate.Raft.Tests.Golden;
-using Shared;
 
 namespace Quorate.Raft.Tests;
 

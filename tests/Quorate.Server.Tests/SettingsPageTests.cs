@@ -1,4 +1,4 @@
-using static Shared.GeneratedPage;
+using static Quorate.TestKit.GeneratedPage;
 
 namespace Quorate.Server.Tests;
 

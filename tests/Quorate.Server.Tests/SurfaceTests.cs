@@ -1,7 +1,6 @@
 using Quorate.Server.Api.Grpc;
 using Quorate.Server.Api.Grpc.Gateway;
 using Quorate.Server.Tests.Http;
-using Shared;
 
 namespace Quorate.Server.Tests;
 

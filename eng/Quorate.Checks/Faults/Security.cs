@@ -7,7 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Quorate.Eng.Etcd;
+using Quorate.TestKit;
 using Quorate.Protocol;
 
 namespace Quorate.Checks;
@@ -128,7 +128,7 @@ internal sealed class Security(CheckContext context) : ICheck
         await follower.StopAsync();
         Overwrite(_nextCa.CaFile, _live.CaFile);
         Cluster.Start(follower);
-        await using var client = new Eng.Client(Patience, _live.ClientOptions());
+        await using var client = new TestKit.Client(Patience, _live.ClientOptions());
         await Cluster.WaitAsync($"return of {follower.Name}", Patience, () => client.IsHealthyAsync(follower.Url));
         using var channel = Cluster.OpenChannel(follower);
         await RequestAsync(channel, isPut: true);

@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Quorate.Eng.Etcd;
+using Quorate.TestKit;
 using Quorate.Protocol;
 
 namespace Quorate.Checks;

@@ -4,7 +4,6 @@ using System.Xml.Linq;
 using Microsoft.AspNetCore.Http;
 using Quorate.Cli.Common.S3;
 using Quorate.Cli.Tests.Fakes;
-using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Backups;
 

@@ -10,7 +10,7 @@ public sealed class S3BackupTests : IAsyncLifetime
 {
     private const string Url = "s3://bucket/a b+c/x.db";
     private readonly string _folder = Directory.CreateTempSubdirectory("quorate-test-").FullName;
-    private readonly string _endpoint = FreePorts.TakeAddress();
+    private readonly string _endpoint = Ports.TakeAddress();
     private readonly FakeS3 _s3 = new();
     private QuorateServer? _node;
 
@@ -139,7 +139,7 @@ public sealed class S3BackupTests : IAsyncLifetime
         $"p/quorate-{member:x16}-{year}0101T000000Z-0000abcd-r1.db";
 
     private static Task WaitAsync(Func<Task<bool>> holds) =>
-        Eng.Cluster.WaitAsync("expected state", TimeSpan.FromMinutes(1), holds);
+        TestKit.Cluster.WaitAsync("expected state", TimeSpan.FromMinutes(1), holds);
 
     private async Task<string> AwaitStatusAsync(string text)
     {
@@ -153,7 +153,7 @@ public sealed class S3BackupTests : IAsyncLifetime
     {
         var (settings, faults) = StartLineRun.Of(
             $"--in-memory=true --listen-client-urls=http://{_endpoint} "
-                + $"--listen-peer-urls=http://{FreePorts.TakeAddress()} {flags}",
+                + $"--listen-peer-urls=http://{Ports.TakeAddress()} {flags}",
             [.. _s3.Variables.Select(static pair => (pair.Split('=')[0], pair.Split('=')[1]))]);
         Assert.Empty(faults);
         _node = await QuorateServer.StartAsync(

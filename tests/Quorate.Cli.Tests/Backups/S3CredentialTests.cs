@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Http;
 using Quorate.Cli.Common.S3;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Cli.Tests.Processes;
-using Shared;
 
 namespace Quorate.Cli.Tests.Backups;
 
@@ -182,7 +181,7 @@ public sealed class S3CredentialTests : IAsyncLifetime
     [InlineData(Agent, "agent")]
     public async Task Executable_uses_a_rotating_token_a_kms_key_and_a_virtual_host(string variables, string role)
     {
-        var (endpoint, uploads) = (FreePorts.TakeAddress(), new ConcurrentQueue<string>());
+        var (endpoint, uploads) = (Ports.TakeAddress(), new ConcurrentQueue<string>());
         _expiry = static () => DateTimeOffset.UtcNow.AddSeconds(2);
         _s3.Intercept = (http, serve) =>
         {
@@ -200,12 +199,12 @@ public sealed class S3CredentialTests : IAsyncLifetime
         ];
 
         using var node = QuorateProcess.StartWith(
-            environment, "serve", "--in-memory", $"--listen-peer-urls=http://{FreePorts.TakeAddress()}",
+            environment, "serve", "--in-memory", $"--listen-peer-urls=http://{Ports.TakeAddress()}",
             $"--listen-client-urls=http://{endpoint}", "--backup-dir=s3://bucket/p", "--backup-interval=1s",
             "--backup-s3-kms-key-id=scheduled");
         node.AwaitLine("Saved the backup");
         RotateToken("t2");
-        await Eng.Cluster.WaitAsync("backup with the new token", TimeSpan.FromMinutes(1), () =>
+        await TestKit.Cluster.WaitAsync("backup with the new token", TimeSpan.FromMinutes(1), () =>
             Task.FromResult(uploads.Contains($"bucket.localhost t2.{role} aws:kms scheduled")));
         using var save = QuorateProcess.StartWith(
             environment, "snapshot", "save", "s3://bucket/a.db", "--endpoints", endpoint, "--wait=1m");

@@ -4,8 +4,6 @@ using System.Text.RegularExpressions;
 using Amazon.S3;
 using Quorate.Cli.Common.S3;
 using Quorate.Cli.Tests.Fakes;
-using Quorate.Eng;
-using Shared;
 using Xunit.Abstractions;
 
 namespace Quorate.Cli.Tests.Backups;
@@ -24,7 +22,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("quorate-test-").FullName;
     private readonly ConcurrentQueue<string> _acknowledged = [];
     private S3Server _s3 = null!;
-    private Eng.Cluster _cluster = null!;
+    private TestKit.Cluster _cluster = null!;
     private volatile bool _isLoadStopped;
 
     private string[] Variables =>
@@ -37,10 +35,10 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
-        _s3 = new S3Server(Path.Combine(_folder, "s3"), FreePorts.TakeRow(S3Server.Ports));
+        _s3 = new S3Server(Path.Combine(_folder, "s3"), Ports.TakeRow(S3Server.Ports));
         var certificates = await new Certificates(Build.UnderTest, Path.Combine(_folder, "certs")).IssueAsync();
         var serve = Documented($"serve --backup-dir {Prefix}").Replace("1h", "1s").Replace("24", $"{Keep}");
-        _cluster = new Eng.Cluster(_folder, FreePorts.TakeRow(30), 3, _s3.Apply(Build.UnderTest), certificates)
+        _cluster = new TestKit.Cluster(_folder, Ports.TakeRow(30), 3, _s3.Apply(Build.UnderTest), certificates)
         {
             Flags = [.. serve.Split(' ')[2..], "--election-timeout=3000"],
         };
@@ -107,7 +105,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
     private static async Task WaitAsync(string what, Func<Task<bool>> holds)
     {
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(400));
-        await Eng.Cluster.WaitAsync(what, Patience, async () => await pace.WaitForNextTickAsync() && await holds());
+        await TestKit.Cluster.WaitAsync(what, Patience, async () => await pace.WaitForNextTickAsync() && await holds());
     }
 
     private async Task EnableAuthenticationAsync()

@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Http;
 using Quorate.Cli.Common.S3;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Cli.Tests.Processes;
-using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Backups;
 
@@ -13,7 +12,7 @@ public sealed class SlowS3Tests
     [Fact]
     public async Task Node_serves_requests_while_a_response_body_is_incomplete()
     {
-        var (port, served) = (FreePorts.Take(), new TaskCompletionSource<bool>());
+        var (port, served) = (Ports.Take(), new TaskCompletionSource<bool>());
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         await using var s3 = await FakeNode.StartAsync(async (_, response) =>
         {
@@ -29,7 +28,7 @@ public sealed class SlowS3Tests
 
         using var node = QuorateProcess.StartWith(
             [.. VariablesFor(s3), ("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", "1")],
-            "serve", "--in-memory", $"--listen-peer-urls=http://{FreePorts.TakeAddress()}",
+            "serve", "--in-memory", $"--listen-peer-urls=http://{Ports.TakeAddress()}",
             $"--listen-client-urls=http://127.0.0.1:{port}", "--backup-dir=s3://bucket/p");
 
         Assert.True(await served.Task.WaitAsync(TimeSpan.FromMinutes(1)), node.Output);

@@ -1,6 +1,5 @@
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Cli.Tests.Processes;
-using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Backups;
 

@@ -86,7 +86,7 @@ public sealed class CatchUpTests
     [Fact]
     public async Task Member_add_succeeds_without_progress_figures_if_the_leader_is_unreachable()
     {
-        var gone = FakeCluster.N1.Replace("127.0.0.1:2379", FreePorts.TakeAddress(), StringComparison.Ordinal);
+        var gone = FakeCluster.N1.Replace("127.0.0.1:2379", Ports.TakeAddress(), StringComparison.Ordinal);
         await using var node = await NodeAsync(
             FakeCluster.List(gone, Unmeasured), FakeCluster.List(gone, FakeCluster.Promoted));
 

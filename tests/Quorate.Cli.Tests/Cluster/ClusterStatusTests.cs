@@ -49,7 +49,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [Fact]
     public async Task Status_exits_with_1_if_one_member_is_down()
     {
-        var dead = _advertised[2] = FreePorts.TakeAddress();
+        var dead = _advertised[2] = Ports.TakeAddress();
 
         var (piped, shown) = (await RunAsync(), await RunAsync("-o", "wide"));
 
@@ -64,7 +64,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [Fact]
     public async Task Status_with_the_cluster_flag_off_queries_only_the_given_endpoints()
     {
-        _advertised[2] = FreePorts.TakeAddress();
+        _advertised[2] = Ports.TakeAddress();
 
         var run = await RunAsync("--cluster=false");
 
@@ -78,7 +78,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [InlineData("n1")]
     public async Task Status_exits_with_6_on_quorum_loss_even_if_the_node_still_reports_a_leader(string leader)
     {
-        (_advertised[0], _advertised[2], _leaders[1]) = (FreePorts.TakeAddress(), FreePorts.TakeAddress(), leader);
+        (_advertised[0], _advertised[2], _leaders[1]) = (Ports.TakeAddress(), Ports.TakeAddress(), leader);
 
         var run = await RunAsync();
 
@@ -120,7 +120,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [InlineData("none")]
     public async Task Member_with_an_unusable_client_url_is_up_if_the_leader_hears_from_it(string url)
     {
-        _advertised[2] = url switch { "closed" => FreePorts.TakeAddress(), "none" => null, _ => _nodes[1].Endpoint };
+        _advertised[2] = url switch { "closed" => Ports.TakeAddress(), "none" => null, _ => _nodes[1].Endpoint };
 
         var silent = await RunAsync();
         _contactMs = 0;
@@ -134,7 +134,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [Fact]
     public async Task Quorum_is_ok_if_the_follower_can_reach_the_leader_but_the_client_cannot()
     {
-        (_advertised[0], _advertised[2], _contactMs) = (FreePorts.TakeAddress(), FreePorts.TakeAddress(), 0);
+        (_advertised[0], _advertised[2], _contactMs) = (Ports.TakeAddress(), Ports.TakeAddress(), 0);
 
         var run = await RunAsync();
 
@@ -145,7 +145,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [Fact]
     public async Task Members_connected_to_the_queried_follower_count_as_up()
     {
-        (_advertised[0], _advertised[2], _contactMs) = (FreePorts.TakeAddress(), _nodes[1].Endpoint, 0);
+        (_advertised[0], _advertised[2], _contactMs) = (Ports.TakeAddress(), _nodes[1].Endpoint, 0);
         _fields[1] = "\"connected\":[\"n1\",\"n3\"],";
 
         var run = await RunAsync("-o", "wide");
@@ -179,11 +179,11 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [Fact]
     public async Task Check_flag_distinguishes_a_degraded_cluster_from_a_lost_quorum()
     {
-        _advertised[2] = FreePorts.TakeAddress();
+        _advertised[2] = Ports.TakeAddress();
         var one = await RunAsync("--check", "--json");
-        _advertised[0] = FreePorts.TakeAddress();
+        _advertised[0] = Ports.TakeAddress();
         var two = await RunAsync("--check");
-        var all = await TestRun.OfAsync(["status", "--check", "--endpoints", FreePorts.TakeAddress()]);
+        var all = await TestRun.OfAsync(["status", "--check", "--endpoints", Ports.TakeAddress()]);
 
         Assert.Equal((1, 6, 6), (one.ExitCode, two.ExitCode, all.ExitCode));
         Assert.StartsWith("""{"health":"degraded","problems":["Quorum at risk""", one.Out);
@@ -205,7 +205,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [Fact]
     public async Task Json_output_is_an_array_of_nodes_with_member_and_quorum_fields()
     {
-        _advertised[2] = FreePorts.TakeAddress();
+        _advertised[2] = Ports.TakeAddress();
 
         var run = await RunAsync("--json");
 
@@ -228,7 +228,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [InlineData("endpoint", "health")]
     public async Task Connection_error_mentions_the_default_ports_11000_and_2379(params string[] words)
     {
-        var run = await TestRun.OfAsync([.. words, "--endpoints", FreePorts.TakeAddress()]);
+        var run = await TestRun.OfAsync([.. words, "--endpoints", Ports.TakeAddress()]);
 
         Assert.Equal(1, run.ExitCode);
         Assert.Matches("`quorate serve ./data` listens on port 11000.*2379", run.Out + run.Error);

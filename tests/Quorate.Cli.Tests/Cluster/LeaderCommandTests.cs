@@ -132,7 +132,7 @@ public sealed class LeaderCommandTests
     [Fact]
     public async Task Error_for_an_unreachable_leader_names_the_redirecting_node()
     {
-        var gone = FreePorts.TakeAddress();
+        var gone = Ports.TakeAddress();
         await using var follower = await RedirectingAsync(gone);
 
         var run = await TestRun.OfAsync(["leader", "transfer", "n2", "--endpoints", follower.Endpoint]);

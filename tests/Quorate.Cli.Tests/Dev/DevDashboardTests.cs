@@ -10,7 +10,7 @@ namespace Quorate.Cli.Tests.Dev;
 public sealed class DevDashboardTests : IDisposable
 {
     private const string Kill = "/ui/api/dev/nodes/n2/kill";
-    private readonly DevPlan _plan = new("/d", FreePorts.TakeRow(30));
+    private readonly DevPlan _plan = new("/d", Ports.TakeRow(30));
     private readonly DevEvents _events = new();
     private readonly DevDashboard _dashboard;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false });
@@ -92,7 +92,7 @@ public sealed class DevDashboardTests : IDisposable
     [Fact]
     public async Task Dashboard_uses_a_free_loopback_port_if_its_default_port_is_in_use()
     {
-        var plan = new DevPlan("/d", FreePorts.TakeRow(30));
+        var plan = new DevPlan("/d", Ports.TakeRow(30));
         using var owner = new TcpListener(IPAddress.Loopback, plan.DashboardPort);
         owner.Start();
 

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Shared;
 
 namespace Quorate.Cli.Tests.Fakes;
 

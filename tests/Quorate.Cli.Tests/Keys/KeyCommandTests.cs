@@ -136,7 +136,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     {
         await using var store = await FakeStore.StartAsync("foo");
 
-        var run = await TestRun.OfAsync([.. words, "--endpoints", $"{FreePorts.TakeAddress()},{store.Endpoint}"]);
+        var run = await TestRun.OfAsync([.. words, "--endpoints", $"{Ports.TakeAddress()},{store.Endpoint}"]);
 
         Assert.Equal((0, ""), (run.ExitCode, run.Error));
     }
@@ -236,7 +236,7 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
     [InlineData("elect", "foo", "-l")]
     public async Task Unreachable_cluster_exits_with_1_and_gives_advice(params string[] words)
     {
-        var run = await TestRun.OfAsync([.. words, "--endpoints", FreePorts.TakeAddress()]);
+        var run = await TestRun.OfAsync([.. words, "--endpoints", Ports.TakeAddress()]);
 
         Assert.Equal((1, ""), (run.ExitCode, run.Out));
         Assert.Contains("connection refused; start a node with `quorate serve`", run.Error);

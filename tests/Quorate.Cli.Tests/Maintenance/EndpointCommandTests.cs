@@ -34,7 +34,7 @@ public sealed class EndpointCommandTests(RealNode node) : IClassFixture<RealNode
     [Fact]
     public async Task Endpoint_that_is_down_fails_the_command_and_does_not_hide_the_others()
     {
-        var down = FreePorts.TakeAddress();
+        var down = Ports.TakeAddress();
 
         var run = await TestRun.OfAsync(
             ["endpoint", "hashkv"],

@@ -43,7 +43,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     [Fact]
     public async Task Restored_members_form_a_cluster_at_the_bumped_revision()
     {
-        var (a, b) = ($"http://{FreePorts.TakeAddress()}", $"http://{FreePorts.TakeAddress()}");
+        var (a, b) = ($"http://{Ports.TakeAddress()}", $"http://{Ports.TakeAddress()}");
         string[] flags = [$"--initial-cluster=a={a},b={b}", "--bump-revision=1000", "--mark-compacted"];
         await RestoreAsync("a", ["--name=a", .. flags]);
         await RestoreAsync("b", ["--name=b", .. flags]);
@@ -67,7 +67,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
         }
 
         await _node.RunAsync("snapshot", "save", Saved);
-        var url = $"http://{FreePorts.TakeAddress()}";
+        var url = $"http://{Ports.TakeAddress()}";
         var restore = await RestoreAsync("a", "--name=a", $"--initial-cluster=a={url}", "--revision=6");
         await using var node = await StartAsync("a", url);
         string[] at = ["--endpoints", node.ClientUrls[0], "--wait", "2m"];
@@ -165,7 +165,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
         string[] flags = bumped == "by etcd"
             ? []
             : [$"--bump-revision={(bumped == "here" ? 1000 : 5)}", "--mark-compacted"];
-        var url = $"http://{FreePorts.TakeAddress()}";
+        var url = $"http://{Ports.TakeAddress()}";
         await RestoreAsync("a", ["--name=a", $"--initial-cluster=a={url}", "--skip-hash-check", .. flags]);
         await using var node = await StartAsync("a", url);
         string[] at = ["--endpoints", node.ClientUrls[0], "--wait", "2m"];
@@ -227,7 +227,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     {
         var before = await File.ReadAllBytesAsync(Saved);
 
-        var run = await TestRun.OfAsync(["snapshot", "save", Saved, "--endpoints", FreePorts.TakeAddress()]);
+        var run = await TestRun.OfAsync(["snapshot", "save", Saved, "--endpoints", Ports.TakeAddress()]);
 
         Assert.Equal(5, run.ExitCode);
         Assert.Equal([Saved], Directory.GetFiles(_folder));

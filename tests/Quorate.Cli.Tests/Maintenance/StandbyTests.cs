@@ -138,7 +138,7 @@ public sealed class StandbyTests : IAsyncLifetime
     {
         await FillAsync(From, "p/", 100);
         await _destination.RunAsync("policy", "set", "p/", "--max-keys=50");
-        var address = FreePorts.TakeAddress();
+        var address = Ports.TakeAddress();
         using var mirror = Start($"--listen-metrics={address}");
         await mirror.AwaitErrorAsync("max-keys");
         await mirror.AwaitErrorAsync(", lag ");
@@ -284,7 +284,7 @@ public sealed class StandbyTests : IAsyncLifetime
     }
 
     private static Task AwaitAsync(Func<Task<bool>> holds) =>
-        Eng.Cluster.WaitAsync("expected state", TimeSpan.FromMinutes(1), holds);
+        TestKit.Cluster.WaitAsync("expected state", TimeSpan.FromMinutes(1), holds);
 
     private static Task AwaitEqualAsync(RealNode from, RealNode to) =>
         AwaitAsync(async () => (await ReadAsync(from)).SequenceEqual(await ReadAsync(to)));

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Quorate.Cli.Tests.Fakes;
-using Shared;
 
 namespace Quorate.Cli.Tests.Offline;
 

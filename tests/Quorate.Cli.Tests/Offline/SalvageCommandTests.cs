@@ -5,7 +5,6 @@ using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Server;
 using Quorate.Storage;
-using Shared;
 
 namespace Quorate.Cli.Tests.Offline;
 

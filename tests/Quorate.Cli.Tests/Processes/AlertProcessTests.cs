@@ -3,7 +3,6 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Quorate.Cli.Tests.Fakes;
-using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Processes;
 
@@ -43,7 +42,7 @@ public sealed class AlertProcessTests : IDisposable
     [FactNeeding(Needs.Unix, "prometheus")]
     public async Task Healthy_cluster_under_load_raises_no_alert()
     {
-        await using var cluster = new Eng.Cluster(_folder, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest);
+        await using var cluster = new TestKit.Cluster(_folder, Ports.TakeRow(30), nodes: 3, Build.UnderTest);
         foreach (var node in cluster.Nodes)
         {
             cluster.Flags = ["--election-timeout=3000", $"--backup-dir={node.Data}-backups", "--backup-interval=1h"];
@@ -95,7 +94,7 @@ public sealed class AlertProcessTests : IDisposable
     [FactNeeding(Needs.Namespaces, "prometheus")]
     public async Task Quota_memory_and_disk_alerts_fire_before_puts_are_rejected()
     {
-        string[] at = [FreePorts.TakeAddress(), FreePorts.TakeAddress(), FreePorts.TakeAddress()];
+        string[] at = [Ports.TakeAddress(), Ports.TakeAddress(), Ports.TakeAddress()];
         using var quota = new ChildProcess(Serve(0, "--quota-backend-bytes=4000000"));
         using var memory = new ChildProcess(Serve(1), [("DOTNET_GCTotalPhysicalMemory", $"{256 << 20:x}")]);
         using var disk = new ChildProcess(
@@ -114,24 +113,24 @@ public sealed class AlertProcessTests : IDisposable
         string[] Serve(int i, params string[] flags) =>
         [
             .. Build.UnderTest.Command, $"--data-dir={_folder}/{i}/data", $"--listen-client-urls=http://{at[i]}",
-            $"--listen-peer-urls=http://{FreePorts.TakeAddress()}", .. flags,
+            $"--listen-peer-urls=http://{Ports.TakeAddress()}", .. flags,
         ];
     }
 
     [FactNeeding(Needs.Unix)]
     public async Task Follower_reports_peer_health_even_if_the_client_urls_of_its_peers_are_unreachable()
     {
-        await using var cluster = new Eng.Cluster(_folder, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest);
+        await using var cluster = new TestKit.Cluster(_folder, Ports.TakeRow(30), nodes: 3, Build.UnderTest);
 
         // Advertise client URLs where nothing listens, as if they were the loopback URLs of other hosts.
-        cluster.Nodes.ToList().ForEach(node => node.AdvertisedUrl = $"http://{FreePorts.TakeAddress()}");
+        cluster.Nodes.ToList().ForEach(node => node.AdvertisedUrl = $"http://{Ports.TakeAddress()}");
         cluster.Flags = ["--election-timeout=3000"];
         var followers = cluster.Nodes.Except([await cluster.StartAllAsync()]).ToArray();
         var (url, other) = (followers[0].Url, followers[1]);
-        await Eng.Cluster.WaitAsync("health", Patience, async () => (await CheckAsync(url)).ExitCode == 0);
+        await TestKit.Cluster.WaitAsync("health", Patience, async () => (await CheckAsync(url)).ExitCode == 0);
 
         // Pausing the peer must raise the reported round-trip time, although its kernel still acknowledges packets.
-        await Eng.Cluster.WaitAsync("slow round trip", Patience, async () =>
+        await TestKit.Cluster.WaitAsync("slow round trip", Patience, async () =>
         {
             other.Pause();
             await Task.Delay(TimeSpan.FromSeconds(1));
@@ -142,7 +141,7 @@ public sealed class AlertProcessTests : IDisposable
         });
 
         await other.KillAsync();
-        await Eng.Cluster.WaitAsync("degraded state", Patience, async () =>
+        await TestKit.Cluster.WaitAsync("degraded state", Patience, async () =>
             await CheckAsync(url) is { ExitCode: 1 } run && run.Out.Contains($"\n{other.Name}: "));
 
         static int CountRoundTrips(string page, string bound) =>
@@ -187,7 +186,7 @@ public sealed class AlertProcessTests : IDisposable
         Assert.True(puts > 50 && await TryPutAsync(), $"{limit}: the alert fired after {puts} puts");
 
         // Keep writing until the alarm is observed. Otherwise a checkpoint could free space and clear the alarm first.
-        await Eng.Cluster.WaitAsync($"{limit} alarm", Patience, async () => !await TryPutAsync()
+        await TestKit.Cluster.WaitAsync($"{limit} alarm", Patience, async () => !await TryPutAsync()
             && await CheckAsync(node) is { ExitCode: 6 } run && run.Out.Contains(limit.ToLowerInvariant())
             && await prometheus.QueryAsync(
                 $$"""

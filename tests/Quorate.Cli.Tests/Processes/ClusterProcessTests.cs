@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.Versioning;
 using Quorate.Cli.Tests.Fakes;
-using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Processes;
 
@@ -12,9 +11,9 @@ public sealed class ClusterProcessTests : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-cluster-").FullName;
-    private readonly Eng.Cluster _cluster;
+    private readonly TestKit.Cluster _cluster;
 
-    public ClusterProcessTests() => _cluster = new(_directory, FreePorts.TakeRow(40), nodes: 0, Build.UnderTest);
+    public ClusterProcessTests() => _cluster = new(_directory, Ports.TakeRow(40), nodes: 0, Build.UnderTest);
 
     [FactNeeding(Needs.Unix)]
     public async Task Commands_add_replace_and_remove_members_and_transfer_leadership()

@@ -14,7 +14,7 @@ public sealed partial class DevProcessTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-dev-test-").FullName;
-    private readonly int _base = FreePorts.TakeRow(30);
+    private readonly int _base = Ports.TakeRow(30);
 
     [FactNeeding(Needs.Unix)]
     public async Task Dev_cluster_survives_a_leader_kill_and_stops_all_nodes_on_sigterm()

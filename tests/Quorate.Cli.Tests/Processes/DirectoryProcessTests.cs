@@ -7,8 +7,8 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed class DirectoryProcessTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("quorate-layout-").FullName;
-    private readonly int _clients = FreePorts.Take();
-    private readonly int _peers = FreePorts.Take();
+    private readonly int _clients = Ports.Take();
+    private readonly int _peers = Ports.Take();
     private readonly NodeCalls _calls = new();
 
     [FactNeeding(Needs.Unix)]
@@ -33,12 +33,12 @@ public sealed class DirectoryProcessTests : IDisposable
     [FactNeeding(Needs.Unix)]
     public async Task Restore_without_a_name_starts_only_as_a_single_member()
     {
-        Shared.StoredFixture.Extract("b607744-cluster", _root);
+        StoredFixture.Extract("b607744-cluster", _root);
         await TestRun.OfAsync(
             ["snapshot", "restore", PathOf("backup.db"), "--data-dir", PathOf("data"), "--wal-dir", PathOf("fast")]);
         Assert.NotEmpty(Directory.GetFiles(PathOf("fast"), "*.wal"));
 
-        await ExpectRejectedAsync("separate cluster", "--join", $"127.0.0.1:{FreePorts.Take()}");
+        await ExpectRejectedAsync("separate cluster", "--join", $"127.0.0.1:{Ports.Take()}");
         await ExpectRejectedAsync("separate cluster", "--bootstrap", "never");
 
         using var node = Serve("--initial-cluster", $"n1=http://127.0.0.1:{_peers}", "--bootstrap", "never");

@@ -11,8 +11,8 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed class DiskFaultProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-faults-").FullName;
-    private readonly int _clients = FreePorts.Take();
-    private readonly int _peers = FreePorts.Take();
+    private readonly int _clients = Ports.Take();
+    private readonly int _peers = Ports.Take();
 
     [TheoryNeeding(Needs.Linux, "strace")]
     [InlineData("snapshot save", false)]
@@ -54,7 +54,7 @@ public sealed class DiskFaultProcessTests : IDisposable
         using var node = QuorateProcess.StartWith(disabled, ServeLine(_clients, _peers));
         node.AwaitLine("became leader");
 
-        using var second = QuorateProcess.StartWith(disabled, ServeLine(FreePorts.Take(), FreePorts.Take()));
+        using var second = QuorateProcess.StartWith(disabled, ServeLine(Ports.Take(), Ports.Take()));
         second.AwaitLine($"{_directory} is in use by process {node.Pid} ");
         Assert.Equal(1, await second.AwaitExitAsync());
 

@@ -1,5 +1,3 @@
-using Quorate.Eng;
-
 namespace Quorate.Cli.Tests.Processes;
 
 /// <summary>The only process test that runs by default. It needs no shell, signals or privileges.</summary>
@@ -11,7 +9,7 @@ public sealed class FailoverProcessTests : IDisposable
     [Fact]
     public async Task Three_processes_keep_every_acknowledged_write_when_the_leader_is_killed()
     {
-        await using var cluster = new Eng.Cluster(_directory, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest);
+        await using var cluster = new TestKit.Cluster(_directory, Ports.TakeRow(30), nodes: 3, Build.UnderTest);
 
         // Use a long election timeout: other tests load the machine, and only the kill should cause an election.
         cluster.Flags = ["--election-timeout", "5000"];

@@ -17,12 +17,12 @@ public sealed class LargeResponseProcessTests
     [FactNeeding(Needs.Unix)]
     public async Task Txn_that_reads_more_than_the_heap_gets_an_error_and_the_node_keeps_serving()
     {
-        var port = FreePorts.Take();
+        var port = Ports.Take();
 
         // The heap limit is hexadecimal (384 MiB). With a 0x prefix, the native executable would ignore it.
         using var node = QuorateProcess.StartWith(
             [("DOTNET_GCHeapHardLimit", "18000000")],
-            "serve", "--in-memory", $"--listen-peer-urls=http://127.0.0.1:{FreePorts.Take()}",
+            "serve", "--in-memory", $"--listen-peer-urls=http://127.0.0.1:{Ports.Take()}",
             $"--listen-client-urls=http://127.0.0.1:{port}");
         node.AwaitLine("ready to serve client requests");
         using var channel = GrpcChannel.ForAddress(

@@ -23,7 +23,7 @@ public sealed class MonitoringProcessTests
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var node = QuorateProcess.StartWith(
             [("OTEL_BSP_SCHEDULE_DELAY", "50")],
-            "serve", "--in-memory", $"--listen-peer-urls=http://127.0.0.1:{FreePorts.Take()}",
+            "serve", "--in-memory", $"--listen-peer-urls=http://127.0.0.1:{Ports.Take()}",
             "--listen-client-urls=http://127.0.0.1:0", "--listen-metrics-urls=http://127.0.0.1:0",
             "--warning-unary-request-duration=200ns", "--warning-apply-duration=200ns", "--enable-distributed-tracing",
             $"--distributed-tracing-address={collector.Urls.Single()}", "--distributed-tracing-sampling-rate=1000000");
@@ -53,7 +53,7 @@ public sealed class MonitoringProcessTests
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var node = QuorateProcess.StartWith(
             [("OTEL_BSP_SCHEDULE_DELAY", "50")],
-            "serve", "--in-memory", $"--listen-peer-urls=http://127.0.0.1:{FreePorts.Take()}",
+            "serve", "--in-memory", $"--listen-peer-urls=http://127.0.0.1:{Ports.Take()}",
             "--listen-client-urls=http://127.0.0.1:0", "--enable-distributed-tracing",
             $"--distributed-tracing-address={collector.Urls.Single()}", "--distributed-tracing-sampling-rate=1000000");
         var clients = UrlIn(node.AwaitLine("Serving clients"));

@@ -119,7 +119,7 @@ public sealed class OperatorProcessTests : IDisposable
     private Task AwaitVotersAsync((int Client, int Peer)[] places) => _calls.AwaitVotersAsync(
         places[0].Client, [.. places.Select((place, at) => ($"n{at + 1}", place.Peer))]);
 
-    private static (int Client, int Peer) NewPlace() => (FreePorts.Take(), FreePorts.Take());
+    private static (int Client, int Peer) NewPlace() => (Ports.Take(), Ports.Take());
 
     private static async Task StopAsync(QuorateProcess[] nodes)
     {

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Processes;
 
@@ -9,7 +8,7 @@ internal sealed class PrometheusProcess : IDisposable
     public static readonly string Deployed = Path.Combine(Checkout.Root, "deploy", "monitoring");
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
-    private readonly string _address = FreePorts.TakeAddress();
+    private readonly string _address = Ports.TakeAddress();
     private readonly ChildProcess _process;
 
     public PrometheusProcess(string folder, string targets)
@@ -37,7 +36,7 @@ internal sealed class PrometheusProcess : IDisposable
     }
 
     public Task WaitForAsync(string query) =>
-        Eng.Cluster.WaitAsync(query, TimeSpan.FromMinutes(1), async () => await QueryAsync(query) is not []);
+        TestKit.Cluster.WaitAsync(query, TimeSpan.FromMinutes(1), async () => await QueryAsync(query) is not []);
 
     public void Dispose()
     {

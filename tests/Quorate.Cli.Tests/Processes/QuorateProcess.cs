@@ -1,5 +1,3 @@
-using Quorate.Eng;
-
 namespace Quorate.Cli.Tests.Processes;
 
 /// <summary>Starts <see cref="Build.UnderTest"/> with a command line that the test chooses.</summary>

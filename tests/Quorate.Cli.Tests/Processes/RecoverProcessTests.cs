@@ -2,7 +2,6 @@ using System.Runtime.Versioning;
 using System.Text.Json;
 using Quorate.Cli.Common;
 using Quorate.Cli.Tests.Fakes;
-using Quorate.Eng;
 
 namespace Quorate.Cli.Tests.Processes;
 
@@ -14,9 +13,9 @@ public sealed class RecoverProcessTests : IAsyncLifetime
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-recover-").FullName;
     private readonly NodeCalls _calls = new();
-    private readonly Eng.Cluster _cluster;
+    private readonly TestKit.Cluster _cluster;
 
-    public RecoverProcessTests() => _cluster = new(_directory, FreePorts.TakeRow(30), nodes: 3, Build.UnderTest)
+    public RecoverProcessTests() => _cluster = new(_directory, Ports.TakeRow(30), nodes: 3, Build.UnderTest)
     {
         Flags = ["--election-timeout=3000"],
     };

@@ -11,8 +11,8 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed class ServeProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-serve-").FullName;
-    private readonly int _clients = FreePorts.Take();
-    private readonly int _peers = FreePorts.Take();
+    private readonly int _clients = Ports.Take();
+    private readonly int _peers = Ports.Take();
 
     [FactNeeding(Needs.Unix)]
     public async Task A_node_serves_requests_persists_writes_and_stops_gracefully()
@@ -50,8 +50,8 @@ public sealed class ServeProcessTests : IDisposable
 
         using var second = QuorateProcess.Start(
             "serve", "--data-dir", _directory,
-            "--listen-client-urls", $"http://127.0.0.1:{FreePorts.Take()}",
-            "--listen-peer-urls", $"http://127.0.0.1:{FreePorts.Take()}");
+            "--listen-client-urls", $"http://127.0.0.1:{Ports.Take()}",
+            "--listen-peer-urls", $"http://127.0.0.1:{Ports.Take()}");
 
         var holder = OperatingSystem.IsLinux() ? $"process {node.Pid} " : "another process";
         await AssertRefused(second, $"{_directory} is in use by {holder}");

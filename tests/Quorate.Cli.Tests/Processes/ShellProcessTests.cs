@@ -9,7 +9,7 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed class ShellProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-shell-").FullName;
-    private readonly string _address = $"127.0.0.1:{FreePorts.Take()}";
+    private readonly string _address = $"127.0.0.1:{Ports.Take()}";
     private readonly List<QuorateProcess> _processes = [];
 
     [FactNeeding(Needs.Unix)]
@@ -38,7 +38,7 @@ public sealed class ShellProcessTests : IDisposable
     [FactNeeding(Needs.Unix)]
     public async Task A_shell_exits_when_its_node_stops()
     {
-        var port = FreePorts.Take();
+        var port = Ports.Take();
         var shell = Start("--listen-client-urls", $"http://127.0.0.1:{port}");
         shell.Type("help quit");
         shell.AwaitLine("Usage: quit");

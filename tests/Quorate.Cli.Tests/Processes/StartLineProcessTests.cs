@@ -16,11 +16,11 @@ public sealed class StartLineProcessTests : IDisposable
     [FactNeeding(Needs.Unix)]
     public async Task Nodes_started_with_raftdb_flags_form_a_cluster_and_can_restart_at_a_new_address()
     {
-        var ports = FreePorts.Take(6);
+        var ports = Ports.Take(6);
         var (clients, peers) = (ports[..3], ports[3..]);
         Raftdb("n1", clients[0], peers[0]);
         Raftdb("n2", clients[1], peers[1], "-join", $":{clients[0]}");
-        var third = Raftdb("n3", clients[2], peers[2], "-join", $"{FreePorts.TakeAddress()},127.0.0.1:{clients[0]}");
+        var third = Raftdb("n3", clients[2], peers[2], "-join", $"{Ports.TakeAddress()},127.0.0.1:{clients[0]}");
         await _calls.AwaitVotersAsync(clients[0], ("n1", peers[0]), ("n2", peers[1]), ("n3", peers[2]));
         await _calls.PostAsync(clients[1], "/key", "{\"foo\":\"bar\"}");
         Assert.Equal("{\"foo\":\"bar\"}", await _calls.GetAsync(clients[2], "/key/foo?level=consistent"));
@@ -29,7 +29,7 @@ public sealed class StartLineProcessTests : IDisposable
         third.Signal(Posix.Sigterm);
         Assert.Equal(0, await third.AwaitExitAsync());
         var (client, peer) = Pair();
-        Raftdb("n3", client, peer, "-join", FreePorts.TakeAddress());
+        Raftdb("n3", client, peer, "-join", Ports.TakeAddress());
 
         await _calls.AwaitVotersAsync(clients[0], ("n1", peers[0]), ("n2", peers[1]), ("n3", peer));
         Assert.Equal("{\"foo\":\"bar\"}", await _calls.GetAsync(client, "/key/foo?level=consistent"));
@@ -51,7 +51,7 @@ public sealed class StartLineProcessTests : IDisposable
     [FactNeeding(Needs.Unix, "curl")]
     public async Task Balsa_scripts_start_three_nodes_that_join_and_accept_writes()
     {
-        var ports = FreePorts.Take(6);
+        var ports = Ports.Take(6);
         var (clients, peers) = (ports[..3], ports[3..]);
         for (var at = 0; at < 3; at++)
         {
@@ -88,7 +88,7 @@ public sealed class StartLineProcessTests : IDisposable
     [FactNeeding(Needs.Unix)]
     public async Task A_permazen_node_starts_unconfigured_and_reuses_its_client_port_after_a_restart()
     {
-        var peer = FreePorts.Take(1)[0];
+        var peer = Ports.Take(1)[0];
         var first = Permazen(peer);
         var port = PortOf(first.AwaitLine("on loopback will be reused"));
         await _calls.AwaitStatusAsync(port, "nodeState", "unconfigured");
@@ -146,12 +146,12 @@ public sealed class StartLineProcessTests : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private static (int Client, int Peer) Pair() => (FreePorts.Take(), FreePorts.Take());
+    private static (int Client, int Peer) Pair() => (Ports.Take(), Ports.Take());
 
     private static int PortOf(string line) => int.Parse(
         line.Split("Client port ")[1].Split(' ')[0], NumberStyles.None, CultureInfo.InvariantCulture);
 
-    private static string Sample(string name) => Path.Combine(Eng.Checkout.Root, "samples", "balsa", name);
+    private static string Sample(string name) => Path.Combine(Checkout.Root, "samples", "balsa", name);
 
     private QuorateProcess Raftdb(string id, int client, int peer, params string[] more) => Start(
     [

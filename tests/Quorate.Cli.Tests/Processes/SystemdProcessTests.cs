@@ -9,7 +9,7 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed class SystemdProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quorate-notify-").FullName;
-    private readonly int _clients = FreePorts.Take();
+    private readonly int _clients = Ports.Take();
 
     private string NotifySocket => Path.Combine(_directory, "notify");
 
@@ -42,7 +42,7 @@ public sealed class SystemdProcessTests : IDisposable
 
     private QuorateProcess ServeFirstMember()
     {
-        string[] peers = [.. Enumerable.Range(0, 3).Select(_ => $"http://127.0.0.1:{FreePorts.Take()}")];
+        string[] peers = [.. Enumerable.Range(0, 3).Select(_ => $"http://127.0.0.1:{Ports.Take()}")];
         return QuorateProcess.StartWith(
             [("NOTIFY_SOCKET", NotifySocket)],
             "serve", "--name", "n1", "--data-dir", Path.Combine(_directory, "data"),

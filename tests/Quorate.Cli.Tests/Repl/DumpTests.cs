@@ -118,7 +118,7 @@ public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
     {
         await File.WriteAllTextAsync(FilePath, Xml);
 
-        var run = await TestRun.OfAsync(["shell", "-c", $"kvsave {Quoted}", "--endpoints", FreePorts.TakeAddress()]);
+        var run = await TestRun.OfAsync(["shell", "-c", $"kvsave {Quoted}", "--endpoints", Ports.TakeAddress()]);
 
         Assert.Equal((1, Xml), (run.ExitCode, await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(_folder)))));
     }

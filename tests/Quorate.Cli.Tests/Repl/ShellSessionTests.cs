@@ -139,9 +139,9 @@ public sealed class ShellSessionTests(RealNode node) : IClassFixture<RealNode>, 
     [Fact]
     public async Task Prompt_shows_the_connected_member_or_that_it_is_unreachable()
     {
-        Assert.EndsWith("\nquorate(unreachable)>\n", await PromptAsync(FreePorts.TakeAddress()));
+        Assert.EndsWith("\nquorate(unreachable)>\n", await PromptAsync(Ports.TakeAddress()));
         Assert.Matches(
-            @"\nn1\(leader\) t\d+ r\d+>\n$", await PromptAsync($"{FreePorts.TakeAddress()},{node.Endpoint}"));
+            @"\nn1\(leader\) t\d+ r\d+>\n$", await PromptAsync($"{Ports.TakeAddress()},{node.Endpoint}"));
 
         static async Task<string> PromptAsync(string endpoints) => TerminalScreen.Of((await TestRun.OfAsync(
             ["shell", "--endpoints", endpoints],

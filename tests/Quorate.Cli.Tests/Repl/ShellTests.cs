@@ -100,7 +100,7 @@ public sealed class ShellTests(RealNode node) : IClassFixture<RealNode>
     {
         // Nothing listens on this endpoint, so the expected error shows that the line was rejected without a request.
         var run = await TestRun.OfAsync(
-            ["shell", "--kv-mode", "--endpoints", FreePorts.TakeAddress()], input: Encoding.UTF8.GetBytes(line));
+            ["shell", "--kv-mode", "--endpoints", Ports.TakeAddress()], input: Encoding.UTF8.GetBytes(line));
 
         Assert.Equal((1, ""), (run.ExitCode, run.Out));
         Assert.Contains(expected, run.Error, StringComparison.Ordinal);

@@ -139,7 +139,7 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
     {
         private readonly TestCluster _cluster = new();
 
-        public string Secure { get; } = FreePorts.TakeAddress();
+        public string Secure { get; } = Ports.TakeAddress();
 
         public string[] Flags => ["--cacert", Certificates.CaFile, "--endpoints", Secure];
 

@@ -11,7 +11,7 @@ namespace Quorate.Cli.Tests.Security;
 public sealed class RootPasswordTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("quorate-root-").FullName;
-    private readonly string[] _peers = [.. Enumerable.Range(0, 3).Select(_ => $"http://{FreePorts.TakeAddress()}")];
+    private readonly string[] _peers = [.. Enumerable.Range(0, 3).Select(_ => $"http://{Ports.TakeAddress()}")];
 
     [Fact]
     public async Task New_cluster_serves_no_anonymous_request()

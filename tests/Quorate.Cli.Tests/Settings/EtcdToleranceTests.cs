@@ -116,8 +116,8 @@ public sealed class EtcdToleranceTests : IDisposable
     [Fact]
     public async Task Redirect_names_the_peer_host_of_a_leader_that_advertises_a_wildcard()
     {
-        var (one, two) = ($"http://localhost:{FreePorts.Take()}", $"http://localhost:{FreePorts.Take()}");
-        var port = FreePorts.Take();
+        var (one, two) = ($"http://localhost:{Ports.Take()}", $"http://localhost:{Ports.Take()}");
+        var port = Ports.Take();
         var flags = $"--compat raftdb --advertise-client-urls http://0.0.0.0:{port} --initial-cluster a={one},b={two}";
         await using var a = await StartAsync("a", one, flags);
         await using var b = await StartAsync("b", two, flags);
@@ -137,7 +137,7 @@ public sealed class EtcdToleranceTests : IDisposable
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
-    private static string NewUrl() => $"http://{FreePorts.TakeAddress()}";
+    private static string NewUrl() => $"http://{Ports.TakeAddress()}";
 
     private Task<QuorateServer> StartAsync(string name, string peer, string flags)
     {

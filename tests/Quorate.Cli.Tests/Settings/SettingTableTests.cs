@@ -6,7 +6,6 @@ using Microsoft.Extensions.Options;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Server;
-using Shared;
 
 namespace Quorate.Cli.Tests.Settings;
 

@@ -1,5 +1,5 @@
 using Quorate.Cli.Serve.Spellings;
-using static Shared.GeneratedPage;
+using static Quorate.TestKit.GeneratedPage;
 
 namespace Quorate.Cli.Tests.Settings;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Quorate.Cli.Tests.Fakes;
-using Shared;
 
 namespace Quorate.Cli.Tests.Stored;
 

@@ -8,7 +8,6 @@ using Microsoft.Extensions.Logging;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Server;
 using Quorate.Testing;
-using Shared;
 
 namespace Quorate.Cli.Tests.Stored;
 

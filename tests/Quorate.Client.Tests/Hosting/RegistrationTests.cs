@@ -112,7 +112,7 @@ public sealed class RegistrationTests(SecureNode node) : IClassFixture<SecureNod
     [Fact]
     public async Task Each_client_has_its_own_health_check_and_logs_its_retries()
     {
-        var (log, closed) = (new RecordedLog(), FreePorts.TakeAddress());
+        var (log, closed) = (new RecordedLog(), Ports.TakeAddress());
         _services.AddSingleton<ILoggerFactory>(log).AddLogging()
             .AddQuorateClient($"{closed},{node.Plain}{Patient}")
             .AddKeyedQuorateClient("down", $"{closed};LeaderTimeout=0s")

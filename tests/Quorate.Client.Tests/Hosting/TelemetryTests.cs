@@ -50,7 +50,7 @@ public sealed class TelemetryTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task Duration_metric_is_recorded_once_for_a_call_that_is_retried()
     {
-        var (closed, good) = (FreePorts.TakeAddress(), node.OverSocket.Endpoints[0]);
+        var (closed, good) = (Ports.TakeAddress(), node.OverSocket.Endpoints[0]);
         using var provider = new ServiceCollection().AddMetrics().AddQuorateClient($"{closed},{good};Timeout=2m")
             .BuildServiceProvider();
         var factory = provider.GetRequiredService<IMeterFactory>();

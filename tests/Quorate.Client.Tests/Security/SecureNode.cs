@@ -19,7 +19,7 @@ public sealed class SecureNode : IAsyncLifetime
     public string Plain => _cluster.Endpoints[0];
 
     /// <summary>The TLS port, as <c>host:port</c>.</summary>
-    public string Secure { get; } = FreePorts.TakeAddress();
+    public string Secure { get; } = Ports.TakeAddress();
 
     public string Directory => Certificates.Directory;
 

@@ -55,7 +55,7 @@ internal sealed class Comparison(Side etcd, Side quorate, Findings findings)
                 // Let the watchers catch up first. On compaction, etcd cancels those that lag, even if they have no
                 // pending events.
                 await watchers.SettleAsync();
-                await Eng.Cluster.WaitAsync("watcher that is up to date", Patience, etcd.HasNoSlowWatcherAsync);
+                await TestKit.Cluster.WaitAsync("watcher that is up to date", Patience, etcd.HasNoSlowWatcherAsync);
                 break;
         }
 

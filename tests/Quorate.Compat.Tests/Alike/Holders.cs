@@ -1,7 +1,7 @@
 using System.Globalization;
 using Google.Protobuf;
 using Quorate.Protocol;
-using Cluster = Quorate.Eng.Cluster;
+using Cluster = Quorate.TestKit.Cluster;
 
 namespace Quorate.Compat.Tests.Alike;
 

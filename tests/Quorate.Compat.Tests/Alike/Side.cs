@@ -13,7 +13,7 @@ internal sealed class Side : IDisposable
     private readonly CallInvoker _calls;
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromMinutes(30) };
     private readonly Auth.AuthClient _auth;
-    private readonly Cluster.ClusterClient _cluster;
+    private readonly Protocol.Cluster.ClusterClient _cluster;
     private readonly KV.KVClient _kv;
     private readonly Lease.LeaseClient _lease;
     private readonly Maintenance.MaintenanceClient _maintenance;
@@ -27,7 +27,7 @@ internal sealed class Side : IDisposable
         _channel = GrpcChannel.ForAddress(url, new GrpcChannelOptions { MaxReceiveMessageSize = null });
         _calls = speaksJson ? _channel.Intercept(new JsonCalls(_http)) : _channel.CreateCallInvoker();
         _auth = new Auth.AuthClient(_calls);
-        _cluster = new Cluster.ClusterClient(_calls);
+        _cluster = new Protocol.Cluster.ClusterClient(_calls);
         _kv = new KV.KVClient(_calls);
         _lease = new Lease.LeaseClient(_calls);
         _maintenance = new Maintenance.MaintenanceClient(_calls);

@@ -1,8 +1,7 @@
 using Google.Protobuf;
 using Quorate.Compat.Tests.Servers;
-using Quorate.Eng;
 using Quorate.Protocol;
-using Cluster = Quorate.Eng.Cluster;
+using Cluster = Quorate.TestKit.Cluster;
 
 namespace Quorate.Compat.Tests.Alike;
 

@@ -3,7 +3,6 @@ using dotnet_etcd.interfaces;
 using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Compat.Tests.Servers;
-using Quorate.Eng;
 using V3Electionpb;
 
 namespace Quorate.Compat.Tests.Clients;
@@ -18,7 +17,7 @@ public sealed class DotnetEtcdTests : IAsyncLifetime
     private readonly Cluster _cluster;
 
     public DotnetEtcdTests() =>
-        _cluster = new Cluster(_folder, FreePorts.TakeRow(30), 3, Build.UnderTest);
+        _cluster = new Cluster(_folder, Ports.TakeRow(30), 3, Build.UnderTest);
 
     public Task InitializeAsync() => _cluster.StartAllAsync();
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Quorate.Compat.Tests.Servers;
-using Quorate.Eng;
 
 namespace Quorate.Compat.Tests.Etcdctl;
 

@@ -48,7 +48,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
             });
         }
 
-        await Eng.Cluster.WaitAsync($"settled answer to {words}", TimeSpan.FromMinutes(2), async () =>
+        await TestKit.Cluster.WaitAsync($"settled answer to {words}", TimeSpan.FromMinutes(2), async () =>
         {
             answer = await AskOnceAsync(call with { Words = words });
             return !Passing.Any(answer.Contains);
@@ -65,7 +65,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
     // Waits for all members to catch up. etcdctl picks any member, and leases, client URLs, hashes and serializable
     // reads come from that member's local state.
     private Task CatchUpAsync() => Task.WhenAll(_sides.Select(static member =>
-        Eng.Cluster.WaitAsync($"linearizable read at {member.Name}", TimeSpan.FromMinutes(2), async () =>
+        TestKit.Cluster.WaitAsync($"linearizable read at {member.Name}", TimeSpan.FromMinutes(2), async () =>
             await member.AskAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("a") }) is ['{', ..])));
 
     private async Task LookAtMembersAsync()

@@ -57,7 +57,7 @@ public sealed class AuthMigrationTests
     [FactNeeding(Needs.Etcd)]
     public async Task Logins_and_permissions_work_after_a_restore_in_either_direction()
     {
-        var ports = FreePorts.TakeRow(6);
+        var ports = Ports.TakeRow(6);
 
         await using var script = new Script($"first={ports} ours={ports + 2} back={ports + 4}\n{Commands}");
 

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Quorate.Client;
 using Quorate.Compat.Tests.Servers;
-using Quorate.Eng;
 
 namespace Quorate.Compat.Tests.Migration;
 
@@ -21,7 +20,7 @@ public sealed class MigrationTests(LoneMembers pair) : IClassFixture<LoneMembers
         await using var etcd = Script.ClientOf(pair.EtcdUrls[0]);
         var lease = await FillWithHistoryAsync(etcd);
         var original = await HashAsync(etcd);
-        var ports = FreePorts.TakeRow(4);
+        var ports = Ports.TakeRow(4);
 
         await using var script = new Script(ReadPage(new Uri(pair.EtcdUrls[0]).Port, ports) + BothRead);
         await script.FinishAsync();

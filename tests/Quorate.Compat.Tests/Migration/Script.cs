@@ -31,7 +31,7 @@ internal sealed class Script : IAsyncDisposable
     public Script(string commands)
     {
         var script = $"exec 2>&1\n{Head}\n{commands}\necho {Done}\nread";
-        _bash = Process.Start(new ProcessStartInfo("bash", ["-c", script, "bash", .. Eng.Build.UnderTest.CommandLine()])
+        _bash = Process.Start(new ProcessStartInfo("bash", ["-c", script, "bash", .. Build.UnderTest.CommandLine()])
         {
             WorkingDirectory = _folder,
             RedirectStandardInput = true,
@@ -61,7 +61,7 @@ internal sealed class Script : IAsyncDisposable
     public async Task AwaitAsync(Func<Task<bool>> isSo)
     {
         var clock = Stopwatch.StartNew();
-        await Eng.Cluster.WaitAsync("effect of the commands", TimeSpan.MaxValue, () =>
+        await TestKit.Cluster.WaitAsync("effect of the commands", TimeSpan.MaxValue, () =>
         {
             Assert.False(_bash.HasExited || clock.Elapsed > Patience, Output);
             return isSo();

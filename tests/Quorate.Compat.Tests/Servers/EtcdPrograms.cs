@@ -1,5 +1,3 @@
-using Quorate.Eng;
-
 namespace Quorate.Compat.Tests.Servers;
 
 /// <summary>etcd's own programs, for tests that need <see cref="Needs.Etcd"/>.</summary>

@@ -1,8 +1,7 @@
 using Google.Protobuf;
 using Quorate.Compat.Tests.Alike;
-using Quorate.Eng;
 using Quorate.Protocol;
-using Cluster = Quorate.Eng.Cluster;
+using Cluster = Quorate.TestKit.Cluster;
 
 namespace Quorate.Compat.Tests.Servers;
 
@@ -32,7 +31,7 @@ public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
     {
         // Reserve extra ports, so that a test can add one member to each cluster.
         var portsEach = PortsOfNode * (members + 1);
-        var ports = FreePorts.TakeRow(2 * portsEach);
+        var ports = Ports.TakeRow(2 * portsEach);
         _etcd = NewCluster("etcd", ports, Build.OfEtcd(EtcdPrograms.Etcd));
         _etcd.Flags = ["--logger", "zap", "--log-level", "error", "--unsafe-no-fsync", .. flags];
         _quorate = NewCluster("quorate", ports + portsEach, Build.UnderTest);

@@ -1,5 +1,4 @@
 using Quorate.Compat.Tests.Servers;
-using Quorate.Eng;
 
 namespace Quorate.Compat.Tests.Startup;
 

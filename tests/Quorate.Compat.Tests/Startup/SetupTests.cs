@@ -1,5 +1,4 @@
 using Quorate.Compat.Tests.Alike;
-using Quorate.Eng;
 
 namespace Quorate.Compat.Tests.Startup;
 

@@ -16,7 +16,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
 
     private readonly IKvClient _kv = node.Cluster.Client.Kv;
     private readonly string _up = node.Cluster.ConnectionString + Patient;
-    private readonly string _down = $"{FreePorts.TakeAddress()};LeaderTimeout=0s";
+    private readonly string _down = $"{Ports.TakeAddress()};LeaderTimeout=0s";
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("quorate-configuration-");
     private readonly ConcurrentQueue<Exception> _errors = new();
     private readonly ConfigurationManager _configuration = new();

@@ -25,7 +25,7 @@ public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNod
     [InlineData(true)]
     public async Task An_outage_is_reported_as_unhealthy_until_it_ends(bool isAtStartup)
     {
-        var down = FreePorts.TakeAddress().ToString();
+        var down = Ports.TakeAddress().ToString();
         using var proxy = new FreezingProxy(isAtStartup ? down : node.Cluster.ConnectionString);
         using var host = Build(source =>
             (source.ConnectionString, source.Optional) = ($"{proxy.Endpoint};LeaderTimeout=0s", true));

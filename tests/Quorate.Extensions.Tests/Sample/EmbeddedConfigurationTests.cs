@@ -8,7 +8,7 @@ namespace Quorate.Extensions.Tests.Sample;
 /// <summary>Tests how the sample application reads its configuration from a node embedded in its own process.</summary>
 public sealed class EmbeddedConfigurationTests
 {
-    private readonly string _members = $"a=http://{FreePorts.TakeAddress()},b=http://{FreePorts.TakeAddress()}";
+    private readonly string _members = $"a=http://{Ports.TakeAddress()},b=http://{Ports.TakeAddress()}";
 
     [Fact]
     public async Task An_instance_starts_without_a_quorum_and_loads_its_configuration_later()

@@ -44,9 +44,9 @@ internal sealed class WebFarmInstance : IDisposable
 
     public string Name { get; }
 
-    public string Url { get; } = $"http://{FreePorts.TakeAddress()}";
+    public string Url { get; } = $"http://{Ports.TakeAddress()}";
 
-    public string ClientUrl { get; } = $"http://{FreePorts.TakeAddress()}";
+    public string ClientUrl { get; } = $"http://{Ports.TakeAddress()}";
 
     public ConcurrentQueue<string> Output { get; } = new();
 

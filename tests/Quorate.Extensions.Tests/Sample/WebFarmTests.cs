@@ -18,7 +18,7 @@ public sealed class WebFarmTests : IDisposable
     public async Task Login_session_state_and_background_job_survive_the_loss_of_a_web_instance()
     {
         string[] names = ["web1", "web2", "web3"];
-        var members = string.Join(',', names.Select(static name => $"{name}=http://{FreePorts.TakeAddress()}"));
+        var members = string.Join(',', names.Select(static name => $"{name}=http://{Ports.TakeAddress()}"));
         _instances.AddRange(names.Select(name => new WebFarmInstance(name, members, _data.FullName)));
         await WaitAsync("the job starts", () => Task.FromResult(_instances.Any(static one => !one.Ticks.IsEmpty)));
         var victim = _instances.MaxBy(static one => one.Ticks.LastOrDefault().FencingToken)!;

@@ -21,7 +21,7 @@ internal sealed class TestSilo : IFatalErrorHandler, ILoggerProvider, ILogger, I
 
             // The default directory can activate a grain twice while a silo joins, even if membership is correct.
             .AddDistributedGrainDirectory()
-            .ConfigureEndpoints(System.Net.IPAddress.Loopback, FreePorts.Take(), gatewayPort: 0));
+            .ConfigureEndpoints(System.Net.IPAddress.Loopback, Ports.Take(), gatewayPort: 0));
 
         // Orleans's own handler would end the test process.
         builder.Services.AddSingleton<IFatalErrorHandler>(this);

@@ -44,7 +44,7 @@ public sealed class ProviderConfigurationTests(ProviderFixture node) : IClassFix
         var silo = node.Build(
             [
                 $"ConnectionStrings:up={node.Cluster.ConnectionString}",
-                $"ConnectionStrings:down={FreePorts.TakeAddress()};LeaderTimeout=0s",
+                $"ConnectionStrings:down={Ports.TakeAddress()};LeaderTimeout=0s",
                 "Orleans:Clustering:ProviderType=Quorate", "Orleans:Clustering:ServiceKey=up",
                 "Orleans:Reminders:ProviderType=Quorate", $"Orleans:Reminders:ServiceKey={reminders}",
             ],

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Shared;
 using static Quorate.Mvcc.Tests.StoreDriver;
 using static Quorate.Mvcc.Tests.TransactionStore;
 

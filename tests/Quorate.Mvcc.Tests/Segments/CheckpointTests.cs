@@ -1,5 +1,3 @@
-using Shared;
-
 namespace Quorate.Mvcc.Tests;
 
 /// <summary>Moving values to segment files changes nothing observable except memory and disk usage.</summary>

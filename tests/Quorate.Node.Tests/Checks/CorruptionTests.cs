@@ -2,7 +2,6 @@ using System.Text;
 using Quorate.Mvcc;
 using Quorate.Node.Tests.Members;
 using Quorate.Raft;
-using Shared;
 
 namespace Quorate.Node.Tests.Checks;
 

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Quorate.Raft;
 using Quorate.Storage;
-using Shared;
 
 namespace Quorate.Node.Tests.Peer;
 

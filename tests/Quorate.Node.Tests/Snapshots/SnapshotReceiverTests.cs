@@ -3,7 +3,6 @@ using Quorate.Mvcc;
 using Quorate.Node.Tests.Peer;
 using Quorate.Raft;
 using Quorate.Storage;
-using Shared;
 
 namespace Quorate.Node.Tests.Snapshots;
 

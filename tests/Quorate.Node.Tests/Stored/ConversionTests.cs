@@ -3,7 +3,6 @@ using Quorate.Mvcc;
 using Quorate.Node.Tests.Members;
 using Quorate.Storage;
 using Quorate.Storage.Tests;
-using Shared;
 
 namespace Quorate.Node.Tests.Stored;
 

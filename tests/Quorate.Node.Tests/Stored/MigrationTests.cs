@@ -2,7 +2,6 @@ using Quorate.Mvcc;
 using Quorate.Raft;
 using Quorate.Storage;
 using Quorate.Storage.Tests;
-using Shared;
 
 namespace Quorate.Node.Tests.Stored;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using Quorate.Mvcc;
 using Quorate.Raft;
 using Quorate.Storage;
-using Shared;
 
 namespace Quorate.Node.Tests.Stored;
 

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Quorate.Storage;
-using Shared;
 
 namespace Quorate.Node.Tests.Stored;
 

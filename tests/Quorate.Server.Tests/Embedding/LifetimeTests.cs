@@ -72,7 +72,7 @@ public sealed class LifetimeTests
         await using var host = await EmbeddedHost.StartAsync(
             static app => app.MapQuorateApi(),
             builder => builder.Services.Configure<EmbeddedNodeOptions>(node => node.WrapTransport = _ => transport),
-            $"InitialCluster=default=http://127.0.0.1:0,other=http://{FreePorts.TakeAddress()}");
+            $"InitialCluster=default=http://127.0.0.1:0,other=http://{Ports.TakeAddress()}");
         Assert.Equal("the embedded node has no leader", await host.WaitForHealthAsync(HealthStatus.Degraded));
 
         transport.Break();
@@ -85,9 +85,9 @@ public sealed class LifetimeTests
     public async Task The_host_keeps_running_after_its_node_is_removed_from_the_cluster()
     {
         await using var first = await EmbeddedHost.StartAsync(
-            settings: ["Name=a", $"ListenPeerUrls=http://{FreePorts.TakeAddress()}"]);
+            settings: ["Name=a", $"ListenPeerUrls=http://{Ports.TakeAddress()}"]);
         await using var second = await EmbeddedHost.StartAsync(settings:
-            ["Name=b", $"ListenPeerUrls=http://{FreePorts.TakeAddress()}", $"Join:Targets={first.Node.ClientUrls[0]}"]);
+            ["Name=b", $"ListenPeerUrls=http://{Ports.TakeAddress()}", $"Join:Targets={first.Node.ClientUrls[0]}"]);
         await second.Log.AwaitAsync("ready to serve client requests");
         var members = await first.Client.Cluster.GetMembersAsync();
 
@@ -103,7 +103,7 @@ public sealed class LifetimeTests
     public async Task A_node_with_TLS_from_configuration_publishes_its_https_URL()
     {
         using var ca = new TestCertificates();
-        var (certificate, url) = (ca.Node(), $"https://localhost:{FreePorts.Take()}");
+        var (certificate, url) = (ca.Node(), $"https://localhost:{Ports.Take()}");
         await using var host = await EmbeddedHost.StartAsync(settings:
         [
             $"ListenClientUrls={url}", $"ClientTls:CertFile={certificate.CertFile}",
@@ -131,7 +131,7 @@ public sealed class LifetimeTests
     [Fact]
     public async Task A_failed_startup_names_its_cause_and_leaves_no_port_open()
     {
-        var port = FreePorts.Take();
+        var port = Ports.Take();
 
         await Assert.ThrowsAsync<OptionsValidationException>(() => EmbeddedHost.StartAsync(settings: "Nmae=a"));
         await Assert.ThrowsAsync<InvalidTimeZoneException>(() => EmbeddedHost.StartAsync(

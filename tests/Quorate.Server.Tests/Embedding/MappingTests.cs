@@ -108,7 +108,7 @@ public sealed class MappingTests
     public async Task A_redirect_keeps_the_route_prefix_if_the_published_URL_of_the_leader_includes_it(bool hasOwnPort)
     {
         const string Target = "/key/a%2Fb?timeout=9s";
-        var members = $"InitialCluster=a=http://{FreePorts.TakeAddress()},b=http://{FreePorts.TakeAddress()}";
+        var members = $"InitialCluster=a=http://{Ports.TakeAddress()},b=http://{Ports.TakeAddress()}";
         await using var a = await StartAsync("a");
         await using var b = await StartAsync("b");
         await Task.WhenAll(a.WaitForClientUrlsAsync(), b.WaitForClientUrlsAsync());

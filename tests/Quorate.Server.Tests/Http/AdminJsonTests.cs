@@ -3,7 +3,6 @@ using System.Text;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Raft;
-using Shared;
 
 namespace Quorate.Server.Tests.Http;
 

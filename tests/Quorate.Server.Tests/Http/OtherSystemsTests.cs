@@ -115,7 +115,7 @@ public sealed class OtherSystemsTests
         // Use a reserved port. After this node stops, another test's node could take over an ephemeral port and receive
         // the second shutdown request.
         await using var other = await ApiUnderTest.StartAsync(
-            new ServerOptions { ListenClientUrls = [$"http://{FreePorts.TakeAddress()}"] });
+            new ServerOptions { ListenClientUrls = [$"http://{Ports.TakeAddress()}"] });
         await using var api = await LeaderBesideAsync(other);
         other.Member.Status = FakeMember.StatusOfOther();
 
@@ -238,7 +238,7 @@ public sealed class OtherSystemsTests
     [Fact]
     public async Task Setup_with_a_node_down_changes_nothing_and_names_the_node()
     {
-        var url = FreePorts.TakeAddress();
+        var url = Ports.TakeAddress();
         await using var api = await ApiUnderTest.StartAsync();
         api.Member.Status = FakeMember.StatusOf(leader: 0) with { NodeState = NodeState.Alone };
 

@@ -90,7 +90,7 @@ public sealed class JoinAskerTests : IDisposable
     {
         Become(state);
 
-        await AskAsync([FreePorts.TakeAddress()], ["me:12000"]).WaitAsync(Patience);
+        await AskAsync([Ports.TakeAddress()], ["me:12000"]).WaitAsync(Patience);
 
         Assert.Empty(_lines.All);
     }

@@ -19,7 +19,7 @@ internal sealed class JoinTarget : IDisposable
         _status = status;
         _answer = answer;
         _accepted = accepted;
-        Address = FreePorts.TakeAddress();
+        Address = Ports.TakeAddress();
         _listener.Prefixes.Add($"http://{Address}/");
         _listener.Start();
         _ = ServeAsync();

@@ -33,7 +33,7 @@ public sealed class JoinTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, (await _nodes[2].PostAsync("/key?wait=1m", "{\"a\":\"1\"}")).Status);
 
         await _servers[1].StopAsync();
-        await StartAsync(_nodes[1], [FreePorts.TakeAddress()]);
+        await StartAsync(_nodes[1], [Ports.TakeAddress()]);
         Assert.Equal(NodeState.Member, _servers[3].Member.Status().NodeState);
         Assert.Equal("{\"a\":\"1\"}", (await _nodes[1].GetAsync("/key/a?wait=1m")).Text);
         Assert.Equal(

@@ -78,7 +78,7 @@ internal sealed class RunningNode(
 
     public static RunningNode[] Cluster(string directory, params string[] names)
     {
-        var ports = FreePorts.Take(2 * names.Length);
+        var ports = Ports.Take(2 * names.Length);
         var members = names.Select((name, at) => new StartMember(name, [$"http://127.0.0.1:{ports[at]}"])).ToArray();
         return [.. names.Select((name, at) => new RunningNode(
             name, Path.Combine(directory, name), members, $"http://127.0.0.1:{ports[names.Length + at]}"))];
@@ -87,7 +87,7 @@ internal sealed class RunningNode(
     /// <summary>Nodes that know nothing of each other, each a cluster of one when it is started.</summary>
     public static RunningNode[] Lone(string directory, Compat compat, params string[] names)
     {
-        var ports = FreePorts.Take(2 * names.Length);
+        var ports = Ports.Take(2 * names.Length);
         return [.. names.Select((name, at) => new RunningNode(
             name,
             Path.Combine(directory, name),

@@ -14,7 +14,7 @@ public sealed class SlowStartupTests : IDisposable
     private readonly TempDirectory _directory = new();
     private readonly TestCertificates _ca = new();
     private readonly HeldLoader _loader = new();
-    private readonly int[] _ports = [.. FreePorts.Take(4)];
+    private readonly int[] _ports = [.. Ports.Take(4)];
 
     private string Plain => $"http://127.0.0.1:{_ports[0]}";
 

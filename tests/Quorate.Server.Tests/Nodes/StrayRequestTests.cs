@@ -13,7 +13,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
 {
     private readonly TempDirectory _directory = new();
     private readonly List<RunningNode> _nodes = [];
-    private readonly string _closed = FreePorts.TakeAddress();
+    private readonly string _closed = Ports.TakeAddress();
     private TimeSpan _electionTimeout = RunningNode.StableElectionTimeout;
 
     public Task InitializeAsync() => Task.CompletedTask;

@@ -144,7 +144,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
     }
 
     private Task<MemberUpdateResponse> UpdateAsync(TlsMember member, string url) => RetryAsync(() =>
-        new Cluster.ClusterClient(member.Server!.CallInvoker).MemberUpdateAsync(
+        new Protocol.Cluster.ClusterClient(member.Server!.CallInvoker).MemberUpdateAsync(
             new MemberUpdateRequest { ID = member.Status.Raft.Self.Value, PeerURLs = { url } }));
 
     private async Task WriteAsync(CancellationToken stop)

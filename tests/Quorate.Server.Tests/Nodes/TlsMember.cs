@@ -6,7 +6,7 @@ namespace Quorate.Server.Tests.Nodes;
 /// <summary>A real node whose URLs and certificates may change from one start to the next.</summary>
 internal sealed class TlsMember(string name, string directory) : IAsyncDisposable
 {
-    private readonly int[] _ports = [.. FreePorts.Take(3)];
+    private readonly int[] _ports = [.. Ports.Take(3)];
     private volatile QuorateServer? _server;
 
     public string Name => name;

@@ -22,7 +22,7 @@ public sealed class UndialableAddressTests : IDisposable
     public const string BadHost = "שרת1.invalid";
 
     private readonly TempDirectory _directory = new();
-    private readonly int _port = FreePorts.Take();
+    private readonly int _port = Ports.Take();
 
     private string BadUrl => $"http://{BadHost}:{_port}";
 
@@ -32,7 +32,7 @@ public sealed class UndialableAddressTests : IDisposable
     public async Task Grpc_rejects_a_peer_url_that_cannot_be_dialed()
     {
         await using var node = await StartAsync();
-        var cluster = new Cluster.ClusterClient(node.Server.CallInvoker);
+        var cluster = new Protocol.Cluster.ClusterClient(node.Server.CallInvoker);
         var self = node.Server.Member.Self.Value;
 
         var update = await GrpcNode.RefusalOfAsync(
@@ -118,7 +118,7 @@ public sealed class UndialableAddressTests : IDisposable
         others = Array.ConvertAll(others, other => other with { IsAnnounced = isAnnounced, StaysLearner = true });
         WriteDirectory(node.MemberOptions, others);
         await node.StartAsync();
-        var cluster = new Cluster.ClusterClient(node.Server.CallInvoker);
+        var cluster = new Protocol.Cluster.ClusterClient(node.Server.CallInvoker);
 
         // Wait until the node has tried every bad URL. It dials all members in rounds, so a second connection to the
         // one valid URL shows that a whole round is complete.
@@ -159,7 +159,7 @@ public sealed class UndialableAddressTests : IDisposable
     [InlineData("join target")]
     public async Task Startup_rejects_an_undialable_address_without_creating_the_data_directory(string setting)
     {
-        var own = $"http://{FreePorts.TakeAddress()}";
+        var own = $"http://{Ports.TakeAddress()}";
         var options = new ServerOptions
         {
             ListenPeerUrls = [own],

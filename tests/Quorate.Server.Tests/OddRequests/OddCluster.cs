@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Quorate.Node;
 using Quorate.Server.Tests.Nodes;
-using Shared;
+using Quorate.Simulator;
 
 namespace Quorate.Server.Tests.OddRequests;
 

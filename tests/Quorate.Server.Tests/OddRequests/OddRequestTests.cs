@@ -122,7 +122,7 @@ public sealed class OddRequestTests(ITestOutputHelper output)
 
         foreach (var member in status.Members.Where(static member => member.IsAnnounced).Skip(1))
         {
-            await new Cluster.ClusterClient(invoker).MemberRemoveAsync(new() { ID = member.Id.Value });
+            await new Protocol.Cluster.ClusterClient(invoker).MemberRemoveAsync(new() { ID = member.Id.Value });
         }
 
         var leases = new Protocol.Lease.LeaseClient(invoker);

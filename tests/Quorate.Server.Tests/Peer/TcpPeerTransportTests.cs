@@ -188,7 +188,7 @@ public sealed class TcpPeerTransportTests
     [Fact]
     public async Task Dial_to_a_closed_port_is_refused()
     {
-        var url = $"http://{FreePorts.TakeAddress()}";
+        var url = $"http://{Ports.TakeAddress()}";
         await using var transport = TcpParts.Bind();
         var handler = new Recorder();
 
@@ -206,7 +206,7 @@ public sealed class TcpPeerTransportTests
         await using var transport = TcpParts.Bind();
         var handler = new Recorder();
 
-        transport.Dial(url.Replace("CLOSED", FreePorts.TakeAddress()), handler);
+        transport.Dial(url.Replace("CLOSED", Ports.TakeAddress()), handler);
 
         var (refused, why) = await handler.WhenClosed;
         Assert.False(refused);

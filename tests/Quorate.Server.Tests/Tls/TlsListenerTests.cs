@@ -193,7 +193,7 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
 
         public async Task InitializeAsync()
         {
-            var (now, ports) = (DateTimeOffset.UtcNow, FreePorts.Take(4));
+            var (now, ports) = (DateTimeOffset.UtcNow, Ports.Take(4));
             Certificate = Ca.Issue("expiring", [], ["localhost", "127.0.0.1"], now.AddDays(-300), now.AddDays(10));
             (_alice, Revoked) = (Ca.Client("alice"), Ca.Client("revoked"));
             _tls = TlsEnd.Options(Certificate, Ca) with

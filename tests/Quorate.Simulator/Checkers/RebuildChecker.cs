@@ -1,6 +1,5 @@
 using Quorate.Mvcc;
 using Quorate.Storage;
-using Shared;
 
 namespace Quorate.Simulator;
 

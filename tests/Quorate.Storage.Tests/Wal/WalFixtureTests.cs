@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Quorate.Raft;
-using Shared;
 
 namespace Quorate.Storage.Tests;
 

@@ -1,0 +1,162 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace Quorate.TestKit;
+
+/// <summary>A process whose output is captured. Disposing it kills the process and its descendants.</summary>
+public class ChildProcess : IDisposable
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private readonly List<string> _lines = [];
+    private readonly StreamWriter? _log;
+    private int _openStreams = 2;
+    private int _awaitedLines;
+    private volatile bool _isDisposed;
+
+    /// <summary>Starts a command.</summary>
+    /// <param name="command">The program and its arguments.</param>
+    /// <param name="environment">Variables to add to those of this process.</param>
+    /// <param name="keepsInputOpen">Whether standard input stays open for <see cref="Type"/>.</param>
+    /// <param name="logFile">A file to which the output is also appended.</param>
+    public ChildProcess(
+        string[] command, (string Variable, string Value)[]? environment = null, bool keepsInputOpen = false,
+        string? logFile = null)
+    {
+        var start = new ProcessStartInfo(command[0], command[1..])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        foreach (var (variable, value) in environment ?? [])
+        {
+            start.Environment[variable] = value;
+        }
+
+        _log = logFile is null ? null : new StreamWriter(logFile, append: true) { AutoFlush = true };
+        Process = Process.Start(start)!;
+        Pid = Process.Id;
+        Process.OutputDataReceived += OnLine;
+        Process.ErrorDataReceived += OnLine;
+        Process.BeginOutputReadLine();
+        Process.BeginErrorReadLine();
+        if (!keepsInputOpen)
+        {
+            Process.StandardInput.Close();
+        }
+    }
+
+    public int Pid { get; }
+
+    public bool IsRunning => !_isDisposed && !Process.HasExited;
+
+    /// <summary>The lines of both output streams so far.</summary>
+    public IReadOnlyList<string> Lines
+    {
+        get
+        {
+            lock (_lines)
+            {
+                return [.. _lines];
+            }
+        }
+    }
+
+    public string Output => string.Join('\n', Lines);
+
+    internal Process Process { get; }
+
+    /// <summary>Waits for a line that contains the text, after the line that the previous call returned.</summary>
+    public string AwaitLine(string text)
+    {
+        var clock = Stopwatch.StartNew();
+        lock (_lines)
+        {
+            do
+            {
+                var at = _lines.FindIndex(_awaitedLines, line => line.Contains(text, StringComparison.Ordinal));
+                if (at >= 0)
+                {
+                    _awaitedLines = at + 1;
+                    return _lines[at];
+                }
+            }
+            while (_openStreams > 0 && clock.Elapsed < Limit && Monitor.Wait(_lines, Limit));
+        }
+
+        throw new TimeoutException($"No line contains '{text}' in:\n{Output}");
+    }
+
+    /// <summary>Writes a line to standard input.</summary>
+    public void Type(string line)
+    {
+        Process.StandardInput.Write($"{line}\n");
+        Process.StandardInput.Flush();
+    }
+
+    /// <summary>Sends a Unix signal, unless the process has exited.</summary>
+    public void Signal(int signal) => _ = IsRunning ? SendSignal(Pid, signal) : 0;
+
+    /// <summary>Like kill -9, on any platform. It does not wait.</summary>
+    public void Kill()
+    {
+        if (IsRunning)
+        {
+            Process.Kill();
+        }
+    }
+
+    /// <summary>Waits for the exit and the end of the output, and returns the exit code.</summary>
+    public async Task<int> AwaitExitAsync(TimeSpan? limit = null)
+    {
+        using var timeout = new CancellationTokenSource(limit ?? Limit);
+        try
+        {
+            await Process.WaitForExitAsync(timeout.Token);
+            return Process.ExitCode;
+        }
+        catch (OperationCanceledException)
+        {
+            throw new TimeoutException($"Process {Pid} did not exit. Its output:\n{Output}");
+        }
+    }
+
+    public void Dispose()
+    {
+        if (IsRunning)
+        {
+            Process.Kill(entireProcessTree: true);
+            Process.WaitForExit(Limit);
+        }
+
+        lock (_lines)
+        {
+            _isDisposed = true;
+            _log?.Dispose();
+        }
+
+        Process.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    [DllImport("libc", EntryPoint = "kill")]
+    private static extern int SendSignal(int pid, int signal);
+
+    private void OnLine(object sender, DataReceivedEventArgs line)
+    {
+        lock (_lines)
+        {
+            if (line.Data is null)
+            {
+                _openStreams--;
+            }
+            else if (!_isDisposed)
+            {
+                _lines.Add(line.Data);
+                _log?.WriteLine(line.Data);
+            }
+
+            Monitor.PulseAll(_lines);
+        }
+    }
+}
