@@ -294,6 +294,7 @@ public sealed partial class Member : IDisposable
             LeaseCounters = _group.Leases.Counters,
             Prefixes = Space.BudgetOf(view.Root).Prefixes,
             ScrubCompletedAt = _group.ScrubCompletedAt,
+            ValueCacheBytes = view.Root.Segments?.Cache.FilledBytes ?? 0,
             LeaderPriorities = _group.HealthMonitor.Preference.Priorities,
             Upgrade = ComputeUpgradeStatus(view.Root.FeatureLevel),
         };

@@ -39,6 +39,9 @@ internal sealed unsafe class ValueCache : IDisposable
     /// <summary>The capacity of the cache's ring buffer in bytes.</summary>
     public long Bytes => _size;
 
+    /// <summary>The part of the ring buffer that has been filled. The rest takes no physical memory.</summary>
+    public long FilledBytes => Math.Min(_size, Volatile.Read(ref _head));
+
     /// <summary>How many more bytes can be cached before new entries begin to overwrite old ones.</summary>
     public long UnusedBytes => Math.Max(0, _size - (_size / Shares) - Volatile.Read(ref _head));
 

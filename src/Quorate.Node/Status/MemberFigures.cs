@@ -20,6 +20,9 @@ public sealed record MemberFigures(
     /// <summary>The policies of prefixes, with their usage.</summary>
     internal IEnumerable<PrefixReport> Prefixes { get; init; } = [];
 
+    /// <summary>The memory that the value cache has filled.</summary>
+    internal long ValueCacheBytes { get; init; }
+
     /// <summary>When the scrubber last finished verifying all values, in Unix seconds; 0 if it never has.</summary>
     internal long ScrubCompletedAt { get; init; }
 

@@ -17,6 +17,22 @@ public sealed class ValueCacheTests
         Assert.Equal(Enumerable.Range(245, 256), kept);
     }
 
+    [Theory]
+    [InlineData(1 << 16, 0, 0)]
+    [InlineData(1 << 16, 10, 2560)]
+    [InlineData(1 << 16, 500, 1 << 16)]
+    [InlineData(0, 10, 0)]
+    public void Filled_bytes_grow_with_the_values_up_to_the_capacity(int capacity, int values, int expected)
+    {
+        using var cache = new ValueCache(capacity);
+        for (var row = 1; row <= values; row++)
+        {
+            cache.Add(row, new byte[248]);
+        }
+
+        Assert.Equal(expected, cache.FilledBytes);
+    }
+
     [Fact]
     public void Concurrent_readers_and_writers_see_only_whole_values()
     {

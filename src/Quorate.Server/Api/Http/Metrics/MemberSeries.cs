@@ -127,6 +127,7 @@ internal static class MemberSeries
         page.Gauge(
             "quorate_store_unflushed_bytes", "Bytes that the next checkpoint will write to segment files.",
             figures.Store.UnflushedBytes);
+        page.Gauge("quorate_store_value_cache_bytes", "Memory filled by the value cache.", figures.ValueCacheBytes);
         WriteLeases(page, figures.LeaseCounters);
     }
 
