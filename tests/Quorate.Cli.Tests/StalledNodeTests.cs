@@ -5,7 +5,7 @@ namespace Quorate.Cli.Tests;
 /// <summary>The first endpoint accepts connections but sends nothing, and the second one serves.</summary>
 public sealed class StalledNodeTests(RealNode node) : IClassFixture<RealNode>, IDisposable
 {
-    private readonly FreezingProxy _stalled = new(node.Endpoint);
+    private readonly FaultyLink _stalled = new(node.Endpoint);
 
     public void Dispose() => _stalled.Dispose();
 
@@ -13,12 +13,12 @@ public sealed class StalledNodeTests(RealNode node) : IClassFixture<RealNode>, I
     public async Task Client_commands_succeed_when_one_endpoint_stalls_temporarily()
     {
         await node.RunAsync("put", "ready", "1");
-        _stalled.Freeze();
+        _stalled.IsCut = true;
 
         var put = RunAsync("put", "patient", "1");
         var first = await RunAsync("lock", "door", "--", "true").WaitAsync(TimeSpan.FromMinutes(1));
         var second = await RunAsync("get", "ready").WaitAsync(TimeSpan.FromMinutes(1));
-        _stalled.Thaw();
+        _stalled.IsCut = false;
 
         Assert.Equal((0, 0), (first.ExitCode, second.ExitCode));
         Assert.Equal(new TestRun(0, "OK\n", ""), await put);

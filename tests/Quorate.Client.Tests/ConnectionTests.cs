@@ -11,7 +11,7 @@ namespace Quorate.Client.Tests;
 public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private readonly string _good = node.OverSocket.Endpoints[0];
-    private readonly FreezingProxy _proxy = new(node.OverSocket.Endpoints[0]);
+    private readonly FaultyLink _proxy = new(node.OverSocket.Endpoints[0]);
 
     private QuorateClientOptions Patient =>
         SecureNode.Patient(_proxy.Endpoint) with { KeepAlivePingDelay = TimeSpan.FromHours(1) };
@@ -71,7 +71,7 @@ public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDis
     public async Task Call_timeout_ends_calls_to_a_frozen_member()
     {
         await using var client = new QuorateClient(Patient with { CallTimeout = TimeSpan.FromMilliseconds(300) });
-        _proxy.Freeze();
+        _proxy.IsCut = true;
 
         Task[] calls =
         [
@@ -96,7 +96,7 @@ public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDis
         await client.Lock.AcquireAsync("held", new() { TimeToLive = TimeSpan.FromHours(1) });
         var transaction = client.BeginTransaction(new() { PinTime = Eventually.Limit, TimeLimit = Eventually.Limit });
         await transaction.OpenAsync();
-        _proxy.Freeze();
+        _proxy.IsCut = true;
 
         await Task.WhenAll(transaction.DisposeAsync().AsTask(), client.DisposeAsync().AsTask())
             .WaitAsync(Eventually.Limit / 2);

@@ -11,7 +11,7 @@ namespace Quorate.Client.Tests;
 public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private readonly IKvClient _kv = node.InProcess.Kv;
-    private readonly FreezingProxy _proxy = new(node.OverSocket.Endpoints[0]);
+    private readonly FaultyLink _proxy = new(node.OverSocket.Endpoints[0]);
     private readonly CancellationTokenSource _limit = new(Eventually.Limit);
 
     public void Dispose()
@@ -71,7 +71,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
         await _kv.PutAsync("gap/deleted", "1");
         await using var client = new QuorateClient(SecureNode.Patient(_proxy.Endpoint));
         await using var view = await client.OpenViewAsync("gap/");
-        _proxy.Freeze();
+        _proxy.IsCut = true;
         await _kv.DeleteAsync("gap/deleted");
         await _kv.PutAsync("gap/missed", "1");
         await _kv.CompactAsync((await _kv.PutAsync("other", "1")).Header.Revision);

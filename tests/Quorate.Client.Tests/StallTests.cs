@@ -11,7 +11,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     : IClassFixture<OneNode>, IClassFixture<SecureNode>, IDisposable
 {
     private readonly string _good = node.OverSocket.Endpoints[0];
-    private readonly FreezingProxy _frozen = new(node.OverSocket.Endpoints[0]);
+    private readonly FaultyLink _frozen = new(node.OverSocket.Endpoints[0]);
     private readonly RecordedLog _log = new();
 
     public void Dispose() => _frozen.Dispose();
@@ -22,7 +22,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
         await using var client = NewClient(_frozen.Endpoint, _good);
         var changes = client.Watch.WatchAsync("moves", new WatchOptions { TellCreated = true }).GetAsyncEnumerator();
         await changes.MoveNextAsync();
-        _frozen.Freeze();
+        _frozen.IsCut = true;
         await node.InProcess.Kv.PutAsync("moves", "1");
 
         var read = await client.Kv.GetAsync("moves");
@@ -46,7 +46,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
             await client.Kv.GetAsync("once");
         }
 
-        _frozen.Freeze();
+        _frozen.IsCut = true;
 
         var unknown = await Assert.ThrowsAsync<QuorateException>(() => client.Auth.AddRoleAsync("once"));
 
@@ -61,7 +61,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     {
         await using var client = NewClient(_frozen.Endpoint, _good);
         await client.Kv.PutAsync("resent", "1", TimeSpan.FromHours(1));
-        _frozen.Freeze();
+        _frozen.IsCut = true;
 
         var put = await client.Kv.PutAsync("resent", "2");
 
@@ -72,11 +72,11 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     [Fact]
     public async Task Read_over_tls_fails_over_from_a_stalled_member()
     {
-        using var frozen = new FreezingProxy(secure.Secure);
+        using var frozen = new FaultyLink(secure.Secure);
         await using var client = new QuorateClient(
             OptionsFor(frozen.Endpoint, secure.Secure) with { Tls = secure.TlsOf("app") });
         await client.Kv.GetAsync("first");
-        frozen.Freeze();
+        frozen.IsCut = true;
 
         Assert.Equal(secure.Secure, (await client.Kv.GetAsync("first")).Header.Endpoint);
     }
@@ -91,7 +91,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
             {
                 await tx.GetAsync("committed");
                 tx.Put("committed", "1");
-                _frozen.Freeze();
+                _frozen.IsCut = true;
             },
             new TransactionOptions { TimeLimit = Eventually.Limit });
 
@@ -104,11 +104,11 @@ public sealed class StallTests(OneNode node, SecureNode secure)
     {
         await using var breaking = new BreakingListener();
         await using var client = NewClient(_frozen.Endpoint, breaking.Endpoint);
-        _frozen.Freeze();
+        _frozen.IsCut = true;
 
         var put = client.Kv.PutAsync("patient", "1");
         await Eventually.HoldsAsync(() => breaking.Broken >= 3 || put.IsCompleted);
-        _frozen.Thaw();
+        _frozen.IsCut = false;
 
         Assert.Equal(_frozen.Endpoint, (await put).Header.Endpoint);
     }

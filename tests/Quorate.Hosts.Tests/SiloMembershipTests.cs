@@ -141,7 +141,7 @@ public sealed class SiloMembershipTests(ITestOutputHelper output) : IAsyncLifeti
     public async Task Silos_rejoin_a_store_that_was_restored_to_an_earlier_revision()
     {
         await using var restored = await TestCluster.StartAsync();
-        using var link = new FreezingProxy(_store.Endpoints[0]);
+        using var link = new FaultyLink(_store.Endpoints[0]);
         TestSilo[] running = [await StartSiloAsync(link.Endpoint), await StartSiloAsync(link.Endpoint)];
         var hosts = await FindGrainsAsync(running[0]);
 
@@ -160,20 +160,20 @@ public sealed class SiloMembershipTests(ITestOutputHelper output) : IAsyncLifeti
     public async Task If_silos_join_before_the_table_is_repaired_then_the_side_with_the_older_version_stops(
         int runningCount, int joinedCount)
     {
-        using var link = new FreezingProxy(_store.Endpoints[0]);
+        using var link = new FaultyLink(_store.Endpoints[0]);
         while (_silos.Count < runningCount)
         {
             await StartSiloAsync(link.Endpoint + Patient);
         }
 
-        link.Freeze();
+        link.IsCut = true;
         await Kv.DeleteAsync(KeyRange.Prefix("orleans/"));
         while (_silos.Count < runningCount + joinedCount)
         {
             await StartSiloAsync();
         }
 
-        link.Thaw();
+        link.IsCut = false;
 
         var (running, joined) = (_silos[..runningCount], _silos[runningCount..]);
         var (winners, losers) = runningCount > joinedCount ? (running, joined) : (joined, running);

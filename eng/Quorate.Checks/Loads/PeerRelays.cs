@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 
 namespace Quorate.Checks;
@@ -10,8 +8,7 @@ namespace Quorate.Checks;
 /// </summary>
 internal sealed class PeerRelays : IDisposable
 {
-    private readonly CancellationTokenSource _ends = new();
-    private readonly IReadOnlyList<ClusterNode> _nodes;
+    private readonly List<FaultyLink> _links = [];
     private volatile ClusterNode? _cutOff;
 
     /// <summary>
@@ -19,58 +16,28 @@ internal sealed class PeerRelays : IDisposable
     /// </summary>
     public PeerRelays(IReadOnlyList<ClusterNode> nodes)
     {
-        _nodes = nodes;
         foreach (var node in nodes)
         {
             var port = new Uri(node.PeerUrl).Port;
             node.ListenPeerUrl = $"http://127.0.0.1:{port + 1}";
-            var listener = new TcpListener(IPAddress.Loopback, port);
-            listener.Start();
-            _ = AcceptAsync(listener, node, port + 1);
+            _links.Add(new FaultyLink($"127.0.0.1:{port + 1}", port) { CreateStallRule = () => RuleFor(node, nodes) });
         }
     }
 
     /// <summary>The node that is cut off, or null.</summary>
     public ClusterNode? CutOff { get => _cutOff; set => _cutOff = value; }
 
-    public void Dispose() => _ends.Cancel();
+    public void Dispose() => _links.ForEach(link => link.Dispose());
 
-    private async Task AcceptAsync(TcpListener listener, ClusterNode called, int port)
+    private Predicate<byte[]> RuleFor(ClusterNode called, IReadOnlyList<ClusterNode> nodes)
     {
-        using (listener)
-        {
-            while (true)
-            {
-                _ = RelayAsync(await listener.AcceptTcpClientAsync(_ends.Token), called, port);
-            }
-        }
-    }
-
-    // Any failure closes both sides; a relay has no other way to report it.
-    private async Task RelayAsync(TcpClient accepted, ClusterNode called, int port)
-    {
-        using var near = accepted;
-        using var far = new TcpClient();
-        near.NoDelay = far.NoDelay = true;
-        await far.ConnectAsync(IPAddress.Loopback, port, _ends.Token);
         ClusterNode? caller = null;
-        await Task.WhenAny(CopyAsync(near.GetStream(), far.GetStream()), CopyAsync(far.GetStream(), near.GetStream()));
-
-        async Task CopyAsync(Stream from, Stream to)
+        return piece =>
         {
-            var buffer = new byte[64 << 10];
-            while (await from.ReadAsync(buffer, _ends.Token) is var length and > 0)
-            {
-                // Identify the connecting node by its peer URL, which it sends at the start of the handshake.
-                caller ??= _nodes.FirstOrDefault(node =>
-                    node != called && buffer.AsSpan(0, length).IndexOf(Encoding.ASCII.GetBytes(node.PeerUrl)) >= 0);
-                while (_cutOff is { } cut && (cut == called || cut == caller))
-                {
-                    await Task.Delay(20, _ends.Token);
-                }
-
-                await to.WriteAsync(buffer.AsMemory(0, length), _ends.Token);
-            }
-        }
+            // Identify the connecting node by its peer URL, which it sends at the start of the handshake.
+            caller ??= nodes.FirstOrDefault(node =>
+                node != called && piece.AsSpan().IndexOf(Encoding.ASCII.GetBytes(node.PeerUrl)) >= 0);
+            return _cutOff is { } cut && (cut == called || cut == caller);
+        };
     }
 }

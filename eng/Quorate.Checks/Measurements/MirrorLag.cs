@@ -28,7 +28,7 @@ internal sealed class MirrorLag(CheckContext context) : ICheck
         }
 
         await Task.WhenAll(source.WaitForHealthAsync(TimeSpan.FromMinutes(1)), destination.StartAllAsync());
-        using var link = new SlowLink(TimeSpan.FromMilliseconds(_roundTripMs), seed: 1);
+        using var link = new FaultyLink(TimeSpan.FromMilliseconds(_roundTripMs), seed: 1);
         var command = context.Build.CommandLine("make-mirror", Connect(link, destination), "--endpoints", source.Urls);
         using var mirror = new ChildProcess([.. command, "--standby", "--force"]);
         mirror.AwaitLine("following changes");
@@ -73,7 +73,7 @@ internal sealed class MirrorLag(CheckContext context) : ICheck
         }
     }
 
-    private string Connect(SlowLink link, Cluster destination)
+    private string Connect(FaultyLink link, Cluster destination)
     {
         if (_roundTripMs == 0)
         {

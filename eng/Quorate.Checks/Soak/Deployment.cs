@@ -89,7 +89,7 @@ internal sealed class Deployment : IAsyncDisposable
         ];
         foreach (var node in Cluster.Nodes)
         {
-            Place(node, () => new SlowLink(roundTrip * (1 + random.NextDouble()) / 2, random.Next()));
+            Place(node, () => new FaultyLink(roundTrip * (1 + random.NextDouble()) / 2, random.Next()));
         }
 
         await Cluster.StartAllAsync();
@@ -149,7 +149,7 @@ internal sealed class Deployment : IAsyncDisposable
             $"{OldBackupPrefix}-{DateTime.UnixEpoch.AddHours(hour):yyyyMMdd'T'HHmmss'Z'}-{1:x8}-r1.db"));
     }
 
-    private void Place(ClusterNode node, Func<SlowLink> newLink)
+    private void Place(ClusterNode node, Func<FaultyLink> newLink)
     {
         var (host, peerPort) = (HostOf(node), new Uri(node.PeerUrl).Port);
         node.ListenPeerUrl = node.PeerUrl;

@@ -15,7 +15,7 @@ internal sealed class Scenarios(
 
     private string[] Nodes => deployment.NodeHosts;
 
-    private List<SlowLink> ServiceLinks =>
+    private List<FaultyLink> ServiceLinks =>
         deployment.Network.Between(Nodes, [Deployment.S3Host, Deployment.TraceHost]);
 
     /// <summary>Every scenario once, in seeded order. Each function takes the leader at the time of its step.</summary>
@@ -241,7 +241,7 @@ internal sealed class Scenarios(
         ServiceLinks.ForEach(link => (link.RoundTrip, link.BytesPerSecond) = (link.RoundTrip + delay, 50_000));
         await Task.Delay(Deployment.BackupInterval);
         ServiceLinks.ForEach(link =>
-            (link.RoundTrip, link.BytesPerSecond) = (link.RoundTrip - delay, SlowLink.NormalBytesPerSecond));
+            (link.RoundTrip, link.BytesPerSecond) = (link.RoundTrip - delay, FaultyLink.WanBytesPerSecond));
         await deployment.WaitForBackupAndTracesAsync();
     }
 

@@ -3,7 +3,7 @@ using System.Net;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Named hosts on loopback, with a <see cref="SlowLink"/> from each to each. Every host has its own hosts file, in
+/// Named hosts on loopback, with a <see cref="FaultyLink"/> from each to each. Every host has its own hosts file, in
 /// which host i finds host j at 127.9.i.j, so an address identifies a link even if the traffic is encrypted.
 /// </summary>
 /// <param name="folder">Holds the hosts files.</param>
@@ -11,7 +11,7 @@ namespace Quorate.Checks;
 internal sealed class SlowNetwork(string folder, string[] hosts) : IDisposable
 {
     private const string Marker = "SOAK_IN_NAMESPACE";
-    private readonly Dictionary<(string From, string To), SlowLink> _links = [];
+    private readonly Dictionary<(string From, string To), FaultyLink> _links = [];
 
     /// <summary>Starts a command in the network and mount namespaces that this class needs.</summary>
     public static string[] Unshare =>
@@ -39,14 +39,14 @@ internal sealed class SlowNetwork(string folder, string[] hosts) : IDisposable
     }
 
     /// <summary>Lets one host reach ports of another, whose servers listen on 127.0.0.1.</summary>
-    public void Connect(string from, string to, SlowLink link, params int[] ports)
+    public void Connect(string from, string to, FaultyLink link, params int[] ports)
     {
         _links.Add((from, to), link);
         Array.ForEach(ports, port => link.Listen(Address(from, to), port, source: Address(to, from)));
     }
 
     /// <summary>The links between two groups of hosts, in both directions.</summary>
-    public List<SlowLink> Between(string[] some, string[] others) =>
+    public List<FaultyLink> Between(string[] some, string[] others) =>
     [
         .. from link in _links
            where (some.Contains(link.Key.From) && others.Contains(link.Key.To))

@@ -70,7 +70,7 @@ public sealed class StandbyTests : IAsyncLifetime
     public async Task Source_that_lost_its_data_is_followed_only_once_it_is_restored()
     {
         await Task.WhenAll(_third.InitializeAsync(), From.PutAsync("p/a", "1"));
-        using var link = new FreezingProxy(_source.Endpoint);
+        using var link = new FaultyLink(_source.Endpoint);
         using var mirror = StartBetween(link.Endpoint, _destination.Endpoint);
         await mirror.AwaitAsync(Following);
 
@@ -101,10 +101,10 @@ public sealed class StandbyTests : IAsyncLifetime
     [Fact]
     public async Task Late_write_of_a_replaced_mirror_has_no_effect()
     {
-        using var link = new FreezingProxy(_destination.Endpoint);
+        using var link = new FaultyLink(_destination.Endpoint);
         using var first = StartBetween(_source.Endpoint, link.Endpoint);
         await first.AwaitAsync(Following);
-        link.Freeze();
+        link.IsCut = true;
         await From.PutAsync("p/a", "old");
         await AwaitAsync(() => Task.FromResult(link.Held > 0));
         await From.PutAsync("p/a", "new");
@@ -112,7 +112,7 @@ public sealed class StandbyTests : IAsyncLifetime
         await SyncAsync();
         var before = (await To.GetAsync("p/a")).First;
 
-        link.Thaw();
+        link.IsCut = false;
 
         Assert.Contains("another make-mirror has taken over", (await first.EndAsync()).Error);
         Assert.Equal(before, (await To.GetAsync("p/a")).First);

@@ -90,7 +90,7 @@ public sealed class ResetTests(SecureNode node) : IClassFixture<SecureNode>, IAs
     public Task Kept_leases_survive_a_reset_during_a_burst_of_renewals() => Task.WhenAll(
         Enumerable.Range(0, 16).Select(async i =>
         {
-            using var relay = new Relay(node.Plain);
+            using var relay = new FaultyLink(node.Plain);
             await using var client = new QuorateClient(OptionsFor(relay.Endpoint));
             var leases = await Task.WhenAll(
                 Enumerable.Range(0, 50).Select(_ => client.Lease.KeepNewAsync(TimeSpan.FromSeconds(15))));
@@ -167,7 +167,7 @@ public sealed class ResetTests(SecureNode node) : IClassFixture<SecureNode>, IAs
 
         async Task<bool> RunAsync(int step)
         {
-            using var relay = new Relay(usesTls ? node.Secure : node.Plain) { ResetAt = step };
+            using var relay = new FaultyLink(usesTls ? node.Secure : node.Plain) { ResetAt = step };
             await using var client = new QuorateClient(OptionsFor(relay.Endpoint) with { Tls = tls });
             await scenario(client, $"{Guid.NewGuid()}").WaitAsync(Eventually.Limit);
             Assert.Empty(LeaseClient.SupervisorOf(client.Lease).Failures);

@@ -12,7 +12,7 @@ public sealed class SlowNetworkTests(SecureNode node) : IClassFixture<SecureNode
 {
     private static readonly TimeSpan Far = TimeSpan.FromMilliseconds(400);
 
-    private readonly Relay _relay = new(node.Plain);
+    private readonly FaultyLink _relay = new(node.Plain);
 
     private string Named => $"member.test:{IPEndPoint.Parse(node.Plain).Port}";
 
@@ -50,8 +50,8 @@ public sealed class SlowNetworkTests(SecureNode node) : IClassFixture<SecureNode
     [Fact]
     public async Task Error_names_the_step_that_failed()
     {
-        using var frozen = new FreezingProxy(node.Secure);
-        frozen.Freeze();
+        using var frozen = new FaultyLink(node.Secure);
+        frozen.IsCut = true;
         var unknown = Task.FromException<IPAddress[]>(new SocketException((int)SocketError.HostNotFound));
         await using var client = new QuorateClient(SecureNode.Patient(Named, $"https://{frozen.Endpoint}") with
         {

@@ -92,7 +92,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     public async Task Lock_and_watch_survive_a_credentials_callback_that_fails_for_a_while()
     {
         var (current, log) = (Credentials, new RecordedLog());
-        using var proxy = new FreezingProxy(node.Plain);
+        using var proxy = new FaultyLink(node.Plain);
         await using var client = new QuorateClient(SecureNode.Patient(proxy.Endpoint) with
         {
             Credentials = ClientCredentials.FromCallback(_ => new(current ?? throw new IOException("vault is down"))),

@@ -43,7 +43,7 @@ public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
     [Fact]
     public async Task Repeated_connection_resets_are_not_mistaken_for_a_rejected_certificate()
     {
-        using var relay = new Relay(node.Secure);
+        using var relay = new FaultyLink(node.Secure);
         await using var client = new QuorateClient(SecureNode.Patient(relay.Endpoint) with { Tls = node.TlsOf("ada") });
         await client.Kv.GetAsync("first");
 
@@ -56,7 +56,10 @@ public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
     [Fact]
     public async Task A_request_for_TLS_that_arrives_in_pieces_is_not_mistaken_for_a_plaintext_server()
     {
-        using var relay = new Relay(node.Secure) { ResetsAtFirstRequest = 2, ChunkBytes = 64, BytesPerSecond = 4000 };
+        using var relay = new FaultyLink(node.Secure)
+        {
+            ResetsAtFirstRequest = 2, PieceBytesMax = 64, BytesPerSecond = 4000,
+        };
         await using var client = new QuorateClient(SecureNode.Patient(relay.Endpoint) with { Tls = node.TlsOf("ada") });
 
         Assert.NotNull((await client.Kv.GetAsync("first")).First);

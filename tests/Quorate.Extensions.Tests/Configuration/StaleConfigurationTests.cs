@@ -26,7 +26,7 @@ public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNod
     public async Task An_outage_is_reported_as_unhealthy_until_it_ends(bool isAtStartup)
     {
         var down = Ports.TakeAddress().ToString();
-        using var proxy = new FreezingProxy(isAtStartup ? down : node.Cluster.ConnectionString);
+        using var proxy = new FaultyLink(isAtStartup ? down : node.Cluster.ConnectionString);
         using var host = Build(source =>
             (source.ConnectionString, source.Optional) = ($"{proxy.Endpoint};LeaderTimeout=0s", true));
         await node.Client.Kv.PutAsync(_prefix + "A", "watched");

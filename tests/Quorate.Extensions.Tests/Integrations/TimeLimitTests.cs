@@ -16,7 +16,7 @@ public sealed class TimeLimitTests(OneNode node) : IClassFixture<OneNode>, IDisp
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(14);
 
-    private readonly FreezingProxy _proxy = new(node.Cluster.ConnectionString);
+    private readonly FaultyLink _proxy = new(node.Cluster.ConnectionString);
 
     public void Dispose() => _proxy.Dispose();
 
@@ -26,7 +26,7 @@ public sealed class TimeLimitTests(OneNode node) : IClassFixture<OneNode>, IDisp
         await using var client = NewClient(Brief);
         await using var app = await App.StartAsync(client, services => services.AddQuorateDistributedCache());
         var cache = app.Get<IDistributedCache>();
-        _proxy.Freeze();
+        _proxy.IsCut = true;
 
         Task[] calls =
         [
@@ -45,13 +45,13 @@ public sealed class TimeLimitTests(OneNode node) : IClassFixture<OneNode>, IDisp
         using var cancel = new CancellationTokenSource();
         var waiter = client.Lock.AcquireAsync("taken", null, cancel.Token);
         await node.UntilCountAsync("taken/", 2);
-        _proxy.Freeze();
+        _proxy.IsCut = true;
 
         var trying = new QuorateDistributedLock("free", client).TryAcquireAsync(Brief).AsTask();
         await cancel.CancelAsync();
         await Record.ExceptionAsync(() => Task.WhenAll(trying, waiter).WaitAsync(Limit));
         var ended = (trying.IsCompleted, waiter.IsCanceled);
-        _proxy.Thaw();
+        _proxy.IsCut = false;
 
         Assert.Equal((true, true), ended);
         Assert.Null(await trying);
@@ -70,7 +70,7 @@ public sealed class TimeLimitTests(OneNode node) : IClassFixture<OneNode>, IDisp
             Enumerable.Range(0, elections).ToList().ForEach(index => jobs.Add(services, $"job{index}", "a", 3600));
         });
         await jobs.RunAsync(elections);
-        _proxy.Freeze();
+        _proxy.IsCut = true;
 
         await app.DisposeAsync().AsTask().WaitAsync(Limit);
         await client.DisposeAsync().AsTask().WaitAsync(Limit);
