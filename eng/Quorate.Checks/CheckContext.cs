@@ -1,21 +1,27 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 
 namespace Quorate.Checks;
 
-/// <summary>One run of a check: its options, its folder and its clusters.</summary>
+/// <summary>One run of a check: its options, its folder, its clusters and its failures.</summary>
 internal sealed class CheckContext : Arguments
 {
+    // One row serves the process, which runs one check. "all" creates the others only to find their skip reasons.
+    private static readonly Lazy<int> FreePorts = new(static () => Ports.TakeRow(200));
+
     private readonly ConcurrentQueue<Cluster> _clusters = [];
-    private readonly bool _mustBuild;
+    private readonly ConcurrentQueue<string> _failures = [];
+    private readonly bool _mustBuild, _isFaultCheck;
+    private readonly int _portBase;
     private readonly string _name;
 
     public CheckContext(Command command, string[] words)
         : base(words)
     {
-        (_name, Words) = (command.Name, words);
+        (_name, Words, _isFaultCheck) = (command.Name, words, Commands.FaultChecks.Contains(command));
         Folder = Path.Combine(Checkout.Root, "artifacts", command.Name, $"{Environment.ProcessId}");
-        IsShort = (command.Name == "all" || Commands.FaultChecks.Contains(command)) && Switch("--short");
-        if (command.PortBase != 0)
+        IsShort = (command.Name == "all" || _isFaultCheck) && Switch("--short");
+        if (command.StartsNodes)
         {
             var path = Text("--build", command.Name switch
             {
@@ -25,7 +31,7 @@ internal sealed class CheckContext : Arguments
             });
             _mustBuild = path.Length == 0;
             Build = _mustBuild ? Build : Build.At(path);
-            PortBase = Number("--port-base", command.PortBase);
+            _portBase = Number("--port-base", 0);
         }
     }
 
@@ -39,7 +45,8 @@ internal sealed class CheckContext : Arguments
 
     public Build Build { get; } = Build.Release;
 
-    public int PortBase { get; }
+    /// <summary>The first of 200 ports: <c>--port-base</c>, or else a free row.</summary>
+    public int PortBase => _portBase != 0 ? _portBase : FreePorts.Value;
 
     /// <summary>Holds the nodes' directories and logs. It is deleted if the check passes.</summary>
     public string Folder { get; }
@@ -54,11 +61,11 @@ internal sealed class CheckContext : Arguments
 
     public int Number(string name, int full, int whenShort) => Number(name, Size(full, whenShort));
 
-    /// <summary>Returns the part of the check that <c>--only</c> selects, or all parts without that option.</summary>
+    /// <summary>Returns the parts that <c>--only A,B</c> selects, or all parts without that option.</summary>
     public string[] Parts(params string[] names) => Text("--only", "") switch
     {
         "" => names,
-        var name when names.Contains(name) => [name],
+        var list when list.Split(',') is var chosen && chosen.All(names.Contains) => [.. names.Intersect(chosen)],
         _ => throw new ArgumentException($"--only accepts {string.Join(", ", names)}."),
     };
 
@@ -79,6 +86,50 @@ internal sealed class CheckContext : Arguments
         return Checkout.RunAttachedAsync([.. wrapper, .. Commands.Self, _name, .. Words, .. built]);
     }
 
+    /// <summary>Fails the check unless the condition holds. The current step continues.</summary>
+    public void Require(bool condition, string failure)
+    {
+        if (!condition)
+        {
+            _failures.Enqueue(failure);
+        }
+    }
+
+    /// <summary>
+    /// Starts the loads on a running cluster, and runs the steps until one fails. Then stops the loads, verifies them
+    /// and compares the members' hashes. Returns whether the check has passed so far.
+    /// </summary>
+    public async Task<bool> RunStepsAsync(Cluster cluster, ClusterLoad[] loads, params IEnumerable<Step> steps)
+    {
+        var (clock, failures) = (Stopwatch.StartNew(), _failures.Count);
+        Array.ForEach(loads, static load => load.Start());
+        await Task.WhenAll(loads.Select(static load => load.WaitForMoreAsync(1)));
+        foreach (var step in steps.TakeWhile(_ => _failures.Count == failures))
+        {
+            Console.WriteLine($"{clock.Elapsed.TotalSeconds,6:F1} s  {step.Name}");
+            await step.Run();
+        }
+
+        await Task.WhenAll(loads.Select(static load => load.StopAsync()));
+        foreach (var load in loads)
+        {
+            var (passed, summary) = await load.VerifyAsync();
+            Console.WriteLine(summary);
+            Require(passed, summary.Split('\n')[0]);
+        }
+
+        await (_failures.IsEmpty ? RequireEqualHashesAsync(cluster) : Task.CompletedTask);
+        return _failures.IsEmpty;
+    }
+
+    /// <summary>Compares the members' hashes at the same index, with the given loads paused.</summary>
+    public async Task RequireEqualHashesAsync(Cluster cluster, params ClusterLoad[] paused)
+    {
+        Array.ForEach(paused, static load => load.Pause());
+        Require(await cluster.HashesAgreeAsync(TimeSpan.FromMinutes(2)), "The hashes differ at an equal index.");
+        Array.ForEach(paused, static load => load.Resume());
+    }
+
     public async Task<bool> RunAsync(ICheck check)
     {
         var passed = false;
@@ -91,10 +142,19 @@ internal sealed class CheckContext : Arguments
             }
 
             passed = await check.RunAsync();
+            Require(
+                !passed || !_isFaultCheck || _clusters.All(static cluster => cluster.Faults == cluster.VerifiedFaults),
+                $"A node was killed or paused outside a verified history. Add {nameof(Registers)} to the loads.");
         }
         catch (Exception e)
         {
             Console.WriteLine(e);
+        }
+
+        foreach (var (failure, count) in _failures.CountBy(static failure => failure).Take(20))
+        {
+            Console.WriteLine($"FAILED{(count > 1 ? $" {count} times" : "")}: {failure}");
+            passed = false;
         }
 
         // Print the warnings first, because killing the nodes causes more of them.

@@ -1,4 +1,4 @@
 namespace Quorate.Checks;
 
-/// <summary>A subcommand. <c>PortBase</c> is its default first port, or 0 if it starts no nodes.</summary>
-internal sealed record Command(string Name, int PortBase, Func<CheckContext, ICheck> Create, string Summary);
+/// <summary>A subcommand. One that starts nodes accepts <c>--build</c> and <c>--port-base</c>.</summary>
+internal sealed record Command(string Name, Func<CheckContext, ICheck> Create, string Summary, bool StartsNodes = true);

@@ -16,70 +16,61 @@ internal sealed class GrowAndShrink(CheckContext context) : ICheck
     private readonly Cluster _cluster = context.NewCluster(nodes: 1);
     private TimeSpan _longest;
 
+    private Writers Writers => field ??= new(_cluster, _connections, "write");
+
     public Task<string?> FindSkipReasonAsync() => Prerequisites.UnixAsync();
 
     public async Task<bool> RunAsync()
     {
         await _cluster.StartAllAsync();
         using var membership = new Membership(_cluster);
-        var writers = new Writers(_cluster, _connections, "write");
-        var registers = new Registers(_cluster, _clients);
-        writers.Start();
-        registers.Start();
-
-        Console.WriteLine("| step | members | took, s | longest gap, ms |");
-        Console.WriteLine("|---|---|---|---|");
-        while (_cluster.Nodes.Count < Largest)
-        {
-            var spare = await _cluster.StartSpareAsync();
-            await StepAsync(writers, $"add {spare.Name}", () => membership.AddAsync(spare));
-        }
-
-        foreach (var isLeader in new[] { false, true })
-        {
-            var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromSeconds(30));
-            var old = isLeader ? leader : _cluster.Nodes.First(node => node != leader);
-            var spare = await _cluster.StartSpareAsync();
-            await StepAsync(
-                writers,
-                $"replace {old.Name}{(isLeader ? " (leader)" : "")} by {spare.Name}",
-                () => membership.ReplaceAsync(old, spare));
-            await old.StopAsync();
-        }
-
-        while (_cluster.Nodes.Count > 1)
-        {
-            var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromSeconds(30));
-            await StepAsync(writers, $"remove {leader.Name} (leader)", () => membership.RemoveAsync(leader));
-            await leader.StopAsync();
-        }
-
-        await writers.WaitForMoreAsync(_writesPerStep);
-        await Task.WhenAll(writers.StopAsync(), registers.StopAsync());
-        var lost = await Checker.FindLostAsync(_cluster, writers.List);
-        var wrong = registers.FindWrong();
-        Console.WriteLine();
-        Console.WriteLine($"{writers.Counts}; {lost.Count:N0} lost");
-        Console.WriteLine(
-            $"{registers.Operations:N0} operations on shared keys; "
-            + (wrong.Count == 0 ? "linearizable" : $"NOT LINEARIZABLE: {string.Join(", ", wrong)}"));
+        var passed = await context.RunStepsAsync(
+            _cluster, [Writers, new Registers(_cluster, _clients, pauseMs: 0)],
+            [
+                .. Step.Times(Largest - 1, "add a member", _ => AddAsync(membership)),
+                new("replace a follower", () => ReplaceAsync(membership, isLeader: false)),
+                new("replace the leader", () => ReplaceAsync(membership, isLeader: true)),
+                .. Step.Times(Largest - 1, "remove the leader", _ => RemoveLeaderAsync(membership)),
+                new("write to the last member", () => Writers.WaitForMoreAsync(_writesPerStep)),
+            ]);
         var refusals = membership.Refusals.Select(pair => $"{pair.Key} {pair.Value}");
         Console.WriteLine($"changes refused for a while: {string.Join(", ", refusals)}");
         Console.WriteLine($"longest gap in writes {_longest.TotalMilliseconds:F0} ms");
-        return lost.Count == 0 && wrong.Count == 0 && (context.IsShort || _longest <= GapMax);
+        return passed && (context.IsShort || _longest <= GapMax);
     }
 
-    private async Task StepAsync(Writers writers, string what, Func<Task> change)
+    private async Task AddAsync(Membership membership)
     {
-        await writers.WaitForMoreAsync(_writesPerStep);
-        writers.ForgetTimes();
+        var spare = await _cluster.StartSpareAsync();
+        await MeasureAsync(() => membership.AddAsync(spare));
+    }
+
+    private async Task ReplaceAsync(Membership membership, bool isLeader)
+    {
+        var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromSeconds(30));
+        var old = isLeader ? leader : _cluster.Nodes.First(node => node != leader);
+        var spare = await _cluster.StartSpareAsync();
+        await MeasureAsync(() => membership.ReplaceAsync(old, spare));
+        await old.StopAsync();
+    }
+
+    private async Task RemoveLeaderAsync(Membership membership)
+    {
+        var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromSeconds(30));
+        await MeasureAsync(() => membership.RemoveAsync(leader));
+        await leader.StopAsync();
+    }
+
+    private async Task MeasureAsync(Func<Task> change)
+    {
+        await Writers.WaitForMoreAsync(_writesPerStep);
+        Writers.ForgetTimes();
         var moment = Stopwatch.GetTimestamp();
         await change();
         var took = Stopwatch.GetElapsedTime(moment);
-        await writers.WaitForMoreAsync(_writesPerStep);
-        var gap = writers.LongestGapSince(moment);
+        await Writers.WaitForMoreAsync(_writesPerStep);
+        var gap = Writers.LongestGapSince(moment);
         _longest = gap > _longest ? gap : _longest;
-        Console.WriteLine(
-            $"| {what} | {_cluster.Nodes.Count} | {took.TotalSeconds:F1} | {gap.TotalMilliseconds:F0} |");
+        Console.WriteLine($"took {took.TotalSeconds:F1} s; the longest gap was {gap.TotalMilliseconds:F0} ms");
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace Quorate.Checks;
@@ -15,91 +14,56 @@ internal sealed class KillAll(CheckContext context) : ICheck
     private readonly int _valueBytes = context.Number("--value-bytes", 0);
     private readonly bool _rollback = context.Switch("--rollback");
     private readonly Cluster _cluster = context.NewCluster(nodes: 3);
-    private readonly ConcurrentDictionary<string, string> _acknowledged = [];
 
     public async Task<bool> RunAsync()
     {
-        await StartAsync();
-        if (_rollback)
-        {
-            await RoundAsync(round: 1);
-            CopyDirectories(from: "", to: ".older");
-            await StartAsync();
-            await RoundAsync(round: 2);
-            CopyDirectories(from: ".older", to: "");
-            Console.WriteLine("two of three directories are older copies now; these two are started, a majority");
-            return await CheckAsync(_cluster.Nodes.Take(2));
-        }
-
-        for (var round = 1; round <= _rounds; round++)
-        {
-            await RoundAsync(round);
-            if (!await CheckAsync(_cluster.Nodes))
+        await _cluster.StartAllAsync();
+        var writers = new Writers(_cluster, _connections, "write") { ValueBytes = _valueBytes };
+        Step[] rollback =
+        [
+            new("kill all nodes, and copy two directories", async () =>
             {
-                return false;
-            }
-        }
-
-        Console.WriteLine(
-            $"{_rounds} rounds: all {_acknowledged.Count:N0} acknowledged writes are there; hashes agree");
-        return true;
+                await KillAsync(writers);
+                CopyDirectories(from: "", to: ".older");
+                await _cluster.StartAllAsync();
+            }),
+            new("kill all nodes, and start a majority from the older copies", async () =>
+            {
+                await KillAsync(writers);
+                CopyDirectories(from: ".older", to: "");
+                _cluster.Start(_cluster.Nodes[0]);
+                _cluster.Start(_cluster.Nodes[1]);
+                await _cluster.WaitForLeaderAsync(TimeSpan.FromMinutes(1));
+            }),
+        ];
+        return await context.RunStepsAsync(
+            _cluster, [writers, new Registers(_cluster)],
+            _rollback ? rollback : Step.Times(_rounds, "kill all nodes", round => RunRoundAsync(writers, round)));
     }
 
-    private async Task StartAsync()
+    // Kills all three nodes with writes in flight, once the target number of writes is acknowledged.
+    private async Task KillAsync(Writers writers)
     {
-        var clock = Stopwatch.StartNew();
-        var leader = await _cluster.StartAllAsync();
-        Console.WriteLine($"started, {leader.Name} leads after {clock.Elapsed.TotalSeconds:F1} s");
-    }
-
-    // Writes until the target number of writes is acknowledged, then kills all three nodes with writes in flight.
-    private async Task RoundAsync(int round)
-    {
-        var writers = new Writers(_cluster, _connections, $"round{round}") { ValueBytes = _valueBytes };
-        var clock = Stopwatch.StartNew();
-        writers.Start();
-        await Cluster.WaitAsync(
-            $"{_writes} acknowledged writes",
-            TimeSpan.FromMinutes(5),
-            () => writers.Acknowledged >= _writes);
+        writers.Resume();
+        await writers.WaitForMoreAsync(_writes, TimeSpan.FromMinutes(5));
         await _cluster.KillAllAsync();
-        await writers.StopAsync();
-        foreach (var (key, value) in writers.List)
-        {
-            _acknowledged[key] = value;
-        }
-
-        Console.WriteLine(
-            $"round {round}: {writers.Counts} in {clock.Elapsed.TotalSeconds:F1} s, then kill -9 of all three");
+        writers.Pause();
     }
 
-    private async Task<bool> CheckAsync(IEnumerable<ClusterNode> nodes)
+    private async Task RunRoundAsync(Writers writers, int round)
     {
+        await KillAsync(writers);
         var clock = Stopwatch.StartNew();
-        foreach (var node in nodes)
-        {
-            _cluster.Start(node);
-        }
+        await _cluster.StartAllAsync(TimeSpan.FromMinutes(1));
+        Console.WriteLine($"{writers.Counts}; a leader is back after {clock.Elapsed.TotalSeconds:F1} s");
 
-        var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromMinutes(1));
-        var startedAfter = clock.Elapsed;
-        var lost = await Checker.FindLostAsync(_cluster, _acknowledged);
-        Console.WriteLine(
-            $"{leader.Name} leads {startedAfter.TotalSeconds:F1} s after the start; "
-            + $"{_acknowledged.Count:N0} acknowledged writes looked up, {lost.Count:N0} lost");
-        if (lost.Count > 0)
+        // The verification of the loads follows the last round.
+        if (round < _rounds)
         {
-            Console.WriteLine($"lost: {string.Join(' ', lost.Take(10))}{(lost.Count > 10 ? " ..." : "")}");
-            return false;
+            var lost = await Checker.FindLostAsync(_cluster, writers.List);
+            context.Require(lost.Count == 0, $"{lost.Count:N0} writes are lost: {string.Join(' ', lost.Take(10))}");
+            await context.RequireEqualHashesAsync(_cluster);
         }
-
-        if (_cluster.Nodes.All(node => node.IsRunning) && !await _cluster.HashesAgreeAsync(TimeSpan.FromMinutes(1)))
-        {
-            Console.WriteLine("the hashes differ at an equal index");
-            return false;
-        }
-
-        return true;
     }
 
     private void CopyDirectories(string from, string to)

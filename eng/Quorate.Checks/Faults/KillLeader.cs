@@ -12,55 +12,37 @@ internal sealed class KillLeader(CheckContext context) : ICheck
     private readonly int _connections = context.Number("--connections", 8);
     private readonly bool _inOrder = context.Switch("--in-order");
     private readonly Cluster _cluster = context.NewCluster(nodes: 3);
+    private readonly List<double> _gapsMs = [];
 
     public async Task<string?> FindSkipReasonAsync() => _inOrder ? await Prerequisites.UnixAsync() : null;
 
     public async Task<bool> RunAsync()
     {
         await _cluster.StartAllAsync();
-        var writers = new Writers(_cluster, _connections, "write");
-        writers.Start();
+        var (writers, registers) = (new Writers(_cluster, _connections, "write"), new Registers(_cluster));
+        var passed = await context.RunStepsAsync(
+            _cluster, [writers, registers],
+            Step.Times(_times, $"{(_inOrder ? "stop" : "kill")} the leader", _ => KillAsync(writers, registers)));
+        Console.WriteLine($"gap: median {_gapsMs.Median(static gap => gap):F0} ms, longest {_gapsMs.Max():F0} ms");
+        return passed && (context.IsShort || _gapsMs.Max() <= (_inOrder ? 200 : 500));
+    }
 
-        var gaps = new List<TimeSpan>();
-        var differed = false;
-        Console.WriteLine("| kill | leader | then | gap, ms | caught up after, s | hashes |");
-        Console.WriteLine("|---|---|---|---|---|---|");
-        for (var kill = 1; kill <= _times; kill++)
-        {
-            await writers.WaitForMoreAsync(writes: 500);
-            var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromSeconds(30));
-            var moment = Stopwatch.GetTimestamp();
-            await (_inOrder ? leader.StopAsync() : leader.KillAsync());
+    private async Task KillAsync(Writers writers, Registers registers)
+    {
+        await writers.WaitForMoreAsync(writes: 500);
+        var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromSeconds(30));
+        var moment = Stopwatch.GetTimestamp();
+        await (_inOrder ? leader.StopAsync() : leader.KillAsync());
+        await writers.WaitForMoreAsync(writes: 500);
+        _gapsMs.Add(writers.LongestGapSince(moment).TotalMilliseconds);
+        var next = await _cluster.WaitForLeaderAsync(TimeSpan.FromSeconds(30));
 
-            await writers.WaitForMoreAsync(writes: 500);
-            var gap = writers.LongestGapSince(moment);
-            gaps.Add(gap);
-            var next = await _cluster.WaitForLeaderAsync(TimeSpan.FromSeconds(30));
-
-            var clock = Stopwatch.StartNew();
-            _cluster.Start(leader);
-            await _cluster.WaitForCaughtUpAsync(leader, next, TimeSpan.FromMinutes(1));
-            var caughtUpAfter = clock.Elapsed;
-
-            writers.Pause();
-            var agree = await _cluster.HashesAgreeAsync(TimeSpan.FromMinutes(1));
-            differed |= !agree;
-            writers.ForgetTimes();
-            writers.Resume();
-            Console.WriteLine(
-                $"| {kill} | {leader.Name} | {next.Name} | {gap.TotalMilliseconds:F0} "
-                + $"| {caughtUpAfter.TotalSeconds:F1} "
-                + $"| {(agree ? "equal" : "DIFFERENT")} |");
-        }
-
-        await writers.StopAsync();
-        var lost = await Checker.FindLostAsync(_cluster, writers.List);
-        gaps.Sort();
-        var median = gaps[gaps.Count / 2];
-        Console.WriteLine();
-        Console.WriteLine($"{writers.Counts}; {lost.Count:N0} lost");
-        Console.WriteLine($"gap: median {median.TotalMilliseconds:F0} ms, longest {gaps[^1].TotalMilliseconds:F0} ms");
-        var gapMax = TimeSpan.FromMilliseconds(_inOrder ? 200 : 500);
-        return !differed && lost.Count == 0 && (context.IsShort || gaps[^1] <= gapMax);
+        var clock = Stopwatch.StartNew();
+        _cluster.Start(leader);
+        await _cluster.WaitForCaughtUpAsync(leader, next, TimeSpan.FromMinutes(1));
+        Console.WriteLine($"{next.Name} leads after a gap of {_gapsMs[^1]:F0} ms; "
+            + $"{leader.Name} caught up in {clock.Elapsed.TotalSeconds:F1} s");
+        await context.RequireEqualHashesAsync(_cluster, writers, registers);
+        writers.ForgetTimes();
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using Quorate.Client;
 using Quorate.Simulator;
@@ -6,59 +5,110 @@ using Quorate.Simulator;
 namespace Quorate.Checks;
 
 /// <summary>
-/// Clients that concurrently read and write a few keys at all nodes, and record the history. They move to new keys
-/// periodically, to keep the linearizability search short.
+/// Clients that read and write one key at all members, and check that the history is linearizable. They move to a new
+/// key every 40 operations and keep reading the previous one, so that no later write hides a lost one. Older histories
+/// are checked and dropped, which bounds the memory and the search. Verification reads both keys at every running
+/// member, and covers the kills and pauses between the first acknowledged write and those reads.
 /// </summary>
-internal sealed class Registers(Cluster cluster, int clients)
+internal sealed class Registers(Cluster cluster, int clients = 2, int pauseMs = 50) : ClusterLoad(clients)
 {
-    private const int OperationsPerKey = 40;
-    private readonly ConcurrentDictionary<long, ConcurrentQueue<RegisterOperation>> _histories = new();
-    private Task _running = Task.CompletedTask;
-    private long _begun;
-    private volatile bool _stopped;
+    public const string Prefix = "register-";
 
-    /// <summary>The number of completed operations, plus writes with an unknown outcome.</summary>
-    public long Operations => _histories.Values.Sum(history => (long)history.Count);
+    // The checker accepts 63 operations, which leaves some for the final reads.
+    private const int OperationsWhileCurrent = 40, OperationsMax = 54;
 
-    public void Start() =>
-        _running = Task.WhenAll(Enumerable.Range(0, clients).Select(number => RunAsync(number)));
+    // A short timeout makes the clients send new requests to a member during its pause.
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
-    public Task StopAsync()
+    private readonly System.Threading.Lock _lock = new();
+    private Register _current = new(), _previous = new();
+    private long _begun, _reads;
+    private int? _faultsBefore;
+    private string? _violation;
+
+    protected override async Task RunAsync(int worker)
     {
-        _stopped = true;
-        return _running;
+        await using var client = IKeyClient.For(worker, CallTimeout, cluster.Certificates);
+        for (var turn = worker; await ShouldContinueAsync(); turn++)
+        {
+            var (nodes, (register, value)) = (cluster.Nodes, Begin());
+            var url = nodes[turn % nodes.Count].Url;
+            var operation = await (value is null
+                ? ReadAsync(client, url, register.Key)
+                : WriteAsync(client, url, register.Key, value));
+            End(register, operation);
+            await Task.Delay(operation is null ? Math.Max(10, pauseMs) : pauseMs);
+        }
     }
 
-    /// <summary>The keys whose history is not linearizable.</summary>
-    public IReadOnlyList<string> FindWrong() =>
-    [
-        .. from history in _histories
-           where !LinearizabilityChecker.Check([.. history.Value])
-           select KeyOf(history.Key)
-    ];
-
-    private static string KeyOf(long number) => $"register-{number}";
-
-    private async Task RunAsync(int number)
+    protected override async Task<(bool Passed, string Summary)> CheckAsync()
     {
-        await using var client = IKeyClient.For(number);
-        for (var turn = number; !_stopped; turn++)
+        var (faults, nodes) = (cluster.Faults, cluster.Nodes.Where(static node => node.IsRunning).ToList());
+        if (_faultsBefore is not { } before || nodes.Count == 0)
         {
-            var id = Interlocked.Increment(ref _begun);
-            var register = id / OperationsPerKey;
-            var nodes = cluster.Nodes;
-            var url = nodes[turn % nodes.Count].Url;
-            var operation = id % 3 == 0
-                ? await WriteAsync(client, url, KeyOf(register), $"{id}")
-                : await ReadAsync(client, url, KeyOf(register));
-            if (operation is not null)
+            return (false, "The history has no acknowledged write, or no member is left to read it.");
+        }
+
+        foreach (var register in (Register[])[_previous, _current])
+        {
+            foreach (var node in nodes)
             {
-                _histories.GetOrAdd(register, _ => new()).Enqueue(operation);
+                RegisterOperation? read = null;
+                await Cluster.WaitAsync($"final read at {node.Name}", Patience, async () =>
+                    (read = await ReadAsync(cluster.Client, node.Url, register.Key)) is not null);
+                register.History.Add(read!);
+                _reads++;
             }
-            else
+
+            _violation ??= register.FindViolation();
+        }
+
+        cluster.VerifiedFaults = before <= cluster.VerifiedFaults ? faults : cluster.VerifiedFaults;
+        return (_violation is null, $"history of {Acknowledged:N0} writes and {_reads:N0} reads across "
+            + $"{faults - before} kills and pauses: {_violation ?? "linearizable"}");
+    }
+
+    // Chooses the next operation: a key, and the value to write or null for a read.
+    private (Register Register, string? Value) Begin()
+    {
+        lock (_lock)
+        {
+            if (_current.Size >= OperationsWhileCurrent)
             {
-                await Task.Delay(10);
+                var oldest = _previous;
+                (_previous, _current) = (_current, new Register());
+                CheckIfComplete(oldest);
             }
+
+            var choice = _begun++ == 0 ? 0 : Random.Shared.Next(6);
+            var register = choice == 5 && _previous.Size < OperationsMax ? _previous : _current;
+            register.InFlight++;
+            return (register, choice < 2 ? $"{_begun}" : null);
+        }
+    }
+
+    private void End(Register register, RegisterOperation? operation)
+    {
+        lock (_lock)
+        {
+            register.InFlight--;
+            register.History.AddRange(operation is null ? [] : [operation]);
+            _reads += operation is { IsWrite: false } ? 1 : 0;
+            if (operation is { IsWrite: true, Outcome: OperationOutcome.Done })
+            {
+                _faultsBefore ??= cluster.Faults;
+                OnAcknowledged();
+            }
+
+            CheckIfComplete(register);
+        }
+    }
+
+    private void CheckIfComplete(Register register)
+    {
+        if (register.InFlight == 0 && register != _current && register != _previous)
+        {
+            _violation ??= register.FindViolation();
         }
     }
 
@@ -85,5 +135,23 @@ internal sealed class Registers(Cluster cluster, int clients)
         {
             return null;
         }
+    }
+
+    private sealed class Register
+    {
+        public string Key { get; } = $"{Prefix}{Guid.NewGuid():N}";
+
+        public List<RegisterOperation> History { get; } = [];
+
+        public int InFlight { get; set; }
+
+        public int Size => History.Count + InFlight;
+
+        // A write with an unknown outcome that no read returned may never have happened. Each would double the search.
+        public string? FindViolation() => LinearizabilityChecker.Check(History.FindAll(operation =>
+            operation.Outcome == OperationOutcome.Done
+            || History.Exists(read => !read.IsWrite && read.Value == operation.Value)))
+            ? null
+            : $"{Key} is NOT LINEARIZABLE:\n{string.Join('\n', History.OrderBy(static one => one.Invoked))}";
     }
 }

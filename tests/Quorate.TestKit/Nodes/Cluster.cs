@@ -20,7 +20,7 @@ public sealed class Cluster : IAsyncDisposable
         (_folder, _portBase, _build, Certificates) = (folder, portBase, build, certificates);
         Client = new Client(TimeSpan.FromSeconds(15), certificates?.ClientOptions());
         _nodes = _initialNodes = [.. Enumerable.Range(0, nodes).Select(_ => MakeSpare())];
-        AppDomain.CurrentDomain.ProcessExit += (_, _) => KillAll();
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => _made.ForEach(node => node.Terminate());
     }
 
     /// <summary>The current members. The list is replaced, never modified.</summary>
@@ -36,6 +36,12 @@ public sealed class Cluster : IAsyncDisposable
 
     /// <summary>More flags for every node that is started from now on.</summary>
     public IReadOnlyList<string> Flags { get; set; } = [];
+
+    /// <summary>How often its nodes were killed or paused. Disposal does not count.</summary>
+    public int Faults => _made.Sum(node => node.Faults);
+
+    /// <summary>How many of the <see cref="Faults"/> a recorded history has covered.</summary>
+    public int VerifiedFaults { get; set; }
 
     public string Urls => string.Join(',', Nodes.Select(node =>
         Certificates is null ? $"127.0.0.1:{node.ClientPort}" : node.Url));
@@ -92,14 +98,14 @@ public sealed class Cluster : IAsyncDisposable
         _nodes = [.. _nodes.Where(node => node != gone), .. come is null ? Array.Empty<ClusterNode>() : [come]];
 
     /// <summary>Starts all nodes that are not running and waits until one leads.</summary>
-    public async Task<ClusterNode> StartAllAsync()
+    public async Task<ClusterNode> StartAllAsync(TimeSpan? limit = null)
     {
         foreach (var node in Nodes.Where(node => !node.IsRunning))
         {
             Start(node);
         }
 
-        return await WaitForLeaderAsync(TimeSpan.FromMinutes(2));
+        return await WaitForLeaderAsync(limit ?? TimeSpan.FromMinutes(2));
     }
 
     /// <summary>Stops all nodes gracefully. Returns false if any did not exit cleanly.</summary>
@@ -221,7 +227,8 @@ public sealed class Cluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await KillAllAsync();
+        _made.ForEach(node => node.Terminate());
+        await Task.WhenAll(_made.Select(node => node.WaitForEndAsync()));
         _made.ForEach(node => node.ReleaseProcess());
         await Client.DisposeAsync();
     }

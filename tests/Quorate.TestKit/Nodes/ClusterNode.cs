@@ -38,6 +38,9 @@ public sealed class ClusterNode(
     /// <summary>The id of the process that was started last.</summary>
     public int Pid { get; private set; }
 
+    /// <summary>How often the running node was killed or paused.</summary>
+    public int Faults { get; private set; }
+
     /// <summary>Starts the node with flags for its name, directory and addresses, plus the given flags.</summary>
     public ChildProcess Start(IEnumerable<string> more)
     {
@@ -56,7 +59,11 @@ public sealed class ClusterNode(
     }
 
     /// <summary>Kills the node, like <c>kill -9</c>.</summary>
-    public void Kill() => _process?.Kill();
+    public void Kill()
+    {
+        Faults += IsRunning ? 1 : 0;
+        Terminate();
+    }
 
     /// <summary>Kills the node and waits until it has exited.</summary>
     public Task KillAsync()
@@ -68,7 +75,11 @@ public sealed class ClusterNode(
     /// <summary>
     /// Sends SIGSTOP. The node is suspended until <see cref="Continue"/>, and its connections stay open.
     /// </summary>
-    public void Pause() => _process!.Signal(OperatingSystem.IsLinux() ? 19 : 17);
+    public void Pause()
+    {
+        Faults++;
+        _process!.Signal(OperatingSystem.IsLinux() ? 19 : 17);
+    }
 
     /// <summary>Resumes a paused node with SIGCONT.</summary>
     public void Continue() => _process!.Signal(OperatingSystem.IsLinux() ? 18 : 19);
@@ -88,7 +99,8 @@ public sealed class ClusterNode(
         }
         catch (TimeoutException)
         {
-            await KillAsync();
+            Terminate();
+            await WaitForEndAsync();
             return false;
         }
     }
@@ -162,6 +174,9 @@ public sealed class ClusterNode(
 
     /// <summary>The lines that the node has logged so far, including those before any restart.</summary>
     public IReadOnlyList<string> ReadLog() => [.. _earlierLines, .. _process?.Lines ?? []];
+
+    /// <summary>Kills the node to clean up, which does not count as a fault.</summary>
+    internal void Terminate() => _process?.Kill();
 
     internal void ReleaseProcess()
     {

@@ -6,13 +6,13 @@ namespace Quorate.TestKit;
 public interface IKeyClient : IAsyncDisposable
 {
     /// <summary>
-    /// Creates a caller's client. Callers alternate between HTTP and gRPC, so that checks cover both.
+    /// Creates a caller's client. Callers alternate between HTTP and gRPC, so that checks cover both. With
+    /// certificates, all use HTTP.
     /// </summary>
-    static IKeyClient For(int caller)
-    {
-        var timeout = TimeSpan.FromSeconds(15);
-        return caller % 2 == 0 ? new GrpcKeyClient(timeout) : new Client(timeout);
-    }
+    static IKeyClient For(int caller, TimeSpan timeout, Certificates? certificates) =>
+        caller % 2 == 0 && certificates is null
+            ? new GrpcKeyClient(timeout)
+            : new Client(timeout, certificates?.ClientOptions());
 
     Task<Outcome> PutAsync(string node, string key, string value);
 
