@@ -11,7 +11,7 @@ test:
 	dotnet test --nologo
 
 system:
-	tests/system
+	.ci/run system native faults
 
 # `make sim` runs SEEDS seeds from 1, `make sim SEED=42` replays one with its trace.
 sim:
@@ -28,20 +28,12 @@ bench:
 package:
 	dotnet run eng/package.cs
 
-# The gate of every change. It never writes.
+# The quick stages of .ci/run. They change no source file.
 verify:
-	dotnet run eng/verify.cs
+	.ci/run lint build unit simulator
 
 fix:
 	dotnet format Quorate.slnx
 
 nightly:
-	$(SIMULATOR) --from 1 --seeds 20000
-	for file in tests/Quorate.Simulator/workloads/*.json; do \
-		$(SIMULATOR) --from 1 --seeds $(SEEDS) --workload $$(basename $$file .json) || exit 1; done
-	COMPAT_SEEDS=1-100 dotnet test tests/Quorate.Compat.Tests --filter RandomCalls
-	$(MAKE) mutants
-	dotnet run eng/fuzz.cs
-	dotnet run --project eng/Quorate.Checks -- all
-	tests/compat/run
-	$(MAKE) bench
+	SEEDS=$(SEEDS) .ci/run nightly

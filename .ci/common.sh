@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Functions that the CI scripts share.
+set -e -o pipefail
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 
 # Compilers and builds exit before the runtime's profiling pays off.

@@ -36,8 +36,7 @@ jobs:
             echo "::error::The tag $GITHUB_REF_NAME does not match the version in Directory.Build.props."
             exit 1
           fi
-      - run: dotnet restore --locked-mode
-      - run: dotnet test
+      - run: .ci/run unit
       - run: dotnet pack -c Release -o artifacts/release
       - run: dotnet run eng/package.cs
       - run: cp artifacts/package/*.{deb,tar.gz,zip} deploy/kubernetes.yaml artifacts/release

@@ -1,4 +1,4 @@
-# Runs the default test tier, which needs only the .NET SDK. .ci/run has the longer checks, for Linux.
+# Runs the stages of .ci/run: all of them on Linux x64, and elsewhere those that need only the .NET SDK.
 name: test
 
 on:
@@ -15,16 +15,18 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  test:
+  linux:
+    uses: ./.github/workflows/stages.yml
+    with:
+      stages: '["lint build unit simulator", "system", "native faults packages"]'
+
+  other-systems:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-24.04, ubuntu-24.04-arm, windows-2025, macos-15]
+        os: [ubuntu-24.04-arm, windows-2025, macos-15]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
-    env:
-      DOTNET_NOLOGO: "1"
-      DOTNET_CLI_TELEMETRY_OPTOUT: "1"
     steps:
       - uses: actions/checkout@v5
         with:
@@ -32,5 +34,5 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet restore --locked-mode
-      - run: dotnet test
+      - run: .ci/run unit
+        shell: bash

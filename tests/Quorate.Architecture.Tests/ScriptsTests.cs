@@ -6,9 +6,8 @@ namespace Quorate.Architecture.Tests;
 /// </summary>
 public sealed class ScriptsTests
 {
-    // These scripts may contain their own code, because they must run without building the solution. CI compiles them
-    // separately.
-    private static readonly string[] Standalone = ["eng/package.cs", "eng/verify.cs"];
+    // This script has its own code, because it must run without building the solution. CI runs it.
+    private static readonly string[] Standalone = ["eng/package.cs"];
 
     [Fact]
     public void Each_eng_script_only_runs_the_Checks_command_of_the_same_name()

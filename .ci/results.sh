@@ -1,0 +1,53 @@
+# shellcheck shell=bash
+# Functions that read the result files in the given folders: *.trx, *.junit.xml and checks.log.
+
+# usage: sum FILE_PATTERN ELEMENT ATTRIBUTE FOLDER...
+sum() {
+  find "${@:4}" -name "$1" -exec grep -ho "<$2 [^>]*" {} + |
+    sed -n "s/.* $3=\"\([0-9]*\)\".*/\1/p" | awk '{ sum += $1 } END { print sum + 0 }'
+}
+
+# usage: check_lines PATTERN FOLDER...
+check_lines() {
+  find "${@:2}" -name checks.log -exec grep -hE "^($1) " {} +
+}
+
+# Prints the numbers of passed and failed tests. On Linux a skipped test counts as failed, because the stages install
+# everything that the tests need.
+count_results() (
+  set +e
+  local attribute passed failed=0 total=total
+  [ "$(uname)" = Linux ] || total=executed
+  for attribute in failures errors skipped; do
+    failed=$((failed + $(sum '*.junit.xml' testsuite "$attribute" "$@")))
+  done
+  passed=$(($(sum '*.junit.xml' testsuite tests "$@") - failed + $(sum '*.trx' Counters passed "$@")))
+  failed=$((failed + $(sum '*.trx' Counters "$total" "$@") - $(sum '*.trx' Counters passed "$@")))
+  echo $((passed + $(check_lines passed "$@" | wc -l))) $((failed + $(check_lines 'FAILED|SKIPPED' "$@" | wc -l)))
+)
+
+# Test projects run in parallel, so their failures are scattered over a long log.
+list_failures() {
+  find "$@" -name '*.trx' -exec awk '
+    /<UnitTestResult / { failed = /outcome="(Failed|NotExecuted)"/; lines = 0 }
+    failed && /<UnitTestResult / {
+      label = /outcome="Failed"/ ? "FAILED " : "SKIPPED "
+      sub(/.*testName="/, ""); sub(/".*/, ""); print "\n" label $0
+    }
+    failed && /<Message>/ { lines = 6 }
+    lines-- > 0 { gsub(/^ +|<[^>]*>/, ""); print "  " substr($0, 1, 200) }' {} +
+  check_lines 'FAILED|SKIPPED' "$@"
+  find "$@" -name failed -exec cat {} +
+}
+
+# Prints the test methods that failed. It prints nothing if a project failed in some other way, such as a crash,
+# because then more tests than those have to run again.
+failed_tests() {
+  find "$1" -name '*.trx' -exec awk '
+    FNR == 1 { found = 0 }
+    /<UnitTestResult .*outcome="(Failed|NotExecuted)"/ {
+      found = 1; sub(/.*testName="/, ""); sub(/["(&].*/, ""); names[$0]
+    }
+    /<ResultSummary outcome="/ && !/"Completed"/ && !found || /test run was aborted/ { other = 1 }
+    END { if (!other) for (name in names) print name }' {} +
+}

@@ -1,0 +1,73 @@
+# shellcheck shell=bash
+# Functions for the stages in .ci/stages and .ci/nightly. .ci/run sets STAGE_DIR, RUN_DIR and ONLY_FAILED.
+source .ci/common.sh
+source .ci/results.sh
+source .ci/tools.sh
+source .ci/outputs.sh
+
+# usage: check NAME COMMAND...
+# Runs a command that may write result files to the folder $results. The stage continues if it fails.
+# With --failed, a check that has passed is skipped. One that has failed gets the lines of its file `retry` in $retry.
+check() {
+  local results=$STAGE_DIR/$1 retry="" start=$SECONDS code failed
+  [ ! -e "$results/passed" ] || return 0
+  [ ! -e "$results/retry" ] || retry=$(cat "$results/retry")
+  rm -rf "$results"
+  mkdir -p "$results"
+  echo "$results" >>"$RUN_DIR/checks"
+  echo "FAILED check ${STAGE_DIR##*/}/$1" >"$results/failed"
+  step "$1"
+  set +e
+  (
+    set -e
+    "${@:2}"
+  )
+  code=$?
+  set -e
+  read -r _ failed < <(count_results "$results")
+  [ "$code" -ne 0 ] || [ "$failed" -ne 0 ] || mv "$results/failed" "$results/passed"
+  printf -- '-- %s took %d s\n' "$1" $((SECONDS - start))
+}
+
+# usage: dotnet_tests [ARGUMENT...]
+# Runs `dotnet test`. With --failed it runs only the tests that failed, unless one of them no longer exists.
+dotnet_tests() {
+  local code=0 log=(--logger trx --results-directory "$results")
+  if [ -n "$retry" ]; then
+    dotnet test --no-build --filter "FullyQualifiedName=${retry//$'\n'/|FullyQualifiedName=}" "${log[@]}" |
+      { grep -vE '^(No test matches|Test run for|Results File|A total of|$)' || true; } || code=$?
+  fi
+  if [ -z "$retry" ] || ! all_ran "$retry"; then
+    code=0
+    find "$results" -name '*.trx' -delete
+    dotnet test "$@" "${log[@]}" || code=$?
+  fi
+  failed_tests "$results" >"$results/retry"
+  [ "$(sum '*.trx' Counters total "$results")" -gt 0 ] || fail "dotnet test ran no test"
+  return "$code"
+}
+
+all_ran() {
+  local name
+  for name in $1; do
+    grep -rqE "testName=\"${name}[\"(&]" "$results" || return
+  done
+}
+
+dashboard_tests() {
+  tests/dashboard/run "$results/dashboard.junit.xml"
+  [ "$(sum '*.junit.xml' testsuite tests "$results")" -gt 0 ] || fail "the dashboard tests reported no results"
+}
+
+# usage: fault_checks [OPTION...]
+fault_checks() {
+  local code=0
+  dotnet run --no-build --project eng/Quorate.Checks -- all --build "$native" "$@" ${retry:+--only "$retry"} |
+    tee "$results/checks.log" || code=$?
+
+  # Without the last line, some checks never ran.
+  if tail -n 1 "$results/checks.log" | grep -q ' skipped$'; then
+    awk '/^(FAILED|SKIPPED) / { sub(/:$/, "", $2); print $2 }' "$results/checks.log" | paste -sd, - >"$results/retry"
+  fi
+  return "$code"
+}

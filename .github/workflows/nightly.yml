@@ -1,0 +1,16 @@
+# Runs the stages in .ci/nightly, each on its own machine.
+name: nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  nightly:
+    uses: ./.github/workflows/stages.yml
+    with:
+      stages: '["archives", "seeds", "mutants", "fuzz", "timing", "long-faults", "clients", "bench"]'

@@ -1,0 +1,49 @@
+# Runs stages of .ci/run on Linux, for the other workflows.
+name: stages
+
+on:
+  workflow_call:
+    inputs:
+      stages:
+        description: A JSON array. Each element names the stages for one machine.
+        type: string
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  run:
+    strategy:
+      fail-fast: false
+      matrix:
+        stages: ${{ fromJSON(inputs.stages) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The upgrade check builds the previous release.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - name: Allow user namespaces, which the fault checks use
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: xargs .ci/run <<<"$STAGES"
+        env:
+          STAGES: ${{ matrix.stages }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs ${{ matrix.stages }}
+          path: |
+            artifacts/**/*.log
+            artifacts/**/*.trx
+            artifacts/soak/*.html
+            artifacts/fuzz
