@@ -11,7 +11,7 @@ public sealed class ScrubTests : IDisposable
 {
     private const int Keys = 100, Bytes = 500;
 
-    private readonly TestCluster _cluster = new() { Clock = new TestClock() };
+    private readonly TestCluster _cluster = new() { Clock = TestClock.Create() };
     private readonly TestNode _node;
 
     public ScrubTests()
@@ -88,7 +88,7 @@ public sealed class ScrubTests : IDisposable
         // Each round lasts two hours, and has enough ticks for a whole pass.
         for (var round = 0; round < 24; round++)
         {
-            _cluster.Clock!.Advance(milliseconds: (2 * 3_600_000) - (restarts ? 15_000 : 80_000));
+            _cluster.Clock!.Advance(TimeSpan.FromMilliseconds((2 * 3_600_000) - (restarts ? 15_000 : 80_000)));
             if (restarts)
             {
                 Restart();
@@ -104,11 +104,11 @@ public sealed class ScrubTests : IDisposable
     [Fact]
     public void Members_that_started_at_different_times_scrub_together()
     {
-        var (clock, ticks) = (new TestClock(), new LoopClock());
+        var (clock, ticks) = (TestClock.Create(), new LoopClock());
         var options = _node.Options!;
         ScrubSchedule Start() => new(options, new MemberTime(clock, ticks, options.TickInterval), clusterId: 5000);
         var early = Start();
-        clock.Advance(milliseconds: 86_400_000 - 6000);
+        clock.Advance(TimeSpan.FromMilliseconds(86_400_000 - 6000));
         var late = Start();
 
         Assert.Equal((100, 100), (early.TicksToWait, late.TicksToWait));

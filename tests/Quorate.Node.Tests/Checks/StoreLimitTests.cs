@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Quorate.Mvcc;
 using Quorate.Node.Tests.Members;
 using Quorate.Storage;
@@ -47,9 +48,9 @@ public sealed class StoreLimitTests
     [Fact]
     public void Memory_warning_is_not_repeated_until_usage_has_fallen_ten_percent_below_its_threshold()
     {
-        var log = new LineLogger();
+        var log = new TestLog(LogLevel.Trace);
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
-        var monitor = new MemoryMonitor(options, GiB, log);
+        var monitor = new MemoryMonitor(options, GiB, log.CreateLogger());
         (long MiB, bool IsShort, int Lines)[] steps =
         [
             (350, false, 0), (370, false, 1), (340, false, 1), (443, false, 1), (444, true, 2), (400, true, 2),
@@ -59,11 +60,13 @@ public sealed class StoreLimitTests
         foreach (var step in steps)
         {
             monitor.Measure(StatsOf(step.MiB * MiB), isCompacted: false);
-            Assert.Equal(step, (step.MiB, monitor.IsShort, log.All.Count));
+            Assert.Equal(step, (step.MiB, monitor.IsShort, log.Lines.Count));
         }
 
-        Assert.Equal(3, log.Warnings.Count);
-        Assert.All(log.Warnings, static line => Assert.Contains("quorate compact", line, StringComparison.Ordinal));
+        Assert.Equal(3, log.LinesFrom(LogLevel.Warning).Count);
+        Assert.All(
+            log.LinesFrom(LogLevel.Warning),
+            static line => Assert.Contains("quorate compact", line, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -97,7 +100,7 @@ public sealed class StoreLimitTests
     public void Memory_alarm_tolerates_ten_percent_more_usage_if_compaction_left_deleted_keys_in_memory()
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
-        var monitor = new MemoryMonitor(options, GiB, new LineLogger());
+        var monitor = new MemoryMonitor(options, GiB, new TestLog(LogLevel.Trace).CreateLogger());
         (long MiB, long Keys, bool IsCompacted, bool IsShort)[] steps =
         [
             (460, 100, true, true), (700, 50, false, true), (700, 50, true, false), (460, 50, false, false),
@@ -122,7 +125,7 @@ public sealed class StoreLimitTests
             Name = "n1", DataDirectory = "/data", InitialCluster = [], InMemory = inMemory,
             ValueCacheBytes = cacheBytes,
         };
-        var monitor = new MemoryMonitor(options, GiB, new LineLogger());
+        var monitor = new MemoryMonitor(options, GiB, new TestLog(LogLevel.Trace).CreateLogger());
 
         monitor.Measure(StatsOf(300 * MiB) with { SegmentBytes = 300 * MiB }, isCompacted: false);
 
@@ -137,7 +140,7 @@ public sealed class StoreLimitTests
         long unflushedMiB, long keptMiB, bool isShort)
     {
         var options = new MemberOptions { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
-        var monitor = new MemoryMonitor(options, GiB, new LineLogger());
+        var monitor = new MemoryMonitor(options, GiB, new TestLog(LogLevel.Trace).CreateLogger());
 
         monitor.Measure(
             StatsOf((400 + unflushedMiB) * MiB) with { UnflushedBytes = unflushedMiB * MiB, KeptBytes = keptMiB * MiB },

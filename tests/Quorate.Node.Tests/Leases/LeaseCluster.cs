@@ -35,7 +35,7 @@ internal sealed class LeaseCluster : IDisposable
         Nodes.UntilLed();
     }
 
-    public TestClock Clock { get; } = new();
+    public FakeTimeProvider Clock { get; } = TestClock.Create();
 
     public TestCluster Nodes { get; }
 
@@ -86,7 +86,7 @@ internal sealed class LeaseCluster : IDisposable
     public double SecondsToExpiry(long sinceMs)
     {
         Nodes.Until(() => Leases.Leases.Count == 0, ticksMax: 6000);
-        return (Clock.NowMs - sinceMs) / 1000.0;
+        return (Clock.NowMs() - sinceMs) / 1000.0;
     }
 
     public void Dispose() => Nodes.Dispose();

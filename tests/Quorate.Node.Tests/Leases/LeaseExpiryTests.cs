@@ -18,7 +18,7 @@ public sealed class LeaseExpiryTests
             cluster.Run(0.3);
             cluster.Grant(id, seconds: 2);
 
-            Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs), 2, 2.2);
+            Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs()), 2, 2.2);
         }
     }
 
@@ -33,7 +33,7 @@ public sealed class LeaseExpiryTests
         }
 
         Assert.Equal(12_000, cluster.Leases.Leases.Count);
-        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs), 2, 2.5);
+        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs()), 2, 2.5);
     }
 
     [Theory]
@@ -57,7 +57,7 @@ public sealed class LeaseExpiryTests
         cluster.Run(2.5);
 
         Assert.True(cluster.TryRenew(1));
-        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs), 5, 5.5);
+        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs()), 5, 5.5);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class LeaseExpiryTests
         cluster.Nodes.UntilLed();
         cluster.MoveLeaderTo(followers[0]);
 
-        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs), 18, 20.5);
+        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs()), 18, 20.5);
     }
 
     [Theory]
@@ -90,7 +90,7 @@ public sealed class LeaseExpiryTests
         Array.ForEach(cluster.All, restarts ? static node => node.Start() : static node => node.IsPaused = false);
         cluster.Nodes.UntilLed();
 
-        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs), 3.5, 4.5);
+        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs()), 3.5, 4.5);
     }
 
     [Fact]
@@ -99,14 +99,14 @@ public sealed class LeaseExpiryTests
         using var cluster = new LeaseCluster(count: 1, electionSeconds: 10);
         cluster.Grant(1, seconds: 15);
 
-        cluster.Clock.Advance(9000);
+        cluster.Clock.Advance(TimeSpan.FromSeconds(9));
         for (var missed = 0; missed < 900; missed++)
         {
             cluster.Leader.Member.Tick();
         }
 
         cluster.Nodes.PumpUnits = 1;
-        var sent = cluster.Clock.NowMs;
+        var sent = cluster.Clock.NowMs();
         Assert.True(cluster.TryRenew(1));
 
         Assert.InRange(cluster.SecondsToExpiry(sent), 15, 15.5);
@@ -119,7 +119,7 @@ public sealed class LeaseExpiryTests
     {
         using var cluster = new LeaseCluster(snapshotCount: snapshotCount);
         cluster.Grant(1, seconds: 15);
-        var granted = cluster.Clock.NowMs;
+        var granted = cluster.Clock.NowMs();
 
         foreach (var (at, node) in cluster.All.Index())
         {
@@ -130,7 +130,7 @@ public sealed class LeaseExpiryTests
             cluster.Run(1);
 
             var lease = Assert.Single(cluster.Leases.Leases);
-            var left = 15 - ((cluster.Clock.NowMs - granted) / 1000.0);
+            var left = 15 - ((cluster.Clock.NowMs() - granted) / 1000.0);
             Assert.All(cluster.All, each => Assert.InRange(each.Member.SecondsLeft(lease), left - 1, left + 0.5));
         }
 
@@ -152,7 +152,7 @@ public sealed class LeaseExpiryTests
         Array.ForEach(cluster.All, static node => node.Start());
         cluster.Nodes.Until(() => cluster.All.Any(static node => node.Leads));
 
-        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs), 3, 3.8);
+        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs()), 3, 3.8);
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class LeaseExpiryTests
     {
         using var cluster = new LeaseCluster();
         cluster.Grant(1, seconds: 10);
-        var granted = cluster.Clock.NowMs;
+        var granted = cluster.Clock.NowMs();
 
         for (var change = 0; change < 20; change++)
         {
@@ -180,7 +180,7 @@ public sealed class LeaseExpiryTests
         cluster.Write(new LeaseRevokeCommand(1));
         cluster.Grant(1, seconds: 2);
 
-        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs), 2, 2.5);
+        Assert.InRange(cluster.SecondsToExpiry(cluster.Clock.NowMs()), 2, 2.5);
     }
 
     [Fact]

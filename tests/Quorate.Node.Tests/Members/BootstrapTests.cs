@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Quorate.Mvcc;
 using Quorate.Node.Tests.Peer;
 
@@ -9,7 +10,7 @@ public sealed class BootstrapTests : IDisposable
     private const string Token = "prod";
     private static readonly StartMember[] List = [Entry(1), Entry(2), Entry(3)];
     private readonly TestCluster _cluster = new();
-    private readonly LineLogger[] _logs = [new(), new(), new(), new()];
+    private readonly TestLog[] _logs = [.. Enumerable.Range(0, 4).Select(static _ => new TestLog(LogLevel.Trace))];
     private bool _restoreWaitsForAll;
 
     public BootstrapTests()
@@ -32,9 +33,13 @@ public sealed class BootstrapTests : IDisposable
 
         foreach (var log in _logs[..3])
         {
-            Assert.All(log.Warnings, line => Assert.Contains("different --initial-cluster-token values", line));
-            Assert.Contains(log.Warnings, line => line.Contains("\"n3\" has \"prd\"", StringComparison.Ordinal));
-            Assert.Contains(log.Warnings, line => line.Contains("has \"prod\"", StringComparison.Ordinal));
+            Assert.All(
+                log.LinesFrom(LogLevel.Warning),
+                line => Assert.Contains("different --initial-cluster-token values", line));
+            Assert.Contains(
+                log.LinesFrom(LogLevel.Warning), line => line.Contains("\"n3\" has \"prd\"", StringComparison.Ordinal));
+            Assert.Contains(
+                log.LinesFrom(LogLevel.Warning), line => line.Contains("has \"prod\"", StringComparison.Ordinal));
         }
 
         Start(3);
@@ -53,7 +58,7 @@ public sealed class BootstrapTests : IDisposable
 
         foreach (var log in new[] { _logs[0], _logs[2] })
         {
-            var line = log.Warnings[0];
+            var line = log.LinesFrom(LogLevel.Warning)[0];
             Assert.Contains("the same token but different --initial-cluster lists", line);
             Assert.EndsWith("has n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2381.", line);
         }
@@ -104,7 +109,7 @@ public sealed class BootstrapTests : IDisposable
         Start(3, token: "prd");
         _cluster.Tick(300);
 
-        Assert.Contains("--initial-cluster-token or --initial-cluster", _logs[2].Warnings[0]);
+        Assert.Contains("--initial-cluster-token or --initial-cluster", _logs[2].LinesFrom(LogLevel.Warning)[0]);
 
         Start(3);
 
@@ -133,7 +138,7 @@ public sealed class BootstrapTests : IDisposable
         followers.ForEach(node => node.IsPaused = false);
         _cluster.Until(() => added.IsTold && _cluster[4].Member.Raft.Config.Voters.Length == 4);
 
-        Assert.Empty(_logs.SelectMany(log => log.Warnings));
+        Assert.Empty(_logs.SelectMany(log => log.LinesFrom(LogLevel.Warning)));
     }
 
     [Fact]
@@ -143,7 +148,7 @@ public sealed class BootstrapTests : IDisposable
 
         Start(1);
 
-        Assert.EndsWith("Restored from a snapshot at revision 42.", _logs[0].Usual[0]);
+        Assert.EndsWith("Restored from a snapshot at revision 42.", _logs[0].LinesFrom(LogLevel.Information)[0]);
     }
 
     [Theory]
@@ -189,7 +194,7 @@ public sealed class BootstrapTests : IDisposable
         Start(2);
         _cluster.Tick(50);
 
-        Assert.Contains("were not restored from the same snapshot", _logs[0].Warnings[0]);
+        Assert.Contains("were not restored from the same snapshot", _logs[0].LinesFrom(LogLevel.Warning)[0]);
         var before = _cluster[2].Member.Status().ClusterId;
         Start(2, token: "prd");
         Assert.Equal(before, _cluster[2].Member.Status().ClusterId);
@@ -207,7 +212,7 @@ public sealed class BootstrapTests : IDisposable
         }
 
         _cluster.Write(_cluster.UntilLed(), "since the restore");
-        Assert.Empty(_logs.SelectMany(log => log.Warnings));
+        Assert.Empty(_logs.SelectMany(log => log.LinesFrom(LogLevel.Warning)));
         var lost = _cluster[3].Member.Raft.Self;
 
         _cluster[3].Stop();
@@ -215,14 +220,16 @@ public sealed class BootstrapTests : IDisposable
         Start(3, token: token);
         _cluster.Tick(300);
 
-        Assert.Contains("`quorate member replace n3 --peer-urls http://n3:2380`", _logs[2].Warnings[0]);
+        Assert.Contains(
+            "`quorate member replace n3 --peer-urls http://n3:2380`", _logs[2].LinesFrom(LogLevel.Warning)[0]);
 
         _cluster.Until(() => _cluster[1].Leads || _cluster[2].Leads);
         _cluster.Change(_cluster.Leader, new MemberChange.Replace(lost, "", [_cluster[3].Url]));
         _cluster.Until(() => _cluster[3].Holds("since the restore"));
         Start(3, token: token);
 
-        Assert.DoesNotContain(_logs[2].Warnings, line => line.StartsWith("Ignoring", StringComparison.Ordinal));
+        Assert.DoesNotContain(
+            _logs[2].LinesFrom(LogLevel.Warning), line => line.StartsWith("Ignoring", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -6,7 +6,7 @@ namespace Quorate.Node.Tests.Members;
 /// <summary>An idle member sleeps through most ticks, but keeps its deadlines.</summary>
 public sealed class IdleTickTests : IDisposable
 {
-    private readonly TestCluster _cluster = new() { Clock = new TestClock(), Sleeps = true };
+    private readonly TestCluster _cluster = new() { Clock = TestClock.Create(), Sleeps = true };
 
     public IdleTickTests()
     {
@@ -115,55 +115,29 @@ public sealed class IdleTickTests : IDisposable
     [Fact]
     public void Status_timer_is_armed_only_while_its_condition_holds()
     {
-        var (follower, time) = (_cluster.Follower, new ManualTimer());
+        var (follower, time, interval) = (_cluster.Follower, new FakeTimeProvider(), TimeSpan.FromSeconds(1));
         var calls = 0;
         using var timer = new StatusTimer(
-            follower.Host, time, TimeSpan.Zero, () => follower.Host.Raft.Leader == NodeId.None, () => calls++);
+            follower.Host, time, interval, () => follower.Host.Raft.Leader == NodeId.None, () => calls++);
 
         _cluster.Tick(50);
-        time.FireIfArmed();
+        time.Advance(interval);
+        Assert.Equal(0, calls);
         _cluster.Others(follower).ToList().ForEach(static node => node.Stop());
         for (var round = 0; round < 3; round++)
         {
             _cluster.Tick(50);
-            time.FireIfArmed();
+            time.Advance(interval);
         }
 
-        Assert.Equal(3, calls);
+        // The first call is overdue, so it is immediate. Each interval adds one.
+        Assert.Equal(1 + 3, calls);
     }
 
     private int CountTicksUntil(Func<bool> isSo)
     {
-        var start = _cluster.Clock!.NowMs;
+        var start = _cluster.Clock!.NowMs();
         _cluster.Until(isSo);
-        return (int)(_cluster.Clock.NowMs - start) / 10;
-    }
-
-    private sealed class ManualTimer : TimeProvider, ITimer
-    {
-        private TimerCallback? _callback;
-        private bool _isArmed;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            _callback = callback;
-            Change(dueTime, period);
-            return this;
-        }
-
-        public bool Change(TimeSpan dueTime, TimeSpan period) => _isArmed = dueTime != Timeout.InfiniteTimeSpan;
-
-        public void FireIfArmed()
-        {
-            if (_isArmed)
-            {
-                _isArmed = false;
-                _callback!(null);
-            }
-        }
-
-        public void Dispose() => _isArmed = false;
-
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+        return (int)(_cluster.Clock!.NowMs() - start) / 10;
     }
 }

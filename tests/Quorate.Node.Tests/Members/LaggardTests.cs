@@ -25,7 +25,13 @@ public sealed class LaggardTests
         {
             node.Stop();
             node.Options = node.KeepingNoEntries(snapshotCount: 40);
-            node.Seen = files => new CalledFileSystem(files, _ => AskForOldEntries(node));
+            node.Seen = files => new FaultyDisk(files, call =>
+            {
+                if (call.Operation == DiskOperation.Rename)
+                {
+                    AskForOldEntries(node);
+                }
+            });
         }
 
         cluster[1].Start();

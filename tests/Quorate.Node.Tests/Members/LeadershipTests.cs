@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
@@ -176,13 +177,13 @@ public sealed class LeadershipTests
         foreach (var node in cluster.Running.ToArray())
         {
             node.Stop();
-            node.Loggers = new LineLogger();
+            node.Loggers = new TestLog(LogLevel.Trace);
             node.Start();
         }
 
         var leader = cluster.UntilLed();
         Assert.All(cluster.Running, static node => Assert.DoesNotContain(
-            ((LineLogger)node.Loggers).All, static line => line.Contains(
+            ((TestLog)node.Loggers).Lines, static line => line.Contains(
                 "starting an election", StringComparison.Ordinal)));
 
         leader.Stop();
@@ -215,7 +216,7 @@ public sealed class LeadershipTests
     }
 
     // The last log line about starting an election.
-    private static string Asked(TestNode node) => ((LineLogger)node.Loggers).All.Last(
+    private static string Asked(TestNode node) => ((TestLog)node.Loggers).Lines.Last(
         line => line.Contains("starting an election", StringComparison.Ordinal));
 
     private static ToldTransfer Transfer(TestNode asked, NodeId target)

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
@@ -98,15 +99,16 @@ public sealed class RemovalTests
         cluster.MustChange(leader, new MemberChange.Remove(id));
         cluster.Until(() => !leader.Member.Core.IsChanging);
 
-        var lines = new LineLogger();
+        var lines = new TestLog(LogLevel.Trace);
         away.Loggers = lines;
         away.Start(away.Url);
         cluster.Tick(1000);
 
         AssertKnowsThatItIsRemoved(cluster, away);
-        Assert.DoesNotContain(lines.All, line => line.Contains("starting an election", StringComparison.Ordinal));
+        Assert.DoesNotContain(lines.Lines, line => line.Contains("starting an election", StringComparison.Ordinal));
         var told = Assert.Single(
-            lines.Warnings, line => line.Contains("was removed from its cluster and", StringComparison.Ordinal));
+            lines.LinesFrom(LogLevel.Warning),
+            line => line.Contains("was removed from its cluster and", StringComparison.Ordinal));
         Assert.Contains("`quorate reset --data-dir data`", told, StringComparison.Ordinal);
         Assert.Contains($"`quorate member add {away.Name} --peer-urls {away.Url}`", told, StringComparison.Ordinal);
     }

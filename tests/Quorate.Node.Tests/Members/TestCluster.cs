@@ -27,7 +27,7 @@ internal sealed class TestCluster : IDisposable
     /// <summary>
     /// A clock that all nodes share and each tick advances. If null, each node measures time by counting its own ticks.
     /// </summary>
-    public TestClock? Clock { get; init; }
+    public FakeTimeProvider? Clock { get; init; }
 
     /// <summary>Whether ticks come from a <c>Ticker</c> that sleeps as in production. Needs a clock.</summary>
     public bool Sleeps { get; init; }
@@ -79,7 +79,7 @@ internal sealed class TestCluster : IDisposable
     {
         for (var i = 0; i < count; i++)
         {
-            Clock?.Advance(milliseconds: 10);
+            Clock?.Advance(TimeSpan.FromMilliseconds(10));
             foreach (var node in _nodes.Where(node => node.IsRunning))
             {
                 node.Tick();

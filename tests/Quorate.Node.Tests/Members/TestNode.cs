@@ -131,12 +131,12 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
         {
             Member.Tick();
         }
-        else if (cluster.Clock!.NowMs >= _wakeMs)
+        else if (cluster.Clock!.NowMs() >= _wakeMs)
         {
             TickerWakeups++;
             _ticker.Run();
             PumpNode(int.MaxValue);
-            _wakeMs = cluster.Clock.NowMs + (long)_ticker.Run().TotalMilliseconds;
+            _wakeMs = cluster.Clock!.NowMs() + (long)_ticker.Run().TotalMilliseconds;
         }
     }
 

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Members;
@@ -5,7 +6,7 @@ namespace Quorate.Node.Tests.Members;
 /// <summary>Data directories that are rolled back, or copied and run twice.</summary>
 public sealed class WentBackTests
 {
-    private readonly LineLogger[] _logs = [new(), new(), new(), new()];
+    private readonly TestLog[] _logs = [.. Enumerable.Range(0, 4).Select(static _ => new TestLog(LogLevel.Trace))];
 
     [Fact]
     public void Member_whose_disk_was_rolled_back_is_excluded_from_Raft()
@@ -95,7 +96,7 @@ public sealed class WentBackTests
             }
         }
 
-        Assert.DoesNotContain(_logs.SelectMany(log => log.Warnings), IsAboutLess);
+        Assert.DoesNotContain(_logs.SelectMany(log => log.LinesFrom(LogLevel.Warning)), IsAboutLess);
     }
 
     [Fact]
@@ -118,14 +119,14 @@ public sealed class WentBackTests
             Name = original.Name, DataDirectory = TestNode.Path, InitialCluster = [], SegmentBytes = 64 * 1024,
         };
         twin.Start();
-        Array.ForEach(_logs, log => log.Usual.Clear());
+        Array.ForEach(_logs, log => log.Clear());
         cluster.Tick(1000);
 
         // Each log holds just one message, which reports that a member is running twice. This shows that no peer
         // connection was lost, because that would have been logged too.
-        Assert.All(_logs, log => Assert.Single(log.Usual));
-        Assert.Contains("another process, at ", _logs[original.Number - 1].Usual[0]);
-        Assert.Contains("two processes are running as", _logs[3].Usual[0]);
+        Assert.All(_logs, log => Assert.Single(log.LinesFrom(LogLevel.Information)));
+        Assert.Contains("another process, at ", _logs[original.Number - 1].LinesFrom(LogLevel.Information)[0]);
+        Assert.Contains("two processes are running as", _logs[3].LinesFrom(LogLevel.Information)[0]);
         Assert.Equal(NodeState.Member, original.Member.Status().NodeState);
 
         // Once the original process stops, the process on the copied directory may take its place. That is safe because
@@ -140,7 +141,8 @@ public sealed class WentBackTests
     private static bool IsAboutLess(string line) =>
         line.Contains("has lost writes that it had acknowledged", StringComparison.Ordinal);
 
-    private void AssertToldOnce() => Assert.All(_logs[..3], log => Assert.Single(log.Warnings, IsAboutLess));
+    private void AssertToldOnce() =>
+        Assert.All(_logs[..3], log => Assert.Single(log.LinesFrom(LogLevel.Warning), IsAboutLess));
 
     private TestCluster ThreeWithLogs()
     {

@@ -1,4 +1,4 @@
-using Quorate.Node.Tests.Members;
+using Microsoft.Extensions.Logging;
 using Quorate.Raft;
 
 namespace Quorate.Node.Tests.Peer;
@@ -7,12 +7,12 @@ public sealed class ClusterClockTests
 {
     private const long Day = 86_400_000;
     private readonly MemoryNetwork _network = new();
-    private readonly TestClock _real = new();
+    private readonly FakeTimeProvider _real = TestClock.Create();
     private readonly List<Machine> _machines = [];
     private ClusterConfig _config = Voters(3);
     private long _lastStampMs;
 
-    private long RealMs => _real.GetUtcNow().ToUnixTimeMilliseconds();
+    private long RealMs => _real.NowMs();
 
     [Theory]
     [InlineData(2, Day)]
@@ -29,9 +29,11 @@ public sealed class ClusterClockTests
         _machines[0].ErrorMs = 0;
         RunInRealTime(400);
 
-        Assert.Contains(jumpMs > 0 ? "86400 s ahead" : "86400 s behind", Assert.Single(_machines[0].Log.Warnings));
-        Assert.Equal(2, _machines[0].Log.All.Count);
-        Assert.Empty(_machines[1].Log.All);
+        Assert.Contains(
+            jumpMs > 0 ? "86400 s ahead" : "86400 s behind",
+            Assert.Single(_machines[0].Log.LinesFrom(LogLevel.Warning)));
+        Assert.Equal(2, _machines[0].Log.Lines.Count);
+        Assert.Empty(_machines[1].Log.Lines);
     }
 
     [Theory]
@@ -145,7 +147,7 @@ public sealed class ClusterClockTests
     {
         for (var i = 0; i < ticks; i++)
         {
-            _real.Advance(10);
+            _real.Advance(TimeSpan.FromMilliseconds(10));
             _machines.ForEach(machine => machine.Clock.Tick(_config, _lastStampMs));
             _network.Tick(1, [.. _machines.Select(static machine => machine.Member)]);
         }
@@ -160,14 +162,15 @@ public sealed class ClusterClockTests
         }
     }
 
+    // Its wall clock jumps while its timestamps stay monotonic, which FakeTimeProvider cannot express.
     private sealed class Machine : TimeProvider
     {
-        private readonly TestClock _real;
+        private readonly FakeTimeProvider _real;
 
         public Machine(ClusterClockTests test, ulong id, long errorMs)
         {
             (_real, ErrorMs) = (test._real, errorMs);
-            Clock = new ClusterClock(new NodeId(id), this, Log);
+            Clock = new ClusterClock(new NodeId(id), this, Log.CreateLogger());
             Clock.Tick(test._config, test._lastStampMs);
             Member = new HubMember(test._network, id, options => new PeerHubOptions
             {
@@ -179,15 +182,15 @@ public sealed class ClusterClockTests
 
         public long ErrorMs { get; set; }
 
-        public LineLogger Log { get; } = new();
+        public TestLog Log { get; } = new(LogLevel.Trace);
 
         public ClusterClock Clock { get; }
 
         public HubMember Member { get; }
 
-        public override long TimestampFrequency => _real.TimestampFrequency;
+        public override long TimestampFrequency => 1000;
 
-        public override long GetTimestamp() => _real.GetTimestamp();
+        public override long GetTimestamp() => _real.NowMs();
 
         public override DateTimeOffset GetUtcNow() => _real.GetUtcNow().AddMilliseconds(ErrorMs);
     }

@@ -8,8 +8,10 @@ namespace Quorate.Node.Tests.Peer;
 /// A test member with a <c>PeerHub</c>, which manages its peer connections. It records connection events, received
 /// frames and log messages.
 /// </summary>
-internal sealed class HubMember : IPeerSink, IGroupSink, ILogger
+internal sealed class HubMember : IPeerSink, IGroupSink
 {
+    private readonly TestLog _log = new(LogLevel.Trace);
+
     public HubMember(
         MemoryNetwork network, ulong id, Func<PeerHubOptions, PeerHubOptions>? change = null, string? url = null)
     {
@@ -21,7 +23,8 @@ internal sealed class HubMember : IPeerSink, IGroupSink, ILogger
         Url = url ?? UrlOf(id);
         Info = new MemberInfo(new NodeId(id), $"n{id}", [Url]);
         Hub = new PeerHub(
-            change?.Invoke(options) ?? options, network.TransportOf(Url), new TestRandom(id), this, Metrics);
+            change?.Invoke(options) ?? options, network.TransportOf(Url), new TestRandom(id), _log.CreateLogger(),
+            Metrics);
         Link = Hub.LinkOf(GroupId.First);
         Hub.Open(GroupId.First, this);
         Hub.Listen(this);
@@ -40,7 +43,8 @@ internal sealed class HubMember : IPeerSink, IGroupSink, ILogger
 
     public List<string> News { get; } = [];
 
-    public List<string> Lines { get; } = [];
+    /// <summary>The log messages of every level, each after its event id.</summary>
+    public IReadOnlyList<string> Lines => [.. _log.Records.Select(static record => $"{record.Id.Id} {record.Message}")];
 
     public List<PeerMessage> Messages { get; } = [];
 
@@ -85,12 +89,4 @@ internal sealed class HubMember : IPeerSink, IGroupSink, ILogger
     public void ChangeRequested(NodeId from, ChangeRequest request) => News.Add($"{from} asks for {request.Change}");
 
     public void ChangeAnswered(NodeId from, ChangeAnswer answer) => News.Add($"{from} answers {answer.Verdict}");
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-        Func<TState, Exception?, string> formatter) => Lines.Add($"{eventId.Id} {formatter(state, exception)}");
 }

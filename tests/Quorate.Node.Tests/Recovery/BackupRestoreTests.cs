@@ -3,7 +3,6 @@ using Quorate.Node.Tests.Peer;
 using Quorate.Node.Tests.Stored;
 using Quorate.Raft;
 using Quorate.Storage;
-using Quorate.Storage.Tests;
 
 namespace Quorate.Node.Tests.Recovery;
 

@@ -4,7 +4,6 @@ using Quorate.Node.Tests.Members;
 using Quorate.Node.Tests.Peer;
 using Quorate.Raft;
 using Quorate.Storage;
-using Quorate.Storage.Tests;
 
 namespace Quorate.Node.Tests.Recovery;
 

@@ -77,11 +77,11 @@ public sealed class UnnamedRestoreTests : IDisposable
     public void Interrupted_takeover_is_repeated_under_any_name(string name)
     {
         var node = Restore("default");
-        node.Seen = files => new CalledFileSystem(files, path =>
+        node.Seen = files => new FaultyDisk(files, call =>
         {
-            if (path.Contains("identity", StringComparison.Ordinal))
+            if (call.Operation == DiskOperation.Rename && call.Path.Contains("identity", StringComparison.Ordinal))
             {
-                throw new StorageException(path, "The disk failed.", inner: null);
+                throw new StorageException(call.Path, "The disk failed.", inner: null);
             }
         });
         Assert.Throws<StorageException>(() => node.Start());

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Quorate.Node.Tests.Peer;
 using Quorate.Raft;
 using Quorate.Storage;
@@ -9,7 +10,7 @@ public sealed class NodeStarterTests
 {
     private const string Path = "/data";
     private readonly MemoryFileSystem _files = new();
-    private readonly LineLogger _lines = new();
+    private readonly TestLog _lines = new(LogLevel.Trace);
     private readonly TestRandom _random = new(1);
 
     [Fact]
@@ -32,7 +33,7 @@ public sealed class NodeStarterTests
         var first = Open(new Start { List = [], StartsUnconfigured = true });
 
         Assert.Equal(first, Open(new Start()));
-        Assert.Empty(_lines.Warnings);
+        Assert.Empty(_lines.LinesFrom(LogLevel.Warning));
     }
 
     [Fact]
@@ -48,7 +49,7 @@ public sealed class NodeStarterTests
                 "--initial-cluster differs from the list that /data was bootstrapped with. Keeping the membership "
                     + "stored in the data directory; the listed addresses are also tried when connecting to peers.",
             ],
-            _lines.All.Where(line => line.Contains("--initial-cluster", StringComparison.Ordinal)));
+            _lines.Lines.Where(line => line.Contains("--initial-cluster", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -89,13 +90,13 @@ public sealed class NodeStarterTests
         var first = Open(new Start { List = ["n1"] });
         Open(new Start { List = ["n1"], Token = "other" });
         Open(new Start { StartsUnconfigured = true });
-        Assert.Empty(_lines.Warnings);
+        Assert.Empty(_lines.LinesFrom(LogLevel.Warning));
 
         Assert.Equal(first, Open(new Start { List = ["n1", "n2"], Token = "other" }));
 
         Assert.StartsWith(
             "Ignoring --initial-cluster: /data is already initialized and was not bootstrapped from that list.",
-            Assert.Single(_lines.Warnings));
+            Assert.Single(_lines.LinesFrom(LogLevel.Warning)));
     }
 
     [Fact]

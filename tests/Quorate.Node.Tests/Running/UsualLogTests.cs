@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.Logging;
 using Quorate.Mvcc;
 using Quorate.Node.Tests.Members;
 using Quorate.Raft;
@@ -9,7 +10,7 @@ namespace Quorate.Node.Tests.Running;
 /// <summary>The log output with default settings, which should contain no noise.</summary>
 public sealed partial class UsualLogTests
 {
-    private readonly LineLogger[] _logs = [new(), new(), new()];
+    private readonly TestLog[] _logs = [.. Enumerable.Range(0, 3).Select(static _ => new TestLog(LogLevel.Trace))];
 
     [Fact]
     public void Three_members_that_bootstrap_one_after_another_log_the_expected_messages()
@@ -39,8 +40,8 @@ public sealed partial class UsualLogTests
                 $"Connected to peer \"{others[1]}\".",
                 $"became follower of \"{leader.Name}\" in term 2",
             ],
-            Sorted(_logs[follower.Number - 1].Usual));
-        Assert.Contains("became leader of term 2", _logs[leader.Number - 1].Usual);
+            Sorted(_logs[follower.Number - 1].LinesFrom(LogLevel.Information)));
+        Assert.Contains("became leader of term 2", _logs[leader.Number - 1].LinesFrom(LogLevel.Information));
     }
 
     [Fact]
@@ -49,16 +50,16 @@ public sealed partial class UsualLogTests
         using var cluster = WithLogs();
         var leader = cluster.UntilLed();
         var log = _logs[cluster.Follower.Number - 1];
-        log.Usual.Clear();
+        log.Clear();
 
         leader.Stop();
         cluster.UntilLed();
 
         Assert.Contains(
-            log.Usual, line => line.StartsWith(
+            log.LinesFrom(LogLevel.Information), line => line.StartsWith(
                 $"Lost connection to peer \"{leader.Name}\": ", StringComparison.Ordinal));
         Assert.Contains(
-            _logs.SelectMany(each => each.Usual),
+            _logs.SelectMany(each => each.LinesFrom(LogLevel.Information)),
             line => line.StartsWith(
                 $"Leader \"{leader.Name}\" is down (connection refused); starting", StringComparison.Ordinal));
     }
@@ -66,9 +67,9 @@ public sealed partial class UsualLogTests
     [Fact]
     public void Raft_events_are_logged_with_member_names_instead_of_ids()
     {
-        var log = new LineLogger();
+        var log = new TestLog(LogLevel.Trace);
         var one = new MemberInfo(new NodeId(0x8e9e05c5), "n1", ["http://127.0.0.1:2380"]);
-        var teller = new GroupLogger(log, new NodeMetrics(null), [one]);
+        var teller = new GroupLogger(log.CreateLogger(), new NodeMetrics(null), [one]);
 
         teller.Log(new RaftFact.LogTruncated(new LogIndex(1041), new LogIndex(1041)));
         teller.Log(new RaftFact.LogTruncated(new LogIndex(7), new LogIndex(9)));
@@ -83,14 +84,14 @@ public sealed partial class UsualLogTests
                 "stepped down as leader in term 5: \"n1\" is in term 5",
                 "Rejected a Raft message (AppendResponse) from \"n1\": nabc leads this term.",
             ],
-            log.Usual);
+            log.LinesFrom(LogLevel.Information));
     }
 
     [Fact]
     public void Membership_changes_and_address_changes_are_logged()
     {
-        var log = new LineLogger();
-        var teller = new GroupLogger(log, new NodeMetrics(null), []);
+        var log = new TestLog(LogLevel.Trace);
+        var teller = new GroupLogger(log.CreateLogger(), new NodeMetrics(null), []);
         var two = new MemberInfo(new NodeId(2), "", ["http://127.0.0.1:4"]) { IsAnnounced = true };
 
         teller.Committed(Entry(1, One(3)));
@@ -103,7 +104,7 @@ public sealed partial class UsualLogTests
                 "Peer URLs of \"n1\" changed to http://127.0.0.1:5 at log index 2.",
                 "Membership changed at log index 3: http://127.0.0.1:4 (announced), \"n1\" (voter).",
             ],
-            log.Usual);
+            log.LinesFrom(LogLevel.Information));
 
         static MemberInfo One(int port) => new(new NodeId(1), "n1", [$"http://127.0.0.1:{port}"]);
     }
@@ -111,9 +112,9 @@ public sealed partial class UsualLogTests
     [Fact]
     public void Storage_events_are_logged_as_sentences()
     {
-        var log = new LineLogger();
+        var log = new TestLog(LogLevel.Trace);
 
-        new StorageLogger(log, new NodeMetrics(null)).Log(
+        new StorageLogger(log.CreateLogger(), new NodeMetrics(null)).Log(
             [new StorageFact.WalTailCut("/data/wal/1", 4096, 17), new StorageFact.UnknownFile("/data/notes")]);
 
         Assert.Equal(
@@ -122,7 +123,7 @@ public sealed partial class UsualLogTests
                     + "acknowledged.",
                 "Ignoring unknown file /data/notes.",
             ],
-            log.Usual);
+            log.LinesFrom(LogLevel.Information));
     }
 
     private static ConfigEntry Entry(ulong index, params MemberInfo[] members) => new(

@@ -38,7 +38,7 @@ public sealed class KeptHistoryTests
     [Fact]
     public void Retained_history_expires_on_an_idle_member()
     {
-        using var cluster = new TestCluster { Clock = new TestClock() };
+        using var cluster = new TestCluster { Clock = TestClock.Create() };
         var node = cluster.Add(1, new StartMember("n1", [TestCluster.UrlOf(1)]));
         node.Start();
         cluster.Tick(300);

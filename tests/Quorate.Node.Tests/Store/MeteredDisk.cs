@@ -5,7 +5,7 @@ namespace Quorate.Node.Tests.Store;
 /// <summary>
 /// A disk with a fixed capacity and no page cache. It counts the store's open segment files, and reads of them.
 /// </summary>
-internal sealed class MeteredDisk(IFileSystem files) : IFileSystem
+internal sealed class MeteredDisk(IFileSystem files) : FaultyDisk(files)
 {
     public long TotalBytes { get; set; } = 1L << 40;
 
@@ -20,97 +20,37 @@ internal sealed class MeteredDisk(IFileSystem files) : IFileSystem
 
     public int RejectedWrites { get; private set; }
 
-    public void CreateDirectory(string path) => files.CreateDirectory(path);
-
-    public bool FileExists(string path) => files.FileExists(path);
-
-    public IReadOnlyList<string> List(string directory) => files.List(directory);
-
-    public IFile Create(string path) => new File(this, files.Create(path));
-
-    public IFile Open(string path, bool writable) => new File(this, files.Open(path, writable));
-
-    public void Rename(string from, string to)
+    protected override void OnCall(DiskCall diskCall)
     {
-        UsedBytes -= LengthOf(to);
-        files.Rename(from, to);
-    }
-
-    public void Delete(string path)
-    {
-        UsedBytes -= LengthOf(path);
-        files.Delete(path);
-    }
-
-    public void DeleteDirectory(string path) => files.DeleteDirectory(path);
-
-    public void SyncDirectory(string path) => files.SyncDirectory(path);
-
-    public IDisposable? TryLock(string path) => files.TryLock(path);
-
-    private long LengthOf(string path)
-    {
-        using var file = files.FileExists(path) ? files.Open(path, writable: false) : null;
-        return file?.Length ?? 0;
-    }
-
-    private sealed class File : IFile
-    {
-        private readonly MeteredDisk _disk;
-        private readonly IFile _file;
-        private readonly int _segments;
-
-        public File(MeteredDisk disk, IFile file)
+        var segments = diskCall.Path.EndsWith(".seg", StringComparison.Ordinal) ? 1 : 0;
+        switch (diskCall.Operation)
         {
-            (_disk, _file, _segments) = (disk, file, file.Path.EndsWith(".seg", StringComparison.Ordinal) ? 1 : 0);
-            _disk.OpenSegments += _segments;
-        }
+            case DiskOperation.Opened:
+                OpenSegments += segments;
+                break;
+            case DiskOperation.Close:
+                OpenSegments -= segments;
+                break;
+            case DiskOperation.Read:
+                SegmentReads += segments;
+                break;
+            case DiskOperation.Rename or DiskOperation.Delete when FileExists(diskCall.Path):
+                using (var file = Files.Open(diskCall.Path, writable: false))
+                {
+                    UsedBytes -= file.Length;
+                }
 
-        public string Path => _file.Path;
+                break;
+            case DiskOperation.Write or DiskOperation.GatherWrite or DiskOperation.SetLength:
+                var growth = diskCall.NewLength!.Value - diskCall.File!.Length;
+                if (growth > Room.FreeBytes)
+                {
+                    RejectedWrites++;
+                    throw new DiskFullException(diskCall.Path, inner: null);
+                }
 
-        public long Length => _file.Length;
-
-        public int Read(long offset, Span<byte> target)
-        {
-            _disk.SegmentReads += _segments;
-            return _file.Read(offset, target);
-        }
-
-        public void Write(long offset, ReadOnlySpan<byte> bytes)
-        {
-            Resize(Math.Max(Length, offset + bytes.Length));
-            _file.Write(offset, bytes);
-        }
-
-        public void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers)
-        {
-            Resize(Math.Max(Length, offset + buffers.Sum(static buffer => buffer.Length)));
-            _file.Write(offset, buffers);
-        }
-
-        public void Sync() => _file.Sync();
-
-        public void SetLength(long length)
-        {
-            Resize(length);
-            _file.SetLength(length);
-        }
-
-        public void Dispose()
-        {
-            _disk.OpenSegments -= _segments;
-            _file.Dispose();
-        }
-
-        private void Resize(long length)
-        {
-            if (length - Length > _disk.Room.FreeBytes)
-            {
-                _disk.RejectedWrites++;
-                throw new DiskFullException(Path, inner: null);
-            }
-
-            _disk.UsedBytes += length - Length;
+                UsedBytes += growth;
+                break;
         }
     }
 }

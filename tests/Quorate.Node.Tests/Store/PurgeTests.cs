@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Quorate.Mvcc;
 using Quorate.Node.Tests.Members;
 using static Quorate.Node.Tests.Store.StoreSteps;
@@ -32,7 +33,7 @@ public sealed class PurgeTests
     public void Purge_erases_an_already_compacted_value_and_does_not_run_again_after_a_restart()
     {
         using var cluster = StartWithSecret(members: 1);
-        using var log = new LineLogger();
+        using var log = new TestLog(LogLevel.Trace);
         var node = cluster.Leader;
         Run(cluster, new CompactCommand());
         Fill(cluster, keys: 20);
@@ -44,7 +45,7 @@ public sealed class PurgeTests
         node.Start();
         cluster.Tick(500);
 
-        Assert.DoesNotContain(log.All, static line => line.StartsWith("Saved a snapshot", StringComparison.Ordinal));
+        Assert.DoesNotContain(log.Lines, static line => line.StartsWith("Saved a snapshot", StringComparison.Ordinal));
     }
 
     [Fact]

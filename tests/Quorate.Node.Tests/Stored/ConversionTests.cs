@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Mvcc;
 using Quorate.Node.Tests.Members;
 using Quorate.Storage;
-using Quorate.Storage.Tests;
 
 namespace Quorate.Node.Tests.Stored;
 

@@ -1,7 +1,6 @@
 using Quorate.Mvcc;
 using Quorate.Raft;
 using Quorate.Storage;
-using Quorate.Storage.Tests;
 
 namespace Quorate.Node.Tests.Stored;
 

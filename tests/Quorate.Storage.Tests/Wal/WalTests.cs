@@ -1,5 +1,5 @@
 using Quorate.Raft;
-using static Quorate.Storage.Tests.CrashingFileSystem;
+using static Quorate.TestKit.CrashingFileSystem;
 
 namespace Quorate.Storage.Tests;
 

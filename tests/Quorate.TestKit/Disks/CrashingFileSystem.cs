@@ -1,6 +1,7 @@
 using Quorate.Raft;
+using Quorate.Storage;
 
-namespace Quorate.Storage.Tests;
+namespace Quorate.TestKit;
 
 /// <summary>A crash in the middle of a call. Nothing in Storage may catch it.</summary>
 public sealed class CrashException : Exception;
@@ -266,7 +267,7 @@ public sealed class CrashingFileSystem : IFileSystem
 public sealed record UnsyncedWrite(long Offset, byte[] Bytes);
 
 /// <summary>An in-memory file with its current content and its content at the last sync.</summary>
-public sealed class MemoryFile
+internal sealed class MemoryFile
 {
     private readonly List<UnsyncedWrite> _unsynced = [];
     private List<byte> _durable = [];
