@@ -10,7 +10,7 @@ namespace Quorate.Compare;
 /// <param name="SustainedSeconds">The duration of the sustained workload.</param>
 /// <param name="Rounds">The number of runs per contender and workload.</param>
 /// <param name="Keys">The number of keys loaded before measuring.</param>
-/// <param name="PortBase">The first port.</param>
+/// <param name="PortBase">The first port, or 0 for free ports.</param>
 /// <param name="LoadExecutable">A prebuilt load generator; null to publish one.</param>
 /// <param name="Keep">Whether the report is written to bench/results.</param>
 internal sealed record Settings(
@@ -41,7 +41,7 @@ internal sealed record Settings(
           --rounds N             turns of each for a row: 3; with --tls or --before 5
           --no-syscalls          skip each row's extra turn, in which perf counts system calls
           --load PATH            a prebuilt load generator, such as {LoadFolder}/Quorate.Load from an earlier run
-          --port-base N          25500
+          --port-base N          the first port; by default, free ports are chosen
           --keep                 writes the page to bench/results
 
         Rows:
@@ -95,7 +95,7 @@ internal sealed record Settings(
             Math.Max(6, arguments.Number("--sustained-seconds", 600)),
             Math.Max(1, arguments.Number("--rounds", subject == Subject.TlsCost || isPaired ? 5 : 3)),
             Math.Max(1000, arguments.Number("--keys", keys)),
-            arguments.Number("--port-base", 25_500),
+            arguments.Number("--port-base", 0),
             load.Length == 0 ? null
             : File.Exists(load) ? Path.GetFullPath(load)
             : throw new ArgumentException($"there is no load generator at {load}"),

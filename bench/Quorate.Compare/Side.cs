@@ -33,7 +33,8 @@ internal sealed class Side : IAsyncDisposable
         _keys = settings.Keys;
         IsSecure = certificates is not null;
         _folder = Checkout.NewFolder($"compare-{number}{(IsSecure ? "-tls" : "")}");
-        var portBase = settings.PortBase + (100 * number) + (IsSecure ? 50 : 0);
+        var portBase = settings.PortBase == 0 ? Ports.TakeRow(50)
+            : settings.PortBase + (100 * number) + (IsSecure ? 50 : 0);
         Cluster = new Cluster(_folder, portBase, nodes, Contender.Build, certificates)
         {
             Flags = ["--quota-backend-bytes", $"{8L << 30}", .. Contender.Flags],

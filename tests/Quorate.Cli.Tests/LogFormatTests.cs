@@ -8,6 +8,8 @@ namespace Quorate.Cli.Tests;
 
 public sealed class LogFormatTests
 {
+    private static FakeTimeProvider FixedTime => new(new DateTimeOffset(2026, 1, 31, 12, 0, 0, 123, TimeSpan.Zero));
+
     [Fact]
     public void A_line_has_time_level_and_message()
     {
@@ -33,7 +35,7 @@ public sealed class LogFormatTests
     public void Json_log_line_has_a_named_field_for_each_message_parameter()
     {
         KeyValuePair<string, object?>[] values = [new("Term", 3), new("{OriginalFormat}", "leads in term {Term}")];
-        var formatter = new JsonLineFormatter(Options(withStacks: false), new FixedTime());
+        var formatter = new JsonLineFormatter(Options(withStacks: false), FixedTime);
 
         var line = Write(formatter, values, "leads in term 3");
 
@@ -44,7 +46,7 @@ public sealed class LogFormatTests
     }
 
     private static string Line(string message, Exception? exception = null, bool withStacks = false) =>
-        Write(new LineFormatter(Options(withStacks), new FixedTime()), message, message, exception);
+        Write(new LineFormatter(Options(withStacks), FixedTime), message, message, exception);
 
     private static string Write<T>(ConsoleFormatter formatter, T state, string message, Exception? exception = null)
     {
@@ -56,9 +58,4 @@ public sealed class LogFormatTests
 
     private static IOptions<LineFormatterOptions> Options(bool withStacks) =>
         Microsoft.Extensions.Options.Options.Create(new LineFormatterOptions { WithStacks = withStacks });
-
-    private sealed class FixedTime : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => new(2026, 1, 31, 12, 0, 0, 123, TimeSpan.Zero);
-    }
 }

@@ -6,7 +6,7 @@ namespace Quorate.Cli.Tests;
 /// <summary>Suggested commands use the program name that the user typed, never the build output path.</summary>
 public sealed class ProgramNameTests : IDisposable
 {
-    private readonly string _clone = Directory.CreateTempSubdirectory("quorate-clone-").FullName;
+    private readonly TempFolder _clone = new();
 
     public ProgramNameTests()
     {
@@ -63,5 +63,5 @@ public sealed class ProgramNameTests : IDisposable
         Assert.Contains("(see ./quorate get --help)", wrong.Error);
     }
 
-    public void Dispose() => Directory.Delete(_clone, recursive: true);
+    public void Dispose() => _clone.Dispose();
 }

@@ -10,7 +10,7 @@ public sealed class ProgressTests
     private const long MiB = 1024 * 1024;
     private readonly StringWriter _out = new() { NewLine = "\n" };
     private readonly StringWriter _error = new() { NewLine = "\n" };
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
 
     [Theory]
     [InlineData(80, "loading: [#######------------] 40 % of 100 MiB, 10 MiB/s, 6s left\n")]
@@ -63,7 +63,7 @@ public sealed class ProgressTests
         foreach (var done in steps)
         {
             progress.Report("loading", done, total);
-            _clock.Seconds++;
+            _clock.Advance(TimeSpan.FromSeconds(1));
         }
     }
 
@@ -79,13 +79,4 @@ public sealed class ProgressTests
         WindowSize = () => (columns ?? 80, 24),
         Time = _clock,
     };
-
-    private sealed class Clock : TimeProvider
-    {
-        public long Seconds { get; set; }
-
-        public override long TimestampFrequency => 1;
-
-        public override long GetTimestamp() => Seconds;
-    }
 }

@@ -9,18 +9,18 @@ public sealed class AdminClientTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task Status_includes_both_typed_fields_and_the_raw_json()
     {
-        var status = await node.OverSocket.Admin.GetStatusAsync();
+        var status = await node.Client.Admin.GetStatusAsync();
 
         Assert.Equal(("n1", "leader", "n1"), (status.Me?.Name, status.Role, status.Leader?.Name));
-        Assert.Equal(node.OverSocket.Endpoints[0], status.Endpoint);
+        Assert.Equal(node.Client.Endpoints[0], status.Endpoint);
         Assert.Contains("\"directoryId\":", status.Json, StringComparison.Ordinal);
-        Assert.Equal(status.MemberId, Assert.Single((await node.OverSocket.Admin.GetMembersAsync()).Members).Id);
+        Assert.Equal(status.MemberId, Assert.Single((await node.Client.Admin.GetMembersAsync()).Members).Id);
     }
 
     [Fact]
     public async Task Rejection_carries_the_machine_readable_reason()
     {
-        var fault = await Assert.ThrowsAsync<QuorateException>(() => node.OverSocket.Admin.RemoveMemberAsync("n1"));
+        var fault = await Assert.ThrowsAsync<QuorateException>(() => node.Client.Admin.RemoveMemberAsync("n1"));
 
         Assert.Equal(QuorateErrorReason.Refused, fault.Reason);
         Assert.Equal(("precondition_failed", "last_voter"), (fault.Details?.Code, fault.Details?.Refusal));

@@ -9,7 +9,7 @@ namespace Quorate.Client.Tests;
 [Collection("real nodes")]
 public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
-    private readonly IKvClient _kv = node.OverSocket.Kv;
+    private readonly IKvClient _kv = node.Client.Kv;
     private readonly string _key = $"{Guid.NewGuid()}";
     private readonly List<QuorateClient> _clients = [];
 
@@ -18,14 +18,14 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>, ID
     [Fact]
     public async Task One_concurrent_create_succeeds_and_the_others_leave_no_lease_behind()
     {
-        var before = (await node.OverSocket.Lease.ListAsync()).Ids;
+        var before = (await node.Client.Lease.ListAsync()).Ids;
         var expiring = new PutOptions { TimeToLive = TimeSpan.FromHours(1) };
 
         var won = await Task.WhenAll(Enumerable.Range(0, 8).Select(n => _kv.PutIfAbsentAsync(_key, $"{n}", expiring)));
 
         var stored = (await _kv.GetAsync(_key)).First!;
         Assert.Equal($"{Assert.Single(won.Index(), static one => one.Item).Index}", stored.Value);
-        Assert.Equal([stored.Lease], (await node.OverSocket.Lease.ListAsync()).Ids.Except(before));
+        Assert.Equal([stored.Lease], (await node.Client.Lease.ListAsync()).Ids.Except(before));
     }
 
     [Fact]
@@ -119,15 +119,15 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>, ID
     [Fact]
     public async Task Increment_sets_its_ttl_only_if_the_key_has_no_lease()
     {
-        var before = (await node.OverSocket.Lease.ListAsync()).Ids;
+        var before = (await node.Client.Lease.ListAsync()).Ids;
         await _kv.PutAsync(_key, "1");
 
         await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => _kv.IncrementAsync(_key, 1, TimeSpan.FromHours(1))));
         await _kv.IncrementAsync(_key, 1, TimeSpan.FromHours(2));
 
         var lease = (await _kv.GetAsync(_key)).First!.Lease;
-        Assert.Equal([lease], (await node.OverSocket.Lease.ListAsync()).Ids.Except(before));
-        await node.OverSocket.Lease.RevokeAsync(lease);
+        Assert.Equal([lease], (await node.Client.Lease.ListAsync()).Ids.Except(before));
+        await node.Client.Lease.RevokeAsync(lease);
         Assert.Equal(5, await _kv.IncrementAsync(_key, 5, TimeSpan.FromHours(2)));
         Assert.NotEqual(LeaseId.None, (await _kv.GetAsync(_key)).First!.Lease);
     }

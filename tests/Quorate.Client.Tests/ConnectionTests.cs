@@ -10,8 +10,8 @@ namespace Quorate.Client.Tests;
 [Collection("real nodes")]
 public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
-    private readonly string _good = node.OverSocket.Endpoints[0];
-    private readonly FaultyLink _proxy = new(node.OverSocket.Endpoints[0]);
+    private readonly string _good = node.Client.Endpoints[0];
+    private readonly FaultyLink _proxy = new(node.Client.Endpoints[0]);
 
     private QuorateClientOptions Patient =>
         SecureNode.Patient(_proxy.Endpoint) with { KeepAlivePingDelay = TimeSpan.FromHours(1) };

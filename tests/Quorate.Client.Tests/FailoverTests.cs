@@ -4,22 +4,16 @@ namespace Quorate.Client.Tests;
 
 /// <summary>Three nodes, one of which stops while clients use it.</summary>
 [Collection("real nodes")]
-public sealed class FailoverTests : IAsyncLifetime
+public sealed class FailoverTests() : ClusterFixture(3)
 {
-    private TestCluster _cluster = null!;
-
-    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(3);
-
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
-
     [Fact]
     public async Task Client_finds_the_leader_and_fails_over_when_it_stops()
     {
-        await using var client = _cluster.CreateClient();
-        var leader = await _cluster.WaitForLeaderAsync();
+        await using var client = Cluster.CreateClient();
+        var leader = await Cluster.WaitForLeaderAsync();
         await Eventually.HoldsAsync(async () =>
         {
-            leader = await _cluster.WaitForLeaderAsync();
+            leader = await Cluster.WaitForLeaderAsync();
             return (await client.Kv.GetAsync("k")).Header.Endpoint == leader.Endpoint;
         });
         var before = await client.Kv.PutAsync("k", "before");
@@ -32,7 +26,7 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.True(after.Header.Revision > before.Header.Revision);
         Assert.NotEqual(before.Header.Endpoint, after.Header.Endpoint);
         await Eventually.HoldsAsync(async () =>
-            await _cluster.WaitForLeaderAsync() is var next
+            await Cluster.WaitForLeaderAsync() is var next
             && (await client.Kv.GetAsync("k")).Header.Endpoint == next.Endpoint);
     }
 
@@ -40,8 +34,8 @@ public sealed class FailoverTests : IAsyncLifetime
     public async Task Watch_fails_over_without_a_gap_or_duplicate()
     {
         const int count = 200;
-        await using var writer = _cluster.CreateClient();
-        await using var reader = _cluster.CreateClient();
+        await using var writer = Cluster.CreateClient();
+        await using var reader = Cluster.CreateClient();
         var watch = reader.Watch.WatchAsync("n", new WatchOptions { TellCreated = true }).GetAsyncEnumerator();
         Assert.True(await watch.MoveNextAsync());
         var first = watch.Current.Header.Endpoint;
@@ -52,7 +46,7 @@ public sealed class FailoverTests : IAsyncLifetime
         {
             if (i == count / 2)
             {
-                await _cluster.Nodes.Single(node => node.Endpoint == first).StopAsync();
+                await Cluster.Nodes.Single(node => node.Endpoint == first).StopAsync();
             }
 
             await PutOnceAsync(writer, "n", $"{i}");
@@ -72,8 +66,8 @@ public sealed class FailoverTests : IAsyncLifetime
     [Fact]
     public async Task Idle_watch_fails_over_even_after_changes_to_other_keys_were_compacted()
     {
-        await using var writer = _cluster.CreateClient();
-        await using var reader = _cluster.CreateClient();
+        await using var writer = Cluster.CreateClient();
+        await using var reader = Cluster.CreateClient();
         var options = new WatchOptions { TellCreated = true, TellProgress = true };
         var watch = reader.Watch.WatchAsync("quiet", options).GetAsyncEnumerator();
         Assert.True(await watch.MoveNextAsync());
@@ -95,7 +89,7 @@ public sealed class FailoverTests : IAsyncLifetime
         }
 
         await writer.Kv.CompactAsync(now);
-        await _cluster.Nodes.Single(node => node.Endpoint == first).StopAsync();
+        await Cluster.Nodes.Single(node => node.Endpoint == first).StopAsync();
         await PutOnceAsync(writer, "quiet", "1");
 
         do
@@ -111,10 +105,10 @@ public sealed class FailoverTests : IAsyncLifetime
     [Fact]
     public async Task Lock_stays_exclusive_among_twenty_clients_when_the_leader_stops()
     {
-        var clients = Enumerable.Range(0, 20).Select(_ => _cluster.CreateClient()).ToArray();
+        var clients = Enumerable.Range(0, 20).Select(_ => Cluster.CreateClient()).ToArray();
         var turns = clients.Select(TakeTurnAsync).ToArray();
         await Eventually.HoldsAsync(async () => (await TurnsAsync(clients[0])).Count >= 5);
-        await (await _cluster.WaitForLeaderAsync()).StopAsync();
+        await (await Cluster.WaitForLeaderAsync()).StopAsync();
         await Task.WhenAll(turns);
 
         var all = await TurnsAsync(clients[0]);
@@ -132,11 +126,11 @@ public sealed class FailoverTests : IAsyncLifetime
     [Fact]
     public async Task Lease_is_reported_lost_when_no_member_can_renew_it()
     {
-        await using var client = _cluster.CreateClient();
+        await using var client = Cluster.CreateClient();
         var lease = await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(3));
         Assert.False(lease.Lost.IsCancellationRequested);
 
-        foreach (var node in _cluster.Nodes)
+        foreach (var node in Cluster.Nodes)
         {
             await node.StopAsync();
         }
@@ -147,7 +141,7 @@ public sealed class FailoverTests : IAsyncLifetime
     [Fact]
     public async Task Individual_members_can_be_queried()
     {
-        await using var client = _cluster.CreateClient();
+        await using var client = Cluster.CreateClient();
         await client.Kv.PutAsync("same", "everywhere");
         var members = await client.Cluster.GetMembersAsync();
 
@@ -159,7 +153,7 @@ public sealed class FailoverTests : IAsyncLifetime
         });
         var hashes = await Task.WhenAll(
             client.Endpoints.Select(at => client.Maintenance.HashKvAsync(at, revision)));
-        var leader = await client.Maintenance.GetStatusAsync((await _cluster.WaitForLeaderAsync()).Endpoint);
+        var leader = await client.Maintenance.GetStatusAsync((await Cluster.WaitForLeaderAsync()).Endpoint);
 
         Assert.Equal(["n1", "n2", "n3"], members.Members.Select(static member => member.Name).Order());
         Assert.Equal(leader.Header.MemberId, leader.Leader);

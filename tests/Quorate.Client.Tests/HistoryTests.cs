@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
-using Quorate.Client.Tests.Nodes;
 using Quorate.Client.Tests.Security;
 
 namespace Quorate.Client.Tests;
@@ -13,9 +12,9 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     private readonly string _key = $"{Guid.NewGuid()}";
     private HistoryPoint _start;
 
-    private IKvClient Kv => node.OverSocket.Kv;
+    private IKvClient Kv => node.Client.Kv;
 
-    private IHistoryClient History => node.OverSocket.History;
+    private IHistoryClient History => node.Client.History;
 
     // History calls work only after a new cluster has raised its feature level, shortly after startup. A put with a TTL
     // waits for that upgrade, so the one below ensures that the tests start after it.
@@ -125,8 +124,8 @@ public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     [Fact]
     public async Task Revert_neither_takes_a_held_lock_nor_revives_a_released_one()
     {
-        var locks = node.OverSocket.Lock;
-        await using var lease = await node.OverSocket.Lease.KeepNewAsync(TimeSpan.FromHours(1));
+        var locks = node.Client.Lock;
+        await using var lease = await node.Client.Lease.KeepNewAsync(TimeSpan.FromHours(1));
         var released = await locks.AcquireAsync($"{_key}/report", new() { Lease = lease });
         var good = HistoryPoint.AtRevision((await Kv.PutAsync($"{_key}/color", "good")).Header.Revision);
         await released.DisposeAsync();

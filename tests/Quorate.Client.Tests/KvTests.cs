@@ -1,8 +1,6 @@
-using Quorate.Client.Tests.Nodes;
-
 namespace Quorate.Client.Tests;
 
-public sealed class KvOverSocketTests(OneNode node) : KvTests(node.OverSocket), IClassFixture<OneNode>;
+public sealed class KvOverSocketTests(OneNode node) : KvTests(node.Client), IClassFixture<OneNode>;
 
 public sealed class KvInProcessTests(OneNode node) : KvTests(node.InProcess), IClassFixture<OneNode>;
 

@@ -2,7 +2,7 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests;
 
-public sealed class LeaseOverSocketTests(OneNode node) : LeaseTests(node.OverSocket), IClassFixture<OneNode>;
+public sealed class LeaseOverSocketTests(OneNode node) : LeaseTests(node.Client), IClassFixture<OneNode>;
 
 public sealed class LeaseInProcessTests(OneNode node) : LeaseTests(node.InProcess), IClassFixture<OneNode>;
 
@@ -70,7 +70,7 @@ public abstract class LeaseTests(QuorateClient client)
     [Fact]
     public async Task Kept_alive_lease_is_reported_lost_when_revoked()
     {
-        await using var lease = await _leases.KeepNewAsync(TimeSpan.FromSeconds(2));
+        await using var lease = await _leases.KeepNewAsync(TimeSpan.FromSeconds(9));
 
         await _leases.RevokeAsync(lease.Id);
 

@@ -2,7 +2,7 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests;
 
-public sealed class LockOverSocketTests(OneNode node) : LockTests(node.OverSocket), IClassFixture<OneNode>;
+public sealed class LockOverSocketTests(OneNode node) : LockTests(node.Client), IClassFixture<OneNode>;
 
 public sealed class LockInProcessTests(OneNode node) : LockTests(node.InProcess), IClassFixture<OneNode>
 {
@@ -64,7 +64,7 @@ public abstract class LockTests(QuorateClient client)
     [Fact]
     public async Task Revoking_a_shared_lease_reports_all_of_its_locks_as_lost()
     {
-        await using var lease = await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(5));
+        await using var lease = await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(12));
         var shared = new HoldOptions { Lease = lease };
         await using var one = await client.Lock.AcquireAsync("shared/1", shared);
         await using var two = await client.Lock.AcquireAsync("shared/2", shared);

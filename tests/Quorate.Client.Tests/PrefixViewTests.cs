@@ -11,7 +11,7 @@ namespace Quorate.Client.Tests;
 public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private readonly IKvClient _kv = node.InProcess.Kv;
-    private readonly FaultyLink _proxy = new(node.OverSocket.Endpoints[0]);
+    private readonly FaultyLink _proxy = new(node.Client.Endpoints[0]);
     private readonly CancellationTokenSource _limit = new(Eventually.Limit);
 
     public void Dispose()
@@ -28,7 +28,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
             await _kv.TxnAsync(new Txn { Then = [.. chunk.Select(static i => new Op.Put($"all/{i}", "old"))] });
         }
 
-        await using var view = await node.OverSocket.OpenViewAsync("all/");
+        await using var view = await node.Client.OpenViewAsync("all/");
         await using var snapshots = view.WatchAsync(_limit.Token).GetAsyncEnumerator();
         await snapshots.MoveNextAsync();
         var first = snapshots.Current;
@@ -44,7 +44,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
     [Fact]
     public async Task Waiting_for_a_revision_completes_even_if_it_changed_only_keys_outside_the_prefix()
     {
-        await using var view = await node.OverSocket.OpenViewAsync("quiet/");
+        await using var view = await node.Client.OpenViewAsync("quiet/");
         var revision = (await _kv.PutAsync("loud", "1")).Header.Revision;
 
         var snapshot = await view.WaitForRevisionAsync(revision, _limit.Token);
@@ -55,12 +55,12 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
     [Fact]
     public async Task Waiting_for_a_revision_completes_while_the_client_watches_a_future_revision()
     {
-        await using var view = await node.OverSocket.OpenViewAsync("quiet/");
+        await using var view = await node.Client.OpenViewAsync("quiet/");
         var revision = (await _kv.PutAsync("loud", "1")).Header.Revision;
         var future = new WatchOptions { StartRevision = revision + 1, CreatedNotify = true };
-        await using var watch = node.OverSocket.Watch.WatchAsync("loud", future, _limit.Token).GetAsyncEnumerator();
+        await using var watch = node.Client.Watch.WatchAsync("loud", future, _limit.Token).GetAsyncEnumerator();
         await watch.MoveNextAsync();
-        await using var newerView = await node.OverSocket.OpenViewAsync("newer/");
+        await using var newerView = await node.Client.OpenViewAsync("newer/");
 
         Assert.Equal(revision, (await view.WaitForRevisionAsync(revision, _limit.Token)).Revision);
     }
@@ -76,7 +76,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
         await _kv.PutAsync("gap/missed", "1");
         await _kv.CompactAsync((await _kv.PutAsync("other", "1")).Header.Revision);
 
-        _proxy.Reconnect(node.OverSocket.Endpoints[0]);
+        _proxy.Reconnect(node.Client.Endpoints[0]);
         await Eventually.HoldsAsync(() => view.Current.ContainsKey("gap/missed"));
         var later = await _kv.PutAsync("gap/later", "1");
 

@@ -8,7 +8,7 @@ namespace Quorate.Client.Tests;
 [Collection("real nodes")]
 public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
 {
-    private readonly string _good = node.OverSocket.Endpoints[0];
+    private readonly string _good = node.Client.Endpoints[0];
 
     [Fact]
     public async Task Call_fails_over_when_the_connection_is_refused()
@@ -36,6 +36,7 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
         await using var client = new QuorateClient(new QuorateClientOptions
         {
             Endpoints = [$"{silent.LocalEndpoint}", _good], ConnectTimeout = TimeSpan.FromMilliseconds(500),
+            CallTimeout = Wait.Limit, LeaderTimeout = Wait.Limit,
         });
 
         var put = await client.Kv.PutAsync("elsewhere", "2");

@@ -1,4 +1,3 @@
-using Quorate.Client.Tests.Nodes;
 using Samples;
 
 namespace Quorate.Client.Tests;
@@ -10,7 +9,7 @@ public sealed class SampleTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task Invoice_sample_gives_consecutive_numbers_to_concurrently_added_invoices()
     {
-        var book = new InvoiceBook(node.OverSocket);
+        var book = new InvoiceBook(node.Client);
 
         var numbers = await Task.WhenAll(Enumerable.Range(0, 12).Select(i => book.AddAsync($"invoice {i}")));
 

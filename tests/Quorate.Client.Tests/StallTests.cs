@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Quorate.Client.Tests.Nodes;
 using Quorate.Client.Tests.Security;
 
@@ -10,9 +11,9 @@ namespace Quorate.Client.Tests;
 public sealed class StallTests(OneNode node, SecureNode secure)
     : IClassFixture<OneNode>, IClassFixture<SecureNode>, IDisposable
 {
-    private readonly string _good = node.OverSocket.Endpoints[0];
-    private readonly FaultyLink _frozen = new(node.OverSocket.Endpoints[0]);
-    private readonly RecordedLog _log = new();
+    private readonly string _good = node.Client.Endpoints[0];
+    private readonly FaultyLink _frozen = new(node.Client.Endpoints[0]);
+    private readonly TestLog _log = new(LogLevel.Trace);
 
     public void Dispose() => _frozen.Dispose();
 
@@ -31,8 +32,8 @@ public sealed class StallTests(OneNode node, SecureNode secure)
         Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(Eventually.Limit));
         Assert.Equal("1", Assert.Single(changes.Current.Events).Value);
         await changes.DisposeAsync();
-        await Eventually.HoldsAsync(() =>
-            _log.Lines.Contains($"Warning: {_frozen.Endpoint} stopped responding; failing over to {_good}."));
+        await Eventually.HoldsAsync(() => _log.Records.Any(one => one.Level == LogLevel.Warning
+            && one.Message == $"{_frozen.Endpoint} stopped responding; failing over to {_good}."));
     }
 
     [Theory]

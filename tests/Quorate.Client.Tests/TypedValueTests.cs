@@ -8,7 +8,7 @@ namespace Quorate.Client.Tests;
 [Collection("real nodes")]
 public sealed partial class TypedValueTests(OneNode node) : IClassFixture<OneNode>
 {
-    private readonly IKvClient _kv = node.OverSocket.Kv;
+    private readonly IKvClient _kv = node.Client.Kv;
 
     [Fact]
     public async Task Strings_and_json_are_read_back_and_a_missing_key_is_null()
@@ -35,14 +35,14 @@ public sealed partial class TypedValueTests(OneNode node) : IClassFixture<OneNod
         await Eventually.HoldsAsync(async () => await _kv.GetStringAsync("expires") is null);
 
         var extended = (await _kv.GetAsync("extended")).First!;
-        Assert.Equal(TimeSpan.FromHours(1), (await node.OverSocket.Lease.GetAsync(extended.Lease)).Granted);
+        Assert.Equal(TimeSpan.FromHours(1), (await node.Client.Lease.GetAsync(extended.Lease)).Granted);
     }
 
     [Fact]
     public async Task Rejected_put_with_a_ttl_leaves_no_key_and_no_lease()
     {
         var options = new PutOptions { TimeToLive = TimeSpan.FromHours(1) };
-        var before = await node.OverSocket.Lease.ListAsync();
+        var before = await node.Client.Lease.ListAsync();
 
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => _kv.PutAsync("no", "1", TimeSpan.Zero));
         await Assert.ThrowsAsync<ArgumentException>(() => _kv.PutAsync("no", "1", options with { Lease = new(1) }));
@@ -51,7 +51,7 @@ public sealed partial class TypedValueTests(OneNode node) : IClassFixture<OneNod
         await Assert.ThrowsAsync<QuorateException>(() => _kv.PutAsync("no", "", options with { IgnoreValue = true }));
 
         Assert.Null(await _kv.GetStringAsync("no"));
-        Assert.Empty((await node.OverSocket.Lease.ListAsync()).Ids.Except(before.Ids));
+        Assert.Empty((await node.Client.Lease.ListAsync()).Ids.Except(before.Ids));
     }
 
     private sealed record Seat(string Name, int Number);

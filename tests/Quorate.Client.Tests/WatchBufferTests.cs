@@ -35,7 +35,7 @@ public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
     public async Task Paused_watch_that_detects_rollbacks_fails_after_a_reconnect()
     {
         using var limit = new CancellationTokenSource(Eventually.Limit);
-        using var proxy = new FaultyLink(node.OverSocket.Endpoints[0]);
+        using var proxy = new FaultyLink(node.Client.Endpoints[0]);
         await using var client = new QuorateClient(SecureNode.Patient(proxy.Endpoint));
         var options = new WatchOptions { CreatedNotify = true };
         await using var slow = client.Watch
@@ -49,7 +49,7 @@ public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
             await PutAsync();
         }
 
-        proxy.Reconnect(node.OverSocket.Endpoints[0]);
+        proxy.Reconnect(node.Client.Endpoints[0]);
         await PutAsync();
 
         await slow.MoveNextAsync();

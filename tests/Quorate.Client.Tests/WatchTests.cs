@@ -2,7 +2,7 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests;
 
-public sealed class WatchOverSocketTests(OneNode node) : WatchTests(node.OverSocket), IClassFixture<OneNode>;
+public sealed class WatchOverSocketTests(OneNode node) : WatchTests(node.Client), IClassFixture<OneNode>;
 
 public sealed class WatchInProcessTests(OneNode node) : WatchTests(node.InProcess), IClassFixture<OneNode>;
 

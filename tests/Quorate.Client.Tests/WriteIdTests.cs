@@ -14,7 +14,7 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     private readonly LoseFirstWrite _proxy = new();
     private QuorateClient _client = null!;
 
-    private IKvClient Other => node.OverSocket.Kv;
+    private IKvClient Other => node.Client.Kv;
 
     public async Task InitializeAsync()
     {
@@ -59,8 +59,8 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     [InlineData(true)]
     public async Task Retried_write_returns_the_original_limit_error_even_after_the_limit_is_removed(bool isCommit)
     {
-        await node.OverSocket.Policies.SetPrefixAsync(_key, new() { MaxKeys = 1 });
-        _proxy.AfterFirst = () => node.OverSocket.Policies.DeletePrefixAsync(_key);
+        await node.Client.Policies.SetPrefixAsync(_key, new() { MaxKeys = 1 });
+        _proxy.AfterFirst = () => node.Client.Policies.DeletePrefixAsync(_key);
 
         var error = await Assert.ThrowsAsync<QuorateException>(
             () => isCommit ? CommitAsync() : _client.Kv.PutAsync($"{_key}/2", "new"));

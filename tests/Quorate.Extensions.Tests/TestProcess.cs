@@ -1,19 +1,21 @@
-using System.Diagnostics;
 using Quorate.Extensions.Tests.Discovery;
 using Quorate.Extensions.Tests.Integrations;
 
 namespace Quorate.Extensions.Tests;
 
 /// <summary>Runs this assembly as a child process of a test.</summary>
-internal static class TestProcess
+internal sealed class TestProcess(string role, string cluster)
+    : ChildProcess([Dotnet, typeof(TestProcess).Assembly.Location, role, cluster], keepsInputOpen: true)
 {
-    public static Process Start(string role, string cluster) => Process.Start(new ProcessStartInfo(
-        Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet",
-        [typeof(TestProcess).Assembly.Location, role, cluster])
+    private int _linesRead;
+
+    public static string Dotnet => Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
+
+    public async Task<string> ReadLineAsync()
     {
-        RedirectStandardInput = true,
-        RedirectStandardOutput = true,
-    })!;
+        await Wait.UntilAsync(() => Lines.Count > _linesRead, 2 * Wait.Limit);
+        return Lines[_linesRead++];
+    }
 
     public static void Main(string[] args)
     {

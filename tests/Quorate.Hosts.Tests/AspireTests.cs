@@ -11,7 +11,7 @@ namespace Quorate.Hosts.Tests;
 [Collection("Processes")]
 public sealed class AspireTests(ITestOutputHelper output) : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("quorate-apphost-");
+    private readonly TempFolder _folder = new();
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(3));
 
     [FactNeeding(Needs.Linux)]
@@ -92,8 +92,8 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
     public async Task Startup_fails_if_the_data_directory_was_created_for_a_different_node_count()
     {
         await using var builder = CreateBuilder();
-        _folder.CreateSubdirectory("n1-of-1");
-        builder.AddQuorate("kv", nodes: 3).WithDataDirectory(_folder.FullName);
+        Directory.CreateDirectory(Path.Combine(_folder, "n1-of-1"));
+        builder.AddQuorate("kv", nodes: 3).WithDataDirectory(_folder);
         await using var app = await builder.BuildAsync();
 
         var error = await Assert.ThrowsAsync<DistributedApplicationException>(() => app.StartAsync(_limit.Token));
@@ -123,7 +123,7 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
     public void Dispose()
     {
         _limit.Dispose();
-        _folder.Delete(recursive: true);
+        _folder.Dispose();
     }
 
     private IDistributedApplicationTestingBuilder CreateBuilder()
@@ -135,7 +135,7 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
             // Aspire probes a container runtime even if the app has no containers. Selecting podman keeps Aspire from
             // contacting the Docker daemon.
             "ASPIRE_CONTAINER_RUNTIME=podman",
-            $"Aspire:Store:Path={_folder.FullName}", "DcpPublisher:DashboardPath=unused",
+            $"Aspire:Store:Path={_folder}", "DcpPublisher:DashboardPath=unused",
             $"DcpPublisher:ProxylessEndpointPortRangeStart={ports[0]}",
             $"DcpPublisher:ProxylessEndpointPortRangeEnd={ports[^1]}");
     }
@@ -143,13 +143,13 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
     private async Task RunWebAppAsync(Func<DistributedApplication, QuorateResource, HttpClient, Task> test)
     {
         await using var builder = CreateBuilder();
-        var kv = builder.AddQuorate("kv", nodes: 3).WithDataDirectory(_folder.FullName);
+        var kv = builder.AddQuorate("kv", nodes: 3).WithDataDirectory(_folder);
         if (Environment.GetEnvironmentVariable("QUORATE") is { Length: > 0 })
         {
             kv.WithExecutable(Build.UnderTest.Executable);
         }
 
-        builder.AddExecutable("web", "dotnet", _folder.FullName, Program.Path, "web")
+        builder.AddExecutable("web", "dotnet", _folder, Program.Path, "web")
             .WithHttpEndpoint(env: "PORT", isProxied: false).WithHttpHealthCheck("/").WithReference(kv).WaitFor(kv);
         await using var app = await builder.BuildAsync();
         await app.StartAsync(_limit.Token);
@@ -169,10 +169,10 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
 
         // A real app host generates the cluster ID once, and keeps it in its user secrets.
         builder.Configuration["Parameters:default-cluster-id"] = "generated";
-        var kv = builder.AddQuorate("my-kv").WithDataDirectory(_folder.FullName);
+        var kv = builder.AddQuorate("my-kv").WithDataDirectory(_folder);
         var orleans = builder.AddOrleans("default").WithServiceId("shop")
             .WithClustering(kv).WithGrainStorage("Default", kv).WithReminders(kv);
-        var silo = builder.AddExecutable("silo", "dotnet", _folder.FullName, Program.Path, "aspire-silo")
+        var silo = builder.AddExecutable("silo", "dotnet", _folder, Program.Path, "aspire-silo")
             .WithHttpEndpoint(env: "PORT", isProxied: false).WithHttpHealthCheck("/")
             .WithEnvironment("Orleans__Endpoints__AdvertisedIPAddress", "127.0.0.1")
             .WithReference(orleans).WaitFor(kv);

@@ -9,7 +9,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("quorate-silos-");
+    private readonly TempFolder _folder = new();
     private readonly List<ChildProcess> _silos = [];
     private readonly int[] _ports = Ports.Take(3);
 
@@ -19,7 +19,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
         var build = Environment.GetEnvironmentVariable("QUORATE") is { Length: > 0 }
             ? Build.UnderTest
             : Build.In(Path.Combine(AppContext.BaseDirectory, "quorate-tool"));
-        await using var cluster = new Cluster(_folder.FullName, Ports.TakeRow(30), 3, build);
+        await using var cluster = new Cluster(_folder, Ports.TakeRow(30), 3, build);
         await cluster.StartAllAsync();
         while (_silos.Count < 3)
         {
@@ -66,7 +66,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
 
         void StartEmbedded(int i) => StartSilo(
             $"Quorate:Name=n{i}", $"Quorate:InitialCluster={members}",
-            $"Quorate:ListenClientUrls=http://{addresses[i]}", $"Quorate:DataDirectory={_folder.FullName}/n{i}");
+            $"Quorate:ListenClientUrls=http://{addresses[i]}", $"Quorate:DataDirectory={_folder}/n{i}");
     }
 
     public void Dispose()
@@ -77,7 +77,7 @@ public sealed class SiloKillTests(ITestOutputHelper output) : IDisposable
             silo.Dispose();
         }
 
-        _folder.Delete(recursive: true);
+        _folder.Dispose();
     }
 
     private static Task WaitForLineAsync(ChildProcess silo, string text) => Cluster.WaitAsync(text, Limit, () =>

@@ -1,20 +1,15 @@
 using System.Text.Json;
-using Quorate.Testing;
 
 namespace Quorate.Load.Tests;
 
 /// <summary>Tests the load generator's own HTTP/2 framing against a real node.</summary>
-public sealed class GrpcWireTests : IAsyncLifetime
+public sealed class GrpcWireTests : ClusterFixture
 {
-    private TestCluster _cluster = null!;
-
-    public async Task InitializeAsync()
+    public override async Task InitializeAsync()
     {
-        _cluster = await TestCluster.StartAsync();
+        await base.InitializeAsync();
         await new LoadRun(Options("put=100"), TextWriter.Null).PrefillAsync(CancellationToken.None);
     }
-
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Theory]
     [InlineData(1, 1, 100)]
@@ -112,7 +107,7 @@ public sealed class GrpcWireTests : IAsyncLifetime
 
     private LoadOptions Options(string mix) => new()
     {
-        Endpoints = _cluster.Nodes[0].Server.ClientUrls,
+        Endpoints = Server.ClientUrls,
         IsGrpc = true,
         Mix = Mix.TryParse(mix, out var shares) ? shares : throw new ArgumentException(mix),
         Keys = 100,

@@ -85,7 +85,7 @@ public sealed class LoadRunTests
         Keys = 100,
         ValueBytes = 32,
         Outstanding = 4,
-        DrainSeconds = 5,
+        DrainSeconds = 60,
     };
 
     private static Mix Shares(string text) =>

@@ -9,7 +9,7 @@ namespace Quorate.Cli.Tests.Backups;
 public sealed class S3BackupTests : IAsyncLifetime
 {
     private const string Url = "s3://bucket/a b+c/x.db";
-    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-test-").FullName;
+    private readonly TempFolder _folder = new();
     private readonly string _endpoint = Ports.TakeAddress();
     private readonly FakeS3 _s3 = new();
     private QuorateServer? _node;
@@ -20,7 +20,7 @@ public sealed class S3BackupTests : IAsyncLifetime
     {
         await (_node?.DisposeAsync() ?? default);
         await _s3.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class S3BackupTests : IAsyncLifetime
 
         _s3.Reject = static _ => null;
         await AwaitStatusAsync("backup=ok last-backup=2");
-        await WaitAsync(() => Task.FromResult(_s3.Objects.Count == 2 && _s3.Uploads.Count == running.Length));
+        await Wait.UntilAsync(() => Task.FromResult(_s3.Objects.Count == 2 && _s3.Uploads.Count == running.Length));
         Assert.Contains(ForeignKey(3, 2020), _s3.Objects.Keys);
         Assert.Empty(running.Except(_s3.Uploads.Keys));
         Assert.Matches(@"ok +\w+ ago .* s3://bucket/p/", (await AtNodeAsync("status", "-w", "wide")).Out);
@@ -138,13 +138,10 @@ public sealed class S3BackupTests : IAsyncLifetime
     private static string ForeignKey(int member, int year) =>
         $"p/quorate-{member:x16}-{year}0101T000000Z-0000abcd-r1.db";
 
-    private static Task WaitAsync(Func<Task<bool>> holds) =>
-        TestKit.Cluster.WaitAsync("expected state", TimeSpan.FromMinutes(1), holds);
-
     private async Task<string> AwaitStatusAsync(string text)
     {
         var output = "";
-        await WaitAsync(async () =>
+        await Wait.UntilAsync(async () =>
             await AtNodeAsync("status") is var run && (output = run.Out + run.Error).Contains(text));
         return output;
     }

@@ -20,7 +20,7 @@ public sealed class S3CredentialTests : IAsyncLifetime
     private const string Agent = "AWS_CONTAINER_CREDENTIALS_FULL_URI=STS AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=TOKEN";
     private const string Keys = "AWS_ACCESS_KEY_ID=env AWS_SECRET_ACCESS_KEY=hunter2";
 
-    private readonly string _home = Directory.CreateTempSubdirectory("quorate-test-").FullName;
+    private readonly TempFolder _home = new();
     private readonly ConcurrentQueue<string> _signers = [];
     private readonly RetryClock _clock = new();
     private readonly FakeS3 _s3 = new();
@@ -35,7 +35,7 @@ public sealed class S3CredentialTests : IAsyncLifetime
         await _s3.StartAsync();
         _sts = await FakeNode.StartAsync((seen, response) =>
             _intercept(response.HttpContext, () => IssueAsync(seen, response)));
-        _expiry = () => _clock.Now.AddHours(1);
+        _expiry = () => _clock.GetUtcNow().AddHours(1);
         _s3.Reject = request =>
         {
             var signer = SignerOf(request);
@@ -84,7 +84,7 @@ public sealed class S3CredentialTests : IAsyncLifetime
     {
         await _sts.DisposeAsync();
         await _s3.DisposeAsync();
-        Directory.Delete(_home, recursive: true);
+        _home.Dispose();
     }
 
     [Theory]
@@ -257,7 +257,7 @@ public sealed class S3CredentialTests : IAsyncLifetime
 
     private string SignerAfter(S3Destination bucket, int minutes)
     {
-        _clock.Now = _clock.Now.AddMinutes(minutes);
+        _clock.Advance(TimeSpan.FromMinutes(minutes));
         bucket.List(default);
         return _signers.Last();
     }

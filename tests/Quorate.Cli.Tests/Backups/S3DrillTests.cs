@@ -19,7 +19,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
     private const int Keep = 3;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-test-").FullName;
+    private readonly TempFolder _folder = new();
     private readonly ConcurrentQueue<string> _acknowledged = [];
     private S3Server _s3 = null!;
     private TestKit.Cluster _cluster = null!;
@@ -54,7 +54,7 @@ public sealed class S3DrillTests(ITestOutputHelper output) : IAsyncLifetime
             output.WriteLine($"{node.Name}:\n{string.Join('\n', node.ReadLog().TakeLast(15))}");
         }
 
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
     }
 
     [FactNeeding(Needs.Linux, S3Server.Program, "bash", "gzip")]

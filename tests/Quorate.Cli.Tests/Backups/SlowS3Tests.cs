@@ -69,7 +69,7 @@ public sealed class SlowS3Tests
             for (var isEndless = ++attempts == 1; isEndless;)
             {
                 await response.WriteAsync(" ");
-                clock.Now = clock.Now.AddSeconds(2);
+                clock.Advance(TimeSpan.FromSeconds(2));
                 await Task.Delay(10, response.HttpContext.RequestAborted);
             }
         });

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Tests.Backups;
 [Trait("Tier", "System")]
 public sealed class SnapshotPipeTests : IAsyncLifetime
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-test-").FullName;
+    private readonly TempFolder _folder = new();
     private readonly RealNode _node = new();
 
     public async Task InitializeAsync()
@@ -19,7 +19,7 @@ public sealed class SnapshotPipeTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await _node.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
     }
 
     [TheoryNeeding(Needs.Linux, "bash", "gzip")]

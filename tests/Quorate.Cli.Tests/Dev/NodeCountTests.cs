@@ -5,7 +5,7 @@ namespace Quorate.Cli.Tests.Dev;
 
 public sealed class NodeCountTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-dev-test-").FullName;
+    private readonly TempFolder _directory = new();
 
     [Fact]
     public void A_directory_remembers_its_node_count()
@@ -59,5 +59,5 @@ public sealed class NodeCountTests : IDisposable
         }
     }
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _directory.Dispose();
 }

@@ -11,7 +11,7 @@ public sealed class TraceTests
     [Fact]
     public void Tracer_samples_a_flood_of_messages_and_includes_the_skipped_ones_in_its_counts()
     {
-        var (clock, lines) = (new Clock(), new List<TraceLine>());
+        var (clock, lines) = (new FakeTimeProvider(DateTimeOffset.UnixEpoch), new List<TraceLine>());
         var tracer = new RaftTracer("n1", clock, lines.Add);
         var commit = new Message.CommitNews(Self, Peer, new Term(2), new LogIndex(7));
 
@@ -21,7 +21,7 @@ public sealed class TraceTests
         }
 
         tracer.OnSend(new Message.VoteResponse(Self, Peer, new Term(3), Granted: false), isSent: false);
-        clock.Now += TimeSpan.FromSeconds(1);
+        clock.Advance(TimeSpan.FromSeconds(1));
         tracer.OnSend(commit, isSent: true);
 
         Assert.Equal([1, 1, 1, 1, 998], lines.Select(line => line.Message!.Count));
@@ -76,11 +76,4 @@ public sealed class TraceTests
     }
 
     private static TraceLine Event(double at) => new("n1") { At = at, Event = new("log", "text", "why") };
-
-    private sealed class Clock : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch;
-
-        public override DateTimeOffset GetUtcNow() => Now;
-    }
 }

@@ -6,7 +6,6 @@ namespace Quorate.Cli.Tests.Fakes;
 /// <summary>A command that runs until Ctrl-C, and its output so far.</summary>
 internal sealed class LongRun : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private readonly CancellationTokenSource _stop = new();
     private readonly SharedOutput _output = new();
     private readonly SharedOutput _error = new();
@@ -57,7 +56,7 @@ internal sealed class LongRun : IDisposable
     }
 
     /// <summary>Waits until the command exits by itself.</summary>
-    public async Task<TestRun> EndAsync() => new(await _exit.WaitAsync(Limit), $"{_output}", $"{_error}");
+    public async Task<TestRun> EndAsync() => new(await _exit.WaitAsync(Wait.Limit), $"{_output}", $"{_error}");
 
     public void Dispose()
     {
@@ -68,14 +67,12 @@ internal sealed class LongRun : IDisposable
     private static StreamWriter WriterOf(Stream stream) =>
         new(stream, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true };
 
-    private async Task AwaitAsync(SharedOutput printed, string text)
+    private Task AwaitAsync(SharedOutput printed, string text) => Wait.UntilAsync(() =>
     {
-        using var limit = new CancellationTokenSource(Limit);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (!$"{printed}".Contains(text, StringComparison.Ordinal))
-        {
-            Assert.False(_exit.IsCompleted, $"It ended, and printed:\n{_output}{_error}");
-            await timer.WaitForNextTickAsync(limit.Token);
-        }
-    }
+        // Read the state first, because the command may print the text and exit at any time.
+        var hasExited = _exit.IsCompleted;
+        var isPrinted = $"{printed}".Contains(text, StringComparison.Ordinal);
+        Assert.True(isPrinted || !hasExited, $"It ended, and printed:\n{_output}{_error}");
+        return isPrinted;
+    });
 }

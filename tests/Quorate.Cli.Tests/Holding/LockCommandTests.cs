@@ -73,7 +73,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
         // The lock's key exists before the lock is acquired, so the command deletes a file to show that it started.
         var file = Path.GetTempFileName();
         using var held = LongRun.Start(node, "lock", "lost", "--", "sh", "-c", "rm $0; exec sleep 600", file);
-        await AwaitAsync(() => Task.FromResult(!File.Exists(file)));
+        await Wait.UntilAsync(() => !File.Exists(file));
         var key = (await node.RunAsync("get", "lost/", "--prefix", "--keys-only")).Out.Trim();
         await node.RunAsync("lease", "revoke", key.Split('/')[1]);
 
@@ -126,21 +126,11 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
         const string script = "trap : TERM; sh -c 'rm $0; exec sleep 120' $0; exit 9";
         var file = Path.GetTempFileName();
         using var held = LongRun.Start(node, "lock", "family", "--", "sh", "-c", script, file);
-        await AwaitAsync(() => Task.FromResult(!File.Exists(file)));
+        await Wait.UntilAsync(() => !File.Exists(file));
 
         Assert.Equal(9, (await held.StopAsync()).ExitCode);
     }
 
-    private Task AwaitKeysAsync(string prefix, int count) =>
-        AwaitAsync(async () => (await node.RunAsync("get", prefix, "--prefix", "--count-only")).Out == $"{count}\n");
-
-    private static async Task AwaitAsync(Func<Task<bool>> holds)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (!await holds())
-        {
-            await timer.WaitForNextTickAsync(limit.Token);
-        }
-    }
+    private Task AwaitKeysAsync(string prefix, int count) => Wait.UntilAsync(
+        async () => (await node.RunAsync("get", prefix, "--prefix", "--count-only")).Out == $"{count}\n");
 }

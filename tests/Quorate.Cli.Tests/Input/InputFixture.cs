@@ -10,13 +10,13 @@ public abstract class InputFixture(RealNode node) : IClassFixture<RealNode>, IAs
 
     protected string Endpoint => node.Endpoint;
 
-    protected string Home { get; } = Directory.CreateTempSubdirectory("quorate-input-").FullName;
+    protected TempFolder Home { get; } = new();
 
     public async Task InitializeAsync() => Succeeded(await ShellAsync("del -range \"\"; put keep me"));
 
     public Task DisposeAsync()
     {
-        Directory.Delete(Home, recursive: true);
+        Home.Dispose();
         return Task.CompletedTask;
     }
 

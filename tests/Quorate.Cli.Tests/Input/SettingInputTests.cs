@@ -10,7 +10,7 @@ public sealed class SettingInputTests : IDisposable
     private const string Urls =
         "name: ä\nlisten-client-urls: http://127.0.0.1:4379\nlisten-peer-urls: http://127.0.0.1:4380\n";
 
-    private readonly string _home = Directory.CreateTempSubdirectory("quorate-settings-").FullName;
+    private readonly TempFolder _home = new();
 
     [Fact]
     public void Config_files_are_read_regardless_of_encoding_and_line_endings()
@@ -108,7 +108,7 @@ public sealed class SettingInputTests : IDisposable
         Task<TestRun> Run(params string[] words) => TestRun.OfAsync(words, environment: $"HOME={_home}");
     }
 
-    public void Dispose() => Directory.Delete(_home, recursive: true);
+    public void Dispose() => _home.Dispose();
 
     private StartLineRun ReadFile(byte[] bytes)
     {

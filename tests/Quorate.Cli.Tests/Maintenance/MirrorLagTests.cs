@@ -4,7 +4,7 @@ namespace Quorate.Cli.Tests.Maintenance;
 
 public sealed class MirrorLagTests
 {
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly MirrorLag _lag;
 
     public MirrorLagTests() => _lag = new MirrorLag(_clock);
@@ -15,9 +15,10 @@ public sealed class MirrorLagTests
     [InlineData(100_000, 0, 99_999)]
     public void Lag_is_the_age_of_the_oldest_missing_revision(int latest, int mirrored, int seconds)
     {
-        while (_clock.Seconds < latest)
+        for (var revision = 1; revision <= latest; revision++)
         {
-            _lag.OnSampled(revision: ++_clock.Seconds);
+            _clock.Advance(TimeSpan.FromSeconds(1));
+            _lag.OnSampled(revision);
         }
 
         _lag.OnMirrored(mirrored);
@@ -31,7 +32,7 @@ public sealed class MirrorLagTests
         _lag.OnSampled(5);
         _lag.OnMirrored(5);
 
-        _clock.Seconds = 30;
+        _clock.Advance(TimeSpan.FromSeconds(30));
 
         Assert.Equal(TimeSpan.FromSeconds(30), _lag.Read().Time);
     }
@@ -40,20 +41,11 @@ public sealed class MirrorLagTests
     public void Revisions_that_a_restore_has_discarded_do_not_count()
     {
         _lag.OnSampled(100);
-        _clock.Seconds = 30;
+        _clock.Advance(TimeSpan.FromSeconds(30));
         _lag.OnSampled(5);
 
         _lag.OnMirrored(5);
 
         Assert.Equal(TimeSpan.Zero, _lag.Read().Time);
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        public long Seconds { get; set; }
-
-        public override long TimestampFrequency => 1;
-
-        public override long GetTimestamp() => Seconds;
     }
 }

@@ -13,7 +13,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
 {
     private const string List = "--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2";
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-test-").FullName;
+    private readonly TempFolder _folder = new();
     private readonly RealNode _node = new();
 
     private string Saved => Path.Combine(_folder, "saved.db");
@@ -33,7 +33,7 @@ public sealed class SnapshotCommandTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await _node.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
     }
 
     [Fact]

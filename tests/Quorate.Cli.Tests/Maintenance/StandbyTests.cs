@@ -106,7 +106,7 @@ public sealed class StandbyTests : IAsyncLifetime
         await first.AwaitAsync(Following);
         link.IsCut = true;
         await From.PutAsync("p/a", "old");
-        await AwaitAsync(() => Task.FromResult(link.Held > 0));
+        await Wait.UntilAsync(() => Task.FromResult(link.Held > 0));
         await From.PutAsync("p/a", "new");
         await From.PutAsync("p/b", "new");
         await SyncAsync();
@@ -142,12 +142,12 @@ public sealed class StandbyTests : IAsyncLifetime
         using var mirror = Start($"--listen-metrics={address}");
         await mirror.AwaitErrorAsync("max-keys");
         await mirror.AwaitErrorAsync(", lag ");
-        await AwaitAsync(async () => !await IsCaughtUpAsync(address));
+        await Wait.UntilAsync(async () => !await IsCaughtUpAsync(address));
         Assert.Contains("incomplete", (await RunAsync("--promote")).Error);
 
         await _destination.RunAsync("policy", "set", "p/", "--max-keys=101");
 
-        await AwaitAsync(() => IsCaughtUpAsync(address));
+        await Wait.UntilAsync(() => IsCaughtUpAsync(address));
         await AwaitEqualAsync();
     }
 
@@ -159,7 +159,7 @@ public sealed class StandbyTests : IAsyncLifetime
 
         var revision = (await From.PutAsync("other", "1")).Header.Revision;
 
-        await AwaitAsync(async () => (await ReadPositionAsync()).Revision == revision);
+        await Wait.UntilAsync(async () => (await ReadPositionAsync()).Revision == revision);
     }
 
     [Fact]
@@ -283,11 +283,8 @@ public sealed class StandbyTests : IAsyncLifetime
         return lines.Contains("quorate_mirror_lag_seconds 0");
     }
 
-    private static Task AwaitAsync(Func<Task<bool>> holds) =>
-        TestKit.Cluster.WaitAsync("expected state", TimeSpan.FromMinutes(1), holds);
-
     private static Task AwaitEqualAsync(RealNode from, RealNode to) =>
-        AwaitAsync(async () => (await ReadAsync(from)).SequenceEqual(await ReadAsync(to)));
+        Wait.UntilAsync(async () => (await ReadAsync(from)).SequenceEqual(await ReadAsync(to)));
 
     private static LongRun StartBetween(string from, string to, params string[] flags) =>
         LongRun.StartAt(from, ["make-mirror", to, "--standby", "--prefix=p/", .. flags]);

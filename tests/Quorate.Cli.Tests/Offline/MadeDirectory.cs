@@ -12,7 +12,7 @@ namespace Quorate.Cli.Tests.Offline;
 /// </summary>
 internal sealed class MadeDirectory : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("quorate-offline-").FullName;
+    private readonly TempFolder _root = new();
 
     /// <summary>Creates a member's data directory, with one put entry for each of the given terms.</summary>
     public string Make(int number, ulong commit, params ulong[] terms)
@@ -52,7 +52,7 @@ internal sealed class MadeDirectory : IDisposable
         return directory.Identity;
     }
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => _root.Dispose();
 
     private static ClusterConfig Config()
     {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Offline;
@@ -22,22 +21,13 @@ public sealed class OwnershipTests : IDisposable
         Directory.Move(_made.Make(1, commit: 2, 2, 2), $"{home}/data");
         await TestRun.OfAsync(["db", "salvage", $"{home}/data", $"{home}/backup.db"]);
         File.Delete($"{home}/data/lock");
-        await OutputOfAsync("chown", "-R", "1234:5678", home);
+        await Checkout.RunAsync("chown", "-R", "1234:5678", home);
 
         var run = await TestRun.OfAsync([.. line.Split(' ').Select(word => word.Replace("HOME", home))]);
 
         Assert.True(run.ExitCode == 0, run.Error);
-        Assert.Equal("", await OutputOfAsync("find", home, "!", "-uid", "1234", "-o", "!", "-gid", "5678"));
+        Assert.Equal("", await Checkout.RunAsync("find", home, "!", "-uid", "1234", "-o", "!", "-gid", "5678"));
     }
 
     public void Dispose() => _made.Dispose();
-
-    private static async Task<string> OutputOfAsync(string program, params string[] arguments)
-    {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        Assert.Equal(0, process.ExitCode);
-        return output;
-    }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Printing;
@@ -84,10 +83,9 @@ public sealed class TextStaysTextTests(RealNode node) : IClassFixture<RealNode>
 
         var settings = run.Out[run.Out.IndexOf("ETCD_NAME", StringComparison.Ordinal)..];
         var script = $"{settings}printf '%s\\n' \"$ETCD_NAME\" \"$ETCD_INITIAL_CLUSTER\"";
-        using var shell = Process.Start(new ProcessStartInfo("sh", ["-c", script]) { RedirectStandardOutput = true })!;
         Assert.Equal(
             $"{name}\nn1=http://127.0.0.1:2380,n2=http://127.0.0.1:22380,{name}=http://h:1\n",
-            await shell.StandardOutput.ReadToEndAsync());
+            await Checkout.RunAsync("sh", "-c", script));
     }
 
     [Theory]

@@ -10,7 +10,7 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed class ClusterProcessTests : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-cluster-").FullName;
+    private readonly TempFolder _directory = new();
     private readonly TestKit.Cluster _cluster;
 
     public ClusterProcessTests() => _cluster = new(_directory, Ports.TakeRow(40), nodes: 0, Build.UnderTest);
@@ -58,7 +58,7 @@ public sealed class ClusterProcessTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await _cluster.DisposeAsync();
-        Directory.Delete(_directory, recursive: true);
+        _directory.Dispose();
     }
 
     private static Task AwaitVotersAsync(Node node, int count, string? without = null) => AwaitAsync(

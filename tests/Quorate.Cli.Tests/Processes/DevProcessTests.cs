@@ -13,7 +13,7 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed partial class DevProcessTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-dev-test-").FullName;
+    private readonly TempFolder _directory = new();
     private readonly int _base = Ports.TakeRow(30);
 
     [FactNeeding(Needs.Unix)]
@@ -193,7 +193,7 @@ public sealed partial class DevProcessTests : IDisposable
         Assert.DoesNotContain("to resume", remains);
     }
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _directory.Dispose();
 
     private static int[] ReadPids(QuorateProcess dev) =>
         [.. Enumerable.Range(1, 3).Select(i => int.Parse(PidOf().Match(dev.AwaitLine($"n{i}: pid ")).Value))];

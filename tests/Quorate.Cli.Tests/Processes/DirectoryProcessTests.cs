@@ -6,7 +6,7 @@ namespace Quorate.Cli.Tests.Processes;
 [Trait("Tier", "System")]
 public sealed class DirectoryProcessTests : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("quorate-layout-").FullName;
+    private readonly TempFolder _root = new();
     private readonly int _clients = Ports.Take();
     private readonly int _peers = Ports.Take();
     private readonly NodeCalls _calls = new();
@@ -48,7 +48,7 @@ public sealed class DirectoryProcessTests : IDisposable
     public void Dispose()
     {
         _calls.Dispose();
-        Directory.Delete(_root, recursive: true);
+        _root.Dispose();
     }
 
     private string PathOf(string name) => Path.Join(_root, name);

@@ -10,7 +10,7 @@ namespace Quorate.Cli.Tests.Processes;
 [Trait("Tier", "System")]
 public sealed class DiskFaultProcessTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-faults-").FullName;
+    private readonly TempFolder _directory = new();
     private readonly int _clients = Ports.Take();
     private readonly int _peers = Ports.Take();
 
@@ -100,7 +100,7 @@ public sealed class DiskFaultProcessTests : IDisposable
         Assert.Contains("is full", (await CallAsync("put", "more", "3")).Error);
     }
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _directory.Dispose();
 
     private static string[] Inject(string calls, string error) =>
         [$"--trace={calls}", $"--inject={calls}:error={error}"];

@@ -4,7 +4,7 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed class FailoverProcessTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-failover-").FullName;
+    private readonly TempFolder _directory = new();
 
     [Fact]
     public async Task Three_processes_keep_every_acknowledged_write_when_the_leader_is_killed()
@@ -33,5 +33,5 @@ public sealed class FailoverProcessTests : IDisposable
         Assert.True(await cluster.HashesAgreeAsync(Limit));
     }
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _directory.Dispose();
 }

@@ -8,7 +8,7 @@ namespace Quorate.Cli.Tests.Processes;
 [Trait("Tier", "System")]
 public sealed class OperatorProcessTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-operator-").FullName;
+    private readonly TempFolder _directory = new();
     private readonly NodeCalls _calls = new();
     private readonly List<QuorateProcess> _processes = [];
 
@@ -97,7 +97,7 @@ public sealed class OperatorProcessTests : IDisposable
     {
         _processes.ForEach(process => process.Dispose());
         _calls.Dispose();
-        Directory.Delete(_directory, recursive: true);
+        _directory.Dispose();
     }
 
     [FactNeeding(Needs.Unix)]

@@ -11,7 +11,7 @@ namespace Quorate.Cli.Tests.Processes;
 public sealed class RecoverProcessTests : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-recover-").FullName;
+    private readonly TempFolder _directory = new();
     private readonly NodeCalls _calls = new();
     private readonly TestKit.Cluster _cluster;
 
@@ -114,7 +114,7 @@ public sealed class RecoverProcessTests : IAsyncLifetime
     {
         _calls.Dispose();
         await _cluster.DisposeAsync();
-        Directory.Delete(_directory, recursive: true);
+        _directory.Dispose();
     }
 
     private async Task RunAndKillAllAsync()

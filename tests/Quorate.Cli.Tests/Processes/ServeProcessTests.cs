@@ -10,7 +10,7 @@ namespace Quorate.Cli.Tests.Processes;
 [Trait("Tier", "System")]
 public sealed class ServeProcessTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-serve-").FullName;
+    private readonly TempFolder _directory = new();
     private readonly int _clients = Ports.Take();
     private readonly int _peers = Ports.Take();
 
@@ -151,7 +151,7 @@ public sealed class ServeProcessTests : IDisposable
         await AssertRefused(node, "unknown option '--data-dri', did you mean '--data-dir'?");
     }
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _directory.Dispose();
 
     private static async Task AssertRefused(QuorateProcess node, params string[] expected)
     {

@@ -8,7 +8,7 @@ namespace Quorate.Cli.Tests.Processes;
 [Trait("Tier", "System")]
 public sealed class ShellProcessTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-shell-").FullName;
+    private readonly TempFolder _directory = new();
     private readonly string _address = $"127.0.0.1:{Ports.Take()}";
     private readonly List<QuorateProcess> _processes = [];
 
@@ -52,7 +52,7 @@ public sealed class ShellProcessTests : IDisposable
     public void Dispose()
     {
         _processes.ForEach(process => process.Dispose());
-        Directory.Delete(_directory, recursive: true);
+        _directory.Dispose();
     }
 
     private QuorateProcess Start(params string[] more)

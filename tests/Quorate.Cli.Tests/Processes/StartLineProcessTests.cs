@@ -9,7 +9,7 @@ namespace Quorate.Cli.Tests.Processes;
 [Trait("Tier", "System")]
 public sealed class StartLineProcessTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-lines-").FullName;
+    private readonly TempFolder _directory = new();
     private readonly NodeCalls _calls = new();
     private readonly List<QuorateProcess> _processes = [];
 
@@ -143,7 +143,7 @@ public sealed class StartLineProcessTests : IDisposable
     {
         _processes.ForEach(process => process.Dispose());
         _calls.Dispose();
-        Directory.Delete(_directory, recursive: true);
+        _directory.Dispose();
     }
 
     private static (int Client, int Peer) Pair() => (Ports.Take(), Ports.Take());

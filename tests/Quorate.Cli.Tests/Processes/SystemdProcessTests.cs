@@ -8,7 +8,7 @@ namespace Quorate.Cli.Tests.Processes;
 [Trait("Tier", "System")]
 public sealed class SystemdProcessTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-notify-").FullName;
+    private readonly TempFolder _directory = new();
     private readonly int _clients = Ports.Take();
 
     private string NotifySocket => Path.Combine(_directory, "notify");
@@ -38,7 +38,7 @@ public sealed class SystemdProcessTests : IDisposable
         Assert.Contains($"warn  Failed to notify systemd at {NotifySocket}", node.AwaitLine("Failed to notify"));
     }
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _directory.Dispose();
 
     private QuorateProcess ServeFirstMember()
     {

@@ -21,7 +21,7 @@ public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
         """;
 
     private const string Json = "{\"key\":\"AP8=\",\"value\":\"\"}\n{\"key\":\"YQ==\",\"value\":\"MQ==\"}\n";
-    private readonly string _folder = Directory.CreateTempSubdirectory("quorate dump ").FullName;
+    private readonly TempFolder _folder = new("quorate dump ");
 
     private string FilePath => Path.Combine(_folder, "dump");
 
@@ -31,7 +31,7 @@ public sealed class DumpTests(RealNode node) : IClassFixture<RealNode>, IAsyncLi
 
     public Task DisposeAsync()
     {
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
         return Task.CompletedTask;
     }
 

@@ -4,7 +4,7 @@ namespace Quorate.Cli.Tests.Repl;
 
 public sealed class HistoryFileTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-history-").FullName;
+    private readonly TempFolder _directory = new();
 
     private string Path => System.IO.Path.Combine(_directory, "history");
 
@@ -41,5 +41,5 @@ public sealed class HistoryFileTests : IDisposable
         Assert.Equal(["kvget 01"], new HistoryFile(Path).Load());
     }
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _directory.Dispose();
 }

@@ -50,16 +50,9 @@ public sealed class ShellScreenTests : IAsyncLifetime
     }
 
     // Waits until the node reports a lost quorum. After that, the shell's prompt and error message no longer change.
-    private static async Task AwaitQuorumLostAsync(RealNode node)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-        while (await TestRun.OfAsync(["status", "--cluster=false", "--endpoints", node.Endpoint]) is var run
-            && !(run.Out.Contains("leader=- ") && run.Error.Contains("quorum is lost")))
-        {
-            await timer.WaitForNextTickAsync(limit.Token);
-        }
-    }
+    private static Task AwaitQuorumLostAsync(RealNode node) => Wait.UntilAsync(async () =>
+        await TestRun.OfAsync(["status", "--cluster=false", "--endpoints", node.Endpoint]) is var run
+        && run.Out.Contains("leader=- ") && run.Error.Contains("quorum is lost"));
 
     private static void Demand(string name, IEnumerable<string> pictures) =>
         ScreenFile.Demand($"shell/{name}", [.. Places.Select(place => place.Where).Zip(pictures)]);

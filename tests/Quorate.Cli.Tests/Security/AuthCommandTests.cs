@@ -52,17 +52,12 @@ public sealed class AuthCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     {
         var plan = new DevPlan("/unused", node.Port);
         var shown = new DevNode(plan.Nodes[0], [], environment: null!, events: null!, feed: null!);
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
 
         using var poller = new StatusPoller(plan, [shown]);
-        DevStatus? status;
-        while ((status = shown.Status) is null)
-        {
-            await timer.WaitForNextTickAsync(limit.Token);
-        }
+        DevStatus? status = null;
+        await Wait.UntilAsync(() => (status = shown.Status) is not null);
 
-        Assert.Equal("leader", status.Role);
+        Assert.Equal("leader", status!.Role);
         Assert.True(status is { Term: > 0, Commit: > 0, Applied: > 0 }, $"{status}");
     }
 

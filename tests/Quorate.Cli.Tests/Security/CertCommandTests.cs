@@ -10,11 +10,11 @@ public sealed class CertCommandTests : IDisposable
 {
     private const string Server = "1.3.6.1.5.5.7.3.1";
     private const string Client = "1.3.6.1.5.5.7.3.2";
-    private readonly string _parent = Directory.CreateTempSubdirectory("quorate-cert-").FullName;
+    private readonly TempFolder _parent = new();
 
     private string Certs => Path.Combine(_parent, "certs");
 
-    public void Dispose() => Directory.Delete(_parent, recursive: true);
+    public void Dispose() => _parent.Dispose();
 
     [Fact]
     public async Task Certificates_for_three_local_nodes_and_the_root_user_are_created_by_default()

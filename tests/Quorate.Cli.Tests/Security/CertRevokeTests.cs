@@ -5,9 +5,9 @@ namespace Quorate.Cli.Tests.Security;
 
 public sealed class CertRevokeTests : IDisposable
 {
-    private readonly string _certs = Directory.CreateTempSubdirectory("quorate-cert-").FullName;
+    private readonly TempFolder _certs = new();
 
-    public void Dispose() => Directory.Delete(_certs, recursive: true);
+    public void Dispose() => _certs.Dispose();
 
     [Fact]
     public async Task Revoking_a_renewed_certificate_also_revokes_its_earlier_versions()

@@ -2,7 +2,7 @@ using System.Text;
 using Quorate.Cli.Common;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Client;
-using Quorate.Testing;
+using Quorate.Server;
 
 namespace Quorate.Cli.Tests.Security;
 
@@ -135,49 +135,41 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
         input: Encoding.UTF8.GetBytes(input), environment: environment);
 
     /// <summary>A node with authentication that advertises a TLS and a plaintext URL.</summary>
-    public sealed class TlsNode : IAsyncLifetime
+    public sealed class TlsNode : ClusterFixture
     {
-        private readonly TestCluster _cluster = new();
-
         public string Secure { get; } = Ports.TakeAddress();
 
         public string[] Flags => ["--cacert", Certificates.CaFile, "--endpoints", Secure];
 
         internal TestCertificates Certificates { get; } = new();
 
-        public async Task InitializeAsync()
+        public override async Task InitializeAsync()
         {
-            var own = Certificates.Node();
-            _cluster.AddNode(node =>
-            {
-                node.ListenClientUrls = node.AdvertiseClientUrls = [$"https://{Secure}", .. node.ListenClientUrls];
-                node.ClientTls = new() { CertFile = own.CertFile, KeyFile = own.KeyFile };
-                node.Auth = new() { BcryptCost = 4 };
-            });
-            await _cluster.StartNodesAsync();
-            var client = _cluster.Client;
+            await base.InitializeAsync();
             foreach (var name in new[] { "root", "ada" })
             {
-                await client.Auth.AddUserAsync(name, "s3:cret");
-                await client.Auth.AddRoleAsync(name);
-                await client.Auth.GrantRoleAsync(name, name);
+                await Client.Auth.AddUserAsync(name, "s3:cret");
+                await Client.Auth.AddRoleAsync(name);
+                await Client.Auth.GrantRoleAsync(name, name);
             }
 
-            await client.Auth.GrantPermissionAsync("ada", KeyRange.Prefix("app/"), KeyAccess.ReadWrite);
-            using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-            using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-            while ((await client.Cluster.GetMembersAsync()).Members[0].ClientUrls.Count == 0)
-            {
-                await timer.WaitForNextTickAsync(limit.Token);
-            }
-
-            await client.Auth.EnableAsync();
+            await Client.Auth.GrantPermissionAsync("ada", KeyRange.Prefix("app/"), KeyAccess.ReadWrite);
+            await Wait.UntilAsync(async () => (await Client.Cluster.GetMembersAsync()).Members[0].ClientUrls.Count > 0);
+            await Client.Auth.EnableAsync();
         }
 
-        public async Task DisposeAsync()
+        public override async Task DisposeAsync()
         {
-            await _cluster.DisposeAsync();
+            await base.DisposeAsync();
             Certificates.Dispose();
+        }
+
+        protected override void Configure(EmbeddedNodeOptions node)
+        {
+            var own = Certificates.Node();
+            node.ListenClientUrls = node.AdvertiseClientUrls = [$"https://{Secure}", .. node.ListenClientUrls];
+            node.ClientTls = new() { CertFile = own.CertFile, KeyFile = own.KeyFile };
+            node.Auth = new() { BcryptCost = 4 };
         }
     }
 }

@@ -10,7 +10,7 @@ namespace Quorate.Cli.Tests.Security;
 /// <summary>Members that are given a root password enable authentication before they serve.</summary>
 public sealed class RootPasswordTests : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("quorate-root-").FullName;
+    private readonly TempFolder _root = new();
     private readonly string[] _peers = [.. Enumerable.Range(0, 3).Select(_ => $"http://{Ports.TakeAddress()}")];
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class RootPasswordTests : IDisposable
         await LogInAsync(again, "third");
     }
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => _root.Dispose();
 
     // Anonymous requests must fail at all times. The login follows once they fail for the lack of a user.
     private static async Task<Metadata> LogInAsync(QuorateServer node, string password)

@@ -5,27 +5,21 @@ using Quorate.Cli.Tests.Fakes;
 namespace Quorate.Cli.Tests.Security;
 
 /// <summary>A node with authentication enabled. Commands log in as its <c>root</c> user.</summary>
-public sealed class SecuredNode : IAsyncLifetime
+public sealed class SecuredNode : RealNode
 {
-    private readonly RealNode _node = new();
-
-    public int Port => IPEndPoint.Parse(_node.Endpoint).Port;
+    public int Port => IPEndPoint.Parse(Endpoint).Port;
 
     /// <summary>The flags that connect as root.</summary>
     public string[] Flags => FlagsOf("root:root-password");
 
-    public async Task InitializeAsync()
+    public override async Task InitializeAsync()
     {
-        await _node.InitializeAsync();
-        Assert.Equal(0, (await _node.RunAsync("user", "add", "root:root-password")).ExitCode);
-        Assert.Equal(0, (await _node.RunAsync("auth", "enable")).ExitCode);
+        await base.InitializeAsync();
+        Assert.Equal(0, (await base.RunWithAsync("", "user", "add", "root:root-password")).ExitCode);
+        Assert.Equal(0, (await base.RunWithAsync("", "auth", "enable")).ExitCode);
     }
 
-    public Task DisposeAsync() => _node.DisposeAsync();
-
-    internal Task<TestRun> RunAsync(params string[] words) => RunWithAsync("", words);
-
-    internal Task<TestRun> RunWithAsync(string input, params string[] words) =>
+    internal override Task<TestRun> RunWithAsync(string input, params string[] words) =>
         TestRun.OfAsync([.. words, .. Flags], input: Encoding.UTF8.GetBytes(input));
 
     /// <summary>Runs a command on a terminal, and types the given keystrokes.</summary>
@@ -35,6 +29,5 @@ public sealed class SecuredNode : IAsyncLifetime
     internal async Task<bool> CanLogInAsync(string user, string password) =>
         (await TestRun.OfAsync(["user", "get", user, .. FlagsOf($"{user}:{password}")])).ExitCode == 0;
 
-    private string[] FlagsOf(string user) =>
-        ["--endpoints", _node.Endpoint, "--user", user];
+    private string[] FlagsOf(string user) => ["--endpoints", Endpoint, "--user", user];
 }

@@ -6,7 +6,7 @@ namespace Quorate.Cli.Tests.Settings;
 public sealed class ConfigFileTests : IDisposable
 {
     private static readonly string[] Known = ["name", "data-dir", "listen-peer-urls", "snapshot-count"];
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-config-").FullName;
+    private readonly TempFolder _directory = new();
 
     [Fact]
     public void Strings_numbers_and_lists_are_read_and_empty_values_are_ignored()
@@ -101,7 +101,7 @@ public sealed class ConfigFileTests : IDisposable
                 .ThenBy(fault => fault.StartsWith("--", StringComparison.Ordinal)));
     }
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _directory.Dispose();
 
     private static ConfigFile Of(string text) => ConfigFile.Of(text, "f.yml", Known);
 

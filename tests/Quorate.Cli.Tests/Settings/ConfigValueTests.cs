@@ -10,7 +10,7 @@ namespace Quorate.Cli.Tests.Settings;
 /// </summary>
 public sealed class ConfigValueTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-values-").FullName;
+    private readonly TempFolder _directory = new();
 
     [Fact]
     public void Integer_durations_in_a_file_are_nanoseconds_unless_the_setting_has_its_own_unit()
@@ -219,7 +219,7 @@ public sealed class ConfigValueTests : IDisposable
         Assert.Contains(":2: the value of 'name' is not UTF-8", StartLineRun.Of($"--config-file {path}").Fault);
     }
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _directory.Dispose();
 
     private StartLineRun Read(string text, string line = "", params (string Variable, string Value)[] environment)
     {

@@ -11,7 +11,7 @@ namespace Quorate.Cli.Tests.Settings;
 /// <summary>Settings and directories that etcd tolerates cause a warning, unless they endanger data.</summary>
 public sealed class EtcdToleranceTests : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("quorate-tolerance-").FullName;
+    private readonly TempFolder _root = new();
 
     [Theory]
     [InlineData("--advertise-client-urls http://0.0.0.0:2379", "has the wildcard")]
@@ -135,7 +135,7 @@ public sealed class EtcdToleranceTests : IDisposable
         Assert.Equal($"localhost:{port}", location.Authority);
     }
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => _root.Dispose();
 
     private static string NewUrl() => $"http://{Ports.TakeAddress()}";
 

@@ -7,7 +7,7 @@ namespace Quorate.Cli.Tests.Settings;
 /// <summary>Tests unsupported etcd settings, and environment variables that only look like node settings.</summary>
 public sealed class ForeignSettingsTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("quorate-foreign-").FullName;
+    private readonly TempFolder _directory = new();
 
     [Theory]
     [InlineData("discovery", "https://example.com/token", "list the members in --initial-cluster")]
@@ -134,7 +134,7 @@ public sealed class ForeignSettingsTests : IDisposable
         Assert.Empty(settings.Unused);
     }
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _directory.Dispose();
 
     private static void AssertRefused(StartLineRun run, params string[] expected) =>
         Assert.All(expected, text => Assert.Contains(text, run.Fault, StringComparison.Ordinal));

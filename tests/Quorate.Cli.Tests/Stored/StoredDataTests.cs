@@ -31,7 +31,7 @@ public sealed class StoredDataTests
 
         await CheckAllAsync();
         Assert.Equal("written\ntoday\n", await StoredNodes.RunAsync(members[2], "get", "written"));
-        Assert.Equal(name == Format1 ? members.Length : 0, nodes.Events.Count(id => id == MigratedEvent));
+        Assert.Equal(name == Format1 ? members.Length : 0, nodes.Log.Records.Count(one => one.Id == MigratedEvent));
 
         async Task CheckAllAsync()
         {

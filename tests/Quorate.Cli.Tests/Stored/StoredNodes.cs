@@ -1,10 +1,8 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using Microsoft.Extensions.Logging;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Server;
 using Quorate.Testing;
@@ -14,13 +12,13 @@ namespace Quorate.Cli.Tests.Stored;
 /// <summary>
 /// Unpacks data directories from an earlier release into a temporary folder, and runs in-process nodes on them.
 /// </summary>
-internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
+internal sealed class StoredNodes : IAsyncDisposable
 {
     // The stored clusters use fixed ports from 12701 up. Listening on this port acts as a lock that reserves those
     // ports for one test process.
     private const int ClaimPort = 12_700;
 
-    private readonly string _root = Directory.CreateTempSubdirectory("quorate-stored-").FullName;
+    private readonly TempFolder _root = new();
     private readonly HttpClient _http = new();
     private readonly Socket _claim = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private TestCluster? _cluster;
@@ -39,8 +37,7 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
     /// <summary>The flags that authenticate as root, if the fixture requires that.</summary>
     public string[] Login => Fixture.Auth is null ? [] : ["--user", "root:first-root"];
 
-    /// <summary>The event ids that the nodes have logged.</summary>
-    public ConcurrentQueue<int> Events { get; } = [];
+    public TestLog Log { get; } = new();
 
     public static string ClientUrl(string name) => $"http://127.0.0.1:1271{name[1]}";
 
@@ -54,7 +51,7 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
     public async Task StartAsync(params string[] names)
     {
         await ClaimPortsAsync();
-        _cluster ??= new TestCluster(new() { LoggerFactory = this });
+        _cluster ??= new TestCluster(new() { LoggerFactory = Log });
         var clock = StartTime is { } start ? new ShiftedClock(start - DateTimeOffset.UtcNow) : null;
         foreach (var name in names)
         {
@@ -104,26 +101,8 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
         await StopAsync();
         _http.Dispose();
         _claim.Dispose();
-        Directory.Delete(_root, recursive: true);
+        _root.Dispose();
     }
-
-    void IDisposable.Dispose()
-    {
-    }
-
-    void ILoggerFactory.AddProvider(ILoggerProvider provider)
-    {
-    }
-
-    ILogger ILoggerFactory.CreateLogger(string categoryName) => this;
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-        Func<TState, Exception?, string> formatter) => Events.Enqueue(eventId.Id);
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_Clock")]
     private static extern void SetClock(EmbeddedNodeOptions node, TimeProvider? clock);
@@ -143,10 +122,5 @@ internal sealed class StoredNodes : IAsyncDisposable, ILoggerFactory, ILogger
                 await Task.Delay(100, limit.Token);
             }
         }
-    }
-
-    private sealed class ShiftedClock(TimeSpan offset) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + offset;
     }
 }

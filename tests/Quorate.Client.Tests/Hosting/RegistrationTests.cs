@@ -3,7 +3,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Quorate.Client.Tests.Nodes;
 using Quorate.Client.Tests.Security;
 using static Quorate.Client.Tests.Hosting.OptionsBindingTests;
 
@@ -112,7 +111,7 @@ public sealed class RegistrationTests(SecureNode node) : IClassFixture<SecureNod
     [Fact]
     public async Task Each_client_has_its_own_health_check_and_logs_its_retries()
     {
-        var (log, closed) = (new RecordedLog(), Ports.TakeAddress());
+        var (log, closed) = (new TestLog(LogLevel.Trace), Ports.TakeAddress());
         _services.AddSingleton<ILoggerFactory>(log).AddLogging()
             .AddQuorateClient($"{closed},{node.Plain}{Patient}")
             .AddKeyedQuorateClient("down", $"{closed};LeaderTimeout=0s")
@@ -124,7 +123,8 @@ public sealed class RegistrationTests(SecureNode node) : IClassFixture<SecureNod
         Assert.Equal((HealthStatus.Healthy, "n1"), (report["quorate"].Status, report["quorate"].Data["leader"]));
         Assert.Equal(HealthStatus.Unhealthy, report["quorate_down"].Status);
         Assert.Contains($"cannot reach {closed}", report["quorate_down"].Description);
-        Assert.Contains($"Debug: MemberList failed at {closed} (Unreachable); retrying at {node.Plain}.", log.Lines);
+        Assert.Contains(log.Records, one => one.Level == LogLevel.Debug
+            && one.Message == $"MemberList failed at {closed} (Unreachable); retrying at {node.Plain}.");
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed class TelemetryTests(OneNode node) : IClassFixture<OneNode>
     [InlineData(false)]
     public async Task Server_span_is_a_child_of_the_client_span(bool isInProcess)
     {
-        var client = isInProcess ? node.InProcess : node.OverSocket;
+        var client = isInProcess ? node.InProcess : node.Client;
         var spans = new ConcurrentQueue<Activity>();
         using var request = new Activity("request").Start();
         using var listener = new ActivityListener
@@ -50,7 +50,7 @@ public sealed class TelemetryTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task Duration_metric_is_recorded_once_for_a_call_that_is_retried()
     {
-        var (closed, good) = (Ports.TakeAddress(), node.OverSocket.Endpoints[0]);
+        var (closed, good) = (Ports.TakeAddress(), node.Client.Endpoints[0]);
         using var provider = new ServiceCollection().AddMetrics().AddQuorateClient($"{closed},{good};Timeout=2m")
             .BuildServiceProvider();
         var factory = provider.GetRequiredService<IMeterFactory>();

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 using Quorate.Client.Tests.Nodes;
 using Quorate.Client.Tests.Security;
 
@@ -12,7 +13,8 @@ public sealed class BackgroundFailureTests(OneNode node) : IClassFixture<OneNode
 {
     private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(12);
 
-    private readonly RecordedLog _log = new() { Throws = true };
+    private readonly TestLog _log =
+        new(LogLevel.Trace, static _ => throw new InvalidOperationException("the log is unavailable"));
 
     [Theory]
     [InlineData(typeof(IOException), HealthStatus.Healthy)]
@@ -79,7 +81,8 @@ public sealed class BackgroundFailureTests(OneNode node) : IClassFixture<OneNode
     }
 
     private bool HasFailed(string task) =>
-        _log.Lines.Contains($"Error: The background task '{task}' failed unexpectedly.");
+        _log.Records.Any(one =>
+            one.Level == LogLevel.Error && one.Message == $"The background task '{task}' failed unexpectedly.");
 
     private QuorateClient NewClient(Func<string, Task> beforeWrite) => new(
         node.Server.CallInvoker.Intercept(new WriteHook(beforeWrite)),

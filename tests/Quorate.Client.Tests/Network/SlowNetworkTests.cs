@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Logging;
 using Quorate.Client.Tests.Nodes;
 using Quorate.Client.Tests.Security;
 using Shared;
@@ -21,7 +22,7 @@ public sealed class SlowNetworkTests(SecureNode node) : IClassFixture<SecureNode
     [Fact]
     public async Task Calls_wait_for_a_lookup_that_outlasts_their_attempts()
     {
-        var (lookup, log) = (new TaskCompletionSource<IPAddress[]>(), new RecordedLog());
+        var (lookup, log) = (new TaskCompletionSource<IPAddress[]>(), new TestLog(LogLevel.Trace));
         await using var client = new QuorateClient(
             WithDns(lookup.Task, Named) with { LeaderTimeout = TimeSpan.Zero, LoggerFactory = log });
         Task[] calls =
@@ -65,24 +66,12 @@ public sealed class SlowNetworkTests(SecureNode node) : IClassFixture<SecureNode
     }
 
     [Fact]
-    public async Task Slow_upload_neither_delays_renewals_nor_counts_as_a_stall()
-    {
-        var log = new RecordedLog();
-        await using var client = new QuorateClient(SecureNode.Patient(_relay.Endpoint, node.Plain) with
-        {
-            StallTimeout = TimeSpan.FromSeconds(3), LoggerFactory = log,
-        });
-        var lease = (KeptLease)await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(18));
-        var grantedAt = lease.RenewedAt;
-        (_relay.RoundTrip, _relay.BytesPerSecond) = (Far, 32_000);
+    public Task Slow_upload_neither_delays_renewals_nor_counts_as_a_stall() => RenewDuringSlowUploadAsync();
 
-        var upload = client.Kv.PutAsync("upload", new byte[1_400_000]);
-        await Eventually.IsRenewedAsync(lease);
-
-        Assert.True(Stopwatch.GetElapsedTime(grantedAt, lease.RenewedAt) < 2 * lease.Interval, "it was sent twice");
-        Assert.False(upload.IsCompleted);
-        Assert.Empty(log.Lines);
-    }
+    [Fact]
+    [Trait("Tier", "Nightly")]
+    public async Task Renewal_during_a_slow_upload_takes_less_than_two_intervals() =>
+        Assert.True(await RenewDuringSlowUploadAsync() < 2, "it was sent twice");
 
     [Fact]
     public async Task Watches_do_not_need_a_round_trip_each()
@@ -107,6 +96,26 @@ public sealed class SlowNetworkTests(SecureNode node) : IClassFixture<SecureNode
             SecureNode.Patient(_relay.Endpoint) with { ConnectTimeout = Far * 0.75, FailFast = true });
 
         await Eventually.HoldsAsync(() => client.ConnectionState == QuorateConnectionState.Connected);
+    }
+
+    // Returns the time from the grant to the first renewal, in renewal intervals.
+    private async Task<double> RenewDuringSlowUploadAsync()
+    {
+        var log = new TestLog(LogLevel.Trace);
+        await using var client = new QuorateClient(SecureNode.Patient(_relay.Endpoint, node.Plain) with
+        {
+            StallTimeout = TimeSpan.FromSeconds(3), LoggerFactory = log,
+        });
+        var lease = (KeptLease)await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(18));
+        var grantedAt = lease.RenewedAt;
+        (_relay.RoundTrip, _relay.BytesPerSecond) = (Far, 32_000);
+
+        var upload = client.Kv.PutAsync("upload", new byte[1_400_000]);
+        await Eventually.IsRenewedAsync(lease);
+
+        Assert.False(upload.IsCompleted);
+        Assert.Empty(log.Lines);
+        return Stopwatch.GetElapsedTime(grantedAt, lease.RenewedAt) / lease.Interval;
     }
 
     private static QuorateClientOptions WithDns(Task<IPAddress[]> lookup, params string[] endpoints) =>

@@ -15,7 +15,7 @@ internal sealed class CalmNodes : IAsyncDisposable
     /// <summary>The limits that each node imposes on its clients.</summary>
     public ClientLimits Limits { get; init; } = new();
 
-    public static string NewPeerUrl() => $"http://127.0.0.1:{Ports.Take(1)[0]}";
+    public static string NewPeerUrl() => $"http://{Ports.TakeAddress()}";
 
     /// <summary>Starts a single-node cluster, and waits until it serves requests.</summary>
     public async Task<CalmNode> StartFirstAsync()

@@ -5,17 +5,9 @@ internal static class Eventually
 {
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
-    public static Task HoldsAsync(Func<bool> condition) => HoldsAsync(() => Task.FromResult(condition()));
+    public static Task HoldsAsync(Func<bool> condition) => Wait.UntilAsync(condition, Limit);
 
-    public static async Task HoldsAsync(Func<Task<bool>> condition)
-    {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        using var limit = new CancellationTokenSource(Limit);
-        while (!await condition())
-        {
-            await timer.WaitForNextTickAsync(limit.Token);
-        }
-    }
+    public static Task HoldsAsync(Func<Task<bool>> condition) => Wait.UntilAsync(condition, Limit);
 
     /// <summary>Waits for the next background renewal of a lease, and fails if the lease is lost instead.</summary>
     public static async Task IsRenewedAsync(IKeptLease lease)

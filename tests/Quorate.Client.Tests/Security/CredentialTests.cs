@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
+using Microsoft.Extensions.Logging;
 using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests.Security;
@@ -91,7 +92,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     [Fact]
     public async Task Lock_and_watch_survive_a_credentials_callback_that_fails_for_a_while()
     {
-        var (current, log) = (Credentials, new RecordedLog());
+        var (current, log) = (Credentials, new TestLog(LogLevel.Trace));
         using var proxy = new FaultyLink(node.Plain);
         await using var client = new QuorateClient(SecureNode.Patient(proxy.Endpoint) with
         {

@@ -7,16 +7,12 @@ namespace Quorate.Client.Tests.Security;
 /// A node that listens on http, https, unix and unixs and requires client certificates. Its auth tokens are JWTs. A
 /// test can invalidate them all by changing a user or role, instead of waiting for them to expire.
 /// </summary>
-public sealed class SecureNode : IAsyncLifetime
+public sealed class SecureNode : ClusterFixture
 {
-    private readonly TestCluster _cluster = new();
-
     internal TestCertificates Certificates { get; } = new();
 
-    public QuorateServer Server => _cluster.Nodes[0].Server;
-
     /// <summary>The plaintext port, as <c>host:port</c>.</summary>
-    public string Plain => _cluster.Endpoints[0];
+    public string Plain => Endpoint;
 
     /// <summary>The TLS port, as <c>host:port</c>.</summary>
     public string Secure { get; } = Ports.TakeAddress();
@@ -38,7 +34,19 @@ public sealed class SecureNode : IAsyncLifetime
         return new ClientTlsOptions { CaFile = Certificates.CaFile, CertFile = own.CertFile, KeyFile = own.KeyFile };
     }
 
-    public async Task InitializeAsync()
+    public override async Task InitializeAsync()
+    {
+        await base.InitializeAsync();
+        await Client.Kv.PutAsync("first", "1");
+    }
+
+    public override async Task DisposeAsync()
+    {
+        await base.DisposeAsync();
+        Certificates.Dispose();
+    }
+
+    protected override void Configure(EmbeddedNodeOptions node)
     {
         var own = Certificates.Intermediate().Node("n1", "127.0.0.1", "n1.test");
         var secret = Certificates.Write("jwt", new string('s', 64));
@@ -47,30 +55,16 @@ public sealed class SecureNode : IAsyncLifetime
         string[] sockets = OperatingSystem.IsWindows()
             ? []
             : [$"unix://{Directory}/p", $"unixs://{Directory}/n1.test:1"];
-        _cluster.AddNode(node =>
+        node.ListenClientUrls = [$"http://{Plain}", $"https://{Secure}", .. sockets];
+        node.AdvertiseClientUrls = [];
+        node.ClientTls = new()
         {
-            node.ListenClientUrls = [$"http://{Plain}", $"https://{Secure}", .. sockets];
-            node.AdvertiseClientUrls = [];
-            node.ClientTls = new()
-            {
-                CertFile = own.CertFile,
-                KeyFile = own.KeyFile,
-                TrustedCaFile = Certificates.CaFile,
-                ClientCertAuth = true,
-            };
-            node.Auth = new()
-            {
-                BcryptCost = 4,
-                Jwt = new() { SignMethod = "HS256", PrivateKeyFile = secret, Ttl = TimeSpan.FromHours(1) },
-            };
-        });
-        await _cluster.StartNodesAsync();
-        await _cluster.Client.Kv.PutAsync("first", "1");
-    }
-
-    public async Task DisposeAsync()
-    {
-        await _cluster.DisposeAsync();
-        Certificates.Dispose();
+            CertFile = own.CertFile, KeyFile = own.KeyFile, TrustedCaFile = Certificates.CaFile, ClientCertAuth = true,
+        };
+        node.Auth = new()
+        {
+            BcryptCost = 4,
+            Jwt = new() { SignMethod = "HS256", PrivateKeyFile = secret, Ttl = TimeSpan.FromHours(1) },
+        };
     }
 }

@@ -89,24 +89,17 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
         Stubborn);
 
     /// <summary>A cluster, and a client at each member.</summary>
-    public sealed class ThreeNodes : IAsyncLifetime
+    public sealed class ThreeNodes() : ClusterFixture(3)
     {
-        private TestCluster _cluster = null!;
         private QuorateClient[] _clients = [];
 
         public QuorateClient this[int i] => _clients[i % _clients.Length];
 
-        public async Task InitializeAsync()
+        public override Task InitializeAsync()
         {
-            _cluster = await TestCluster.StartAsync(3);
             var options = Patient.Client with { LeaderTimeout = Eventually.Limit };
-            _clients = [.. _cluster.Endpoints.Select(at => new QuorateClient(options with { Endpoints = [at] }))];
-        }
-
-        public async Task DisposeAsync()
-        {
-            await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
-            await _cluster.DisposeAsync();
+            _clients = [.. Cluster.Nodes.Select(node => node.CreateClient(options))];
+            return base.InitializeAsync();
         }
     }
 }

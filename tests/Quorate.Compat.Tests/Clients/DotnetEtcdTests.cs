@@ -13,7 +13,7 @@ public sealed class DotnetEtcdTests : IAsyncLifetime
     private const int Workers = 20;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-dotnet-etcd-").FullName;
+    private readonly TempFolder _folder = new();
     private readonly Cluster _cluster;
 
     public DotnetEtcdTests() =>
@@ -24,7 +24,7 @@ public sealed class DotnetEtcdTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await _cluster.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
     }
 
     [Fact]

@@ -12,7 +12,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
     // change because its peers have only just connected.
     private static readonly string[] Passing = ["unhealthy cluster", "not leader", "no leader endpoint", "too long"];
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-compat-").FullName;
+    private readonly TempFolder _folder = new();
     private readonly Masks _masks = new();
     private readonly Side[] _sides = [side, .. urls.Skip(1).Select(url => new Side(side.Name, url))];
     private MemberListResponse _members = new();
@@ -59,7 +59,7 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
     public void Dispose()
     {
         Array.ForEach(_sides, static member => member.Dispose());
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
     }
 
     // Waits for all members to catch up. etcdctl picks any member, and leases, client URLs, hashes and serializable

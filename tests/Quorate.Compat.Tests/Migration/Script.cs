@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using Quorate.Client;
 using Quorate.Compat.Tests.Servers;
@@ -18,35 +17,27 @@ internal sealed class Script : IAsyncDisposable
     // "quorate" is an alias, not a function, so killing a background job kills the program and not just a subshell.
     private const string Head = """
         set -e
+        cd "$0"
         shopt -s expand_aliases
         program=("$@")
         alias quorate='"${program[@]}"'
         trap 'kill -KILL $(jobs -p) || true; wait' EXIT
         """;
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-compat-").FullName;
-    private readonly ConcurrentQueue<string> _lines = [];
-    private readonly Process _bash;
+    private readonly TempFolder _folder = new();
+    private readonly ChildProcess _bash;
 
     public Script(string commands)
     {
         var script = $"exec 2>&1\n{Head}\n{commands}\necho {Done}\nread";
-        _bash = Process.Start(new ProcessStartInfo("bash", ["-c", script, "bash", .. Build.UnderTest.CommandLine()])
-        {
-            WorkingDirectory = _folder,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            Environment =
-            {
-                ["PATH"] = $"{Path.GetDirectoryName(EtcdPrograms.Etcd)}:{Environment.GetEnvironmentVariable("PATH")}",
-            },
-        })!;
-        _bash.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
-        _bash.BeginOutputReadLine();
+        _bash = new ChildProcess(
+            ["bash", "-c", script, _folder, .. Build.UnderTest.CommandLine()],
+            [("PATH", $"{Path.GetDirectoryName(EtcdPrograms.Etcd)}:{Environment.GetEnvironmentVariable("PATH")}")],
+            keepsInputOpen: true);
     }
 
     /// <summary>All that was printed so far.</summary>
-    public string Output => string.Join('\n', _lines);
+    public string Output => _bash.Output;
 
     /// <summary>A client for either server, with timeouts long enough for a busy machine.</summary>
     public static QuorateClient ClientOf(string endpoint) => new(new QuorateClientOptions
@@ -63,22 +54,21 @@ internal sealed class Script : IAsyncDisposable
         var clock = Stopwatch.StartNew();
         await TestKit.Cluster.WaitAsync("effect of the commands", TimeSpan.MaxValue, () =>
         {
-            Assert.False(_bash.HasExited || clock.Elapsed > Patience, Output);
+            Assert.True(_bash.IsRunning && clock.Elapsed <= Patience, Output);
             return isSo();
         });
     }
 
     public async ValueTask DisposeAsync()
     {
-        // Closing standard input stops only a script that has finished its commands, so kill an unfinished one.
-        if (!Output.Contains(Done, StringComparison.Ordinal))
+        // A finished script waits for a line, and then kills and waits for its background jobs.
+        if (_bash.IsRunning && Output.Contains(Done, StringComparison.Ordinal))
         {
-            _bash.Kill(entireProcessTree: true);
+            _bash.Type("");
+            await _bash.AwaitExitAsync(Patience);
         }
 
-        _bash.StandardInput.Close();
-        await _bash.WaitForExitAsync();
         _bash.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
     }
 }

@@ -10,7 +10,7 @@ public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
 {
     private const int PortsOfNode = 10;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-compat-").FullName;
+    private readonly TempFolder _folder = new();
     private Cluster? _etcd;
     private Cluster? _quorate;
     private bool _hasBegun;
@@ -58,7 +58,7 @@ public abstract class Pair(int members, params string[] flags) : IAsyncLifetime
         // If a cluster failed to start, keep the folder, because its logs show why.
         if (_hasBegun)
         {
-            Directory.Delete(_folder, recursive: true);
+            _folder.Dispose();
         }
     }
 

@@ -31,20 +31,13 @@ internal static class Sandbox
     /// <summary>Returns the script's output. It stops at the first command that fails.</summary>
     public static async Task<string> RunAsync(string script)
     {
-        var folder = Directory.CreateTempSubdirectory("quorate-startup-");
+        using var folder = new TempFolder();
         var path = $"{Path.GetDirectoryName(EtcdPrograms.Etcd)}:{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin";
         var executable = Path.ChangeExtension(Build.UnderTest.Executable, null);
-        try
-        {
-            using var shell = new ChildProcess(
-                ["unshare", .. Needs.UnshareFlags!, "sh", "-c", $"{Prelude}\n{script}", folder.FullName],
-                [("PATH", path), ("QUORATE_CALLED_AS", executable)]);
-            await shell.AwaitExitAsync(TimeSpan.FromMinutes(2));
-            return shell.Output;
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+        using var shell = new ChildProcess(
+            ["unshare", .. Needs.UnshareFlags!, "sh", "-c", $"{Prelude}\n{script}", folder],
+            [("PATH", path), ("QUORATE_CALLED_AS", executable)]);
+        await shell.AwaitExitAsync(TimeSpan.FromMinutes(2));
+        return shell.Output;
     }
 }

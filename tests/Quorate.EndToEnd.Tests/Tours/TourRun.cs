@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.Versioning;
 
 namespace Quorate.EndToEnd.Tests.Tours;
@@ -12,7 +11,7 @@ internal sealed class TourRun : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("quorate-tour-").FullName;
+    private readonly TempFolder _folder = new();
 
     /// <summary>The line numbers of the commands started so far, and finally <see cref="TourScript.Done"/>.</summary>
     public IReadOnlyList<string> Reached { get; private set; } = [];
@@ -44,30 +43,15 @@ internal sealed class TourRun : IDisposable
             ln -s '{Path.Combine(Checkout.Root, "samples")}' samples
             exec bash '{PathOf("script")}' 3>'{PathOf("reached")}' >'{PathOf("output")}' 2>&1
             """);
-        var code = await EnterAsync();
+        using var process = new ChildProcess(
+            ["unshare", .. Needs.UnshareFlags!, "--kill-child", "--fork", PathOf("enter")]);
+        var code = await process.AwaitExitAsync(Limit);
         Reached = await File.ReadAllLinesAsync(PathOf("reached"));
         Output = await File.ReadAllTextAsync(PathOf("output"));
         return code;
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
-    private async Task<int> EnterAsync()
-    {
-        using var process = Process.Start(
-            "unshare", [.. Needs.UnshareFlags!, "--kill-child", "--fork", PathOf("enter")]);
-        using var limit = new CancellationTokenSource(Limit);
-        try
-        {
-            await process.WaitForExitAsync(limit.Token);
-        }
-        finally
-        {
-            process.Kill(entireProcessTree: true);
-        }
-
-        return process.ExitCode;
-    }
+    public void Dispose() => _folder.Dispose();
 
     private string PathOf(string name) => Path.Combine(_folder, name);
 

@@ -9,24 +9,23 @@ using Quorate.Testing;
 namespace Quorate.Extensions.Tests.Configuration;
 
 /// <summary>Configuration that is read from real nodes.</summary>
-public sealed class ConfigurationProviderTests(ConfigurationProviderTests.SharedNode node)
-    : IClassFixture<ConfigurationProviderTests.SharedNode>, IDisposable
+public sealed class ConfigurationProviderTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private const string Patient = ";Timeout=2m;LeaderTimeout=2m";
 
     private readonly IKvClient _kv = node.Cluster.Client.Kv;
     private readonly string _up = node.Cluster.ConnectionString + Patient;
     private readonly string _down = $"{Ports.TakeAddress()};LeaderTimeout=0s";
-    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("quorate-configuration-");
+    private readonly TempFolder _directory = new();
     private readonly ConcurrentQueue<Exception> _errors = new();
     private readonly ConfigurationManager _configuration = new();
 
-    private string FilePath => Path.Combine(_directory.FullName, "cache", "settings.json");
+    private string FilePath => Path.Combine(_directory, "cache", "settings.json");
 
     public void Dispose()
     {
         _configuration.Dispose();
-        _directory.Delete(recursive: true);
+        _directory.Dispose();
     }
 
     [Fact]
@@ -46,7 +45,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
         await cluster.WaitForLeaderAsync();
         await PutAsync(cluster.Client.Kv, "app/Smtp/Host=second", "app/Smtp/Port=2");
 
-        await UntilAsync(() => seen.Count > 1);
+        await Wait.UntilAsync(() => seen.Count > 1);
         Assert.Equal([("first", 1), ("second", 2)], seen.Select(static smtp => (smtp.Host, smtp.Port)));
     }
 
@@ -59,7 +58,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
 
         await _kv.DeleteAsync("over/Smtp/Host");
 
-        await UntilAsync(() => _configuration["Smtp:Host"] == "default");
+        await Wait.UntilAsync(() => _configuration["Smtp:Host"] == "default");
     }
 
     [Fact]
@@ -80,9 +79,9 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
         using var live = new ConfigurationManager();
         live.AddQuorate("fixed/", node.Cluster.Client);
         await PutAsync(_kv, "fixed/A=1");
-        await UntilAsync(() => live["A"] == "1");
+        await Wait.UntilAsync(() => live["A"] == "1");
         await PutAsync(_kv, "fixed/A=2");
-        await UntilAsync(() => live["A"] == "2");
+        await Wait.UntilAsync(() => live["A"] == "2");
         Assert.Null(_configuration["A"]);
 
         ((IConfigurationRoot)_configuration).Reload();
@@ -97,13 +96,13 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
         Add("json/", _up, static source => source.Parser = ConfigurationValueParsers.Json);
 
         await PutAsync(_kv, "json/Smtp={\"Port\": ", "json/Share=other");
-        await UntilAsync(() => !_errors.IsEmpty);
+        await Wait.UntilAsync(() => !_errors.IsEmpty);
 
         Assert.StartsWith("The value of 'json/Smtp' cannot be parsed", _errors.First().Message);
         Assert.Equal(("1", "a"), (_configuration["Smtp:Port"], _configuration["Smtp:To:0"]));
         Assert.Equal("//host/x", _configuration["Share"]);
         await PutAsync(_kv, "json/Smtp={\"Port\": 2}");
-        await UntilAsync(() => _configuration["Smtp:Port"] == "2");
+        await Wait.UntilAsync(() => _configuration["Smtp:Port"] == "2");
     }
 
     [Fact]
@@ -116,10 +115,10 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
         using var listening = monitor.OnChange(smtp => Volatile.Write(ref port, smtp.Port));
 
         await PutAsync(_kv, "bind/Smtp/Port=none");
-        await UntilAsync(() => !_errors.IsEmpty);
+        await Wait.UntilAsync(() => !_errors.IsEmpty);
         await PutAsync(_kv, "bind/Smtp/Port=25");
 
-        await UntilAsync(() => Volatile.Read(ref port) == 25);
+        await Wait.UntilAsync(() => Volatile.Read(ref port) == 25);
         Assert.Contains("Smtp:Port", _errors.First().Message);
     }
 
@@ -166,7 +165,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
 
         await cluster.Nodes[0].StartAsync();
 
-        await UntilAsync(() => _configuration["A"] == "1");
+        await Wait.UntilAsync(() => _configuration["A"] == "1");
     }
 
     [Fact]
@@ -176,7 +175,7 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
         {
             first.AddQuorate("saved/", _up, source => source.LastKnownGoodFile = FilePath);
             await PutAsync(_kv, "saved/Smtp/Host=latest");
-            await UntilAsync(() => first["Smtp:Host"] == "latest");
+            await Wait.UntilAsync(() => first["Smtp:Host"] == "latest");
         }
 
         Add("saved/", _down, source => source.LastKnownGoodFile = FilePath);
@@ -232,15 +231,6 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
         }
     }
 
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!condition())
-        {
-            await Task.Delay(20, limit.Token);
-        }
-    }
-
     private void Add(string prefix, string cluster, Action<QuorateConfigurationSource>? configure = null) =>
         _configuration.AddQuorate(
             prefix, cluster,
@@ -248,15 +238,6 @@ public sealed class ConfigurationProviderTests(ConfigurationProviderTests.Shared
 
     private ServiceProvider Bind() =>
         new ServiceCollection().Configure<Smtp>(_configuration.GetSection("Smtp")).BuildServiceProvider();
-
-    public sealed class SharedNode : IAsyncLifetime
-    {
-        public TestCluster Cluster { get; private set; } = null!;
-
-        public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync();
-
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
-    }
 
     private sealed class Smtp
     {

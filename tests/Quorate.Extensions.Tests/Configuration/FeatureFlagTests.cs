@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.FeatureManagement;
 using Quorate.Extensions.Configuration;
-using Quorate.Extensions.Tests.Integrations;
 
 namespace Quorate.Extensions.Tests.Configuration;
 

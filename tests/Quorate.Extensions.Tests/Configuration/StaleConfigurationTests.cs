@@ -6,8 +6,6 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Quorate.Client;
 using Quorate.Extensions.Configuration;
-using Quorate.Extensions.Tests.Integrations;
-using Quorate.Extensions.Tests.Testing;
 
 namespace Quorate.Extensions.Tests.Configuration;
 
@@ -17,7 +15,7 @@ namespace Quorate.Extensions.Tests.Configuration;
 public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNode>
 {
     private readonly string _prefix = $"{Guid.NewGuid():N}/";
-    private readonly LogLines _log = new();
+    private readonly TestLog _log = new();
     private readonly ConcurrentQueue<Exception> _errors = new();
 
     [Theory]
@@ -86,7 +84,8 @@ public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNod
         var message = $"The configuration under '{_prefix}' may be stale";
         await Wait.UntilAsync(() => !_errors.IsEmpty);
 
-        Assert.Contains(_log.All, line => line.StartsWith($"Warning: {message}", StringComparison.Ordinal));
+        Assert.Contains(_log.Records, one =>
+            one.Level == LogLevel.Warning && one.Message.StartsWith(message, StringComparison.Ordinal));
         var health = (await CheckAsync(host)).Entries["quorate"];
         Assert.Equal(status, health.Status);
         Assert.Contains(message, health.Description);
@@ -96,6 +95,7 @@ public sealed class StaleConfigurationTests(OneNode node) : IClassFixture<OneNod
     {
         await Wait.UntilAsync(() => host.Services.GetRequiredService<IConfiguration>()["A"] == "new");
         await Wait.UntilAsync(async () => (await CheckAsync(host)).Status == HealthStatus.Healthy);
-        Assert.Contains($"Information: The configuration under '{_prefix}' is up to date again.", _log.All);
+        Assert.Contains(_log.Records, one => one.Level == LogLevel.Information
+            && one.Message == $"The configuration under '{_prefix}' is up to date again.");
     }
 }

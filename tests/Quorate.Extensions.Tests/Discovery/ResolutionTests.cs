@@ -11,7 +11,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.ServiceDiscovery;
 using Quorate.Client;
 using Quorate.Extensions.Tests.Integrations;
-using Quorate.Extensions.Tests.Testing;
 using Quorate.Testing;
 
 namespace Quorate.Extensions.Tests.Discovery;
@@ -68,14 +67,14 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
         }
 
         await node.Client.Kv.PutAsync($"Go/{_name}-other/0", """{"Addr":"192.0.2.9:9"}""");
-        var log = new LogLines();
+        var log = new TestLog();
         await using var caller = await StartCallerAsync(node.Client, services => services
             .AddSingleton<ILoggerProvider>(log)
             .AddQuorateServiceEndpointProvider(options => options.Targets["orders"] = $"Go/{_name}"));
 
         Assert.Equal(["http://192.0.2.1:1/", "http://[2001:db8::1]:2/"], await ResolveAsync(caller, "http://orders"));
         Assert.Contains("https://tls.example.com:3/", await ResolveAsync(caller, "https+http://orders"));
-        Assert.Equal(5, log.All.Count(static line => line.StartsWith("Warning: Ignoring the key")));
+        Assert.Equal(5, WarningsOf(log).Count(static line => line.StartsWith("Ignoring the key")));
     }
 
     [Fact]
@@ -96,16 +95,16 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
         await cluster.Client.Kv.PutAsync("services/a/1", """{"Addr":"192.0.2.1:1"}""");
         await cluster.Client.Kv.PutAsync("services/b/1", """{"Addr":"192.0.2.2:2"}""");
         await cluster.Nodes[0].StopAsync();
-        var log = new LogLines();
+        var log = new TestLog();
         await using var caller = await StartCallerAsync(
             cluster.CreateClient(new() { LeaderTimeout = TimeSpan.Zero }), s => s.AddSingleton<ILoggerProvider>(log));
         Assert.DoesNotContain("http://192.0.2.1:1/", await ResolveAsync(caller, "http://a"));
 
         await cluster.Nodes[0].StartAsync();
         await UntilResolvedAsync(caller, "http://a", "http://192.0.2.1:1/");
-        log.All.Clear();
+        log.Clear();
         await cluster.Nodes[0].KillAsync();
-        await Wait.UntilAsync(() => log.All.Any(static line => line.Contains("Using the last known endpoints")));
+        await log.AwaitAsync("Using the last known endpoints");
 
         Assert.Equal(["http://192.0.2.2:2/"], await ResolveAsync(caller, "http://b"));
     }
@@ -157,7 +156,7 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
         await using var service = await WebService.StartAsync(node.Client, $"{_name}-other");
         await node.Client.Kv.PutAsync($"{Keys}alive", $$"""{"Addr":"{{service.Address}}","Metadata":"http"}""");
         await node.Client.Kv.PutAsync($"{Keys}dead", """{"Addr":"dead.invalid:1","Metadata":"http"}""");
-        var (log, clock) = (new LogLines(), new Clock());
+        var (log, clock) = (new TestLog(), new FakeTimeProvider());
         await using var caller = await StartCallerAsync(node.Client, services => services
             .AddSingleton<ILoggerProvider>(log)
             .AddSingleton<TimeProvider>(clock)
@@ -177,11 +176,12 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal(service.Address, await http.GetStringAsync($"{scheme}://{_name}"));
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync($"https://{_name}"));
 
-        clock.Elapsed = TimeSpan.FromSeconds(59);
+        // Unlike Advance, this does not fire the timer that evicts idle resolvers.
+        clock.AdjustTime(clock.Start.AddSeconds(59));
         Assert.Equal(service.Address, await http.GetStringAsync($"{scheme}://{_name}"));
-        Assert.Single(log.All, line => line.StartsWith("Warning: No registered") && line.Contains(service.Address));
+        Assert.Single(WarningsOf(log), line => line.StartsWith("No registered") && line.Contains(service.Address));
 
-        clock.Elapsed = TimeSpan.FromSeconds(60);
+        clock.AdjustTime(clock.Start.AddSeconds(60));
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync($"{scheme}://{_name}"));
     }
 
@@ -210,17 +210,11 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
             .Select(static endpoint => $"{endpoint.EndPoint}"),
     ];
 
+    private static IEnumerable<string> WarningsOf(TestLog log) =>
+        log.Records.Where(static one => one.Level == LogLevel.Warning).Select(static one => one.Message);
+
     private static Task UntilResolvedAsync(App caller, string url, string expected) =>
         Wait.UntilAsync(async () => (await ResolveAsync(caller, url)).SequenceEqual([expected]));
-
-    private sealed class Clock : TimeProvider
-    {
-        public TimeSpan Elapsed { get; set; }
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Elapsed.Ticks;
-    }
 
     private sealed class Aborting(Action onRequest) : IStartupFilter
     {

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Quorate.Extensions.Tests.Integrations;
 
@@ -11,7 +10,7 @@ public sealed class RollingDeploymentTests(ThreeNodes nodes) : IClassFixture<Thr
 {
     private const string Keys = "services/orders/";
 
-    private readonly List<Process> _processes = [];
+    private readonly List<TestProcess> _processes = [];
     private readonly ConcurrentDictionary<string, int> _responses = [];
     private readonly ConcurrentQueue<Exception> _failures = [];
 
@@ -38,8 +37,8 @@ public sealed class RollingDeploymentTests(ThreeNodes nodes) : IClassFixture<Thr
         {
             var address = await StartInstanceAsync();
             await Wait.UntilAsync(() => _responses.ContainsKey(address));
-            old.StandardInput.Close();
-            await old.WaitForExitAsync(stop.Token);
+            old.Type("stop");
+            await old.AwaitExitAsync(10 * Wait.Limit);
             Assert.Equal(3, await nodes.CountAsync(Keys));
         }
 
@@ -59,16 +58,12 @@ public sealed class RollingDeploymentTests(ThreeNodes nodes) : IClassFixture<Thr
         Assert.Empty(_failures);
     }
 
-    public void Dispose() => _processes.ForEach(static process =>
-    {
-        process.Kill();
-        process.Dispose();
-    });
+    public void Dispose() => _processes.ForEach(static process => process.Dispose());
 
-    private async Task<string> StartInstanceAsync()
+    private Task<string> StartInstanceAsync()
     {
-        _processes.Add(TestProcess.Start(nameof(WebService), nodes.Cluster.ConnectionString));
-        return (await _processes[^1].StandardOutput.ReadLineAsync().WaitAsync(Wait.Limit))!;
+        _processes.Add(new TestProcess(nameof(WebService), nodes.Cluster.ConnectionString));
+        return _processes[^1].ReadLineAsync();
     }
 
     private async Task CallAsync(HttpClient http, CancellationToken stop)

@@ -33,14 +33,14 @@ internal sealed class WebService(WebApplication app) : IAsyncDisposable
         return new(app);
     }
 
-    /// <summary>Runs the service "orders" with the default options until standard input is closed.</summary>
+    /// <summary>Runs the service "orders" with the default options until it reads a line or the end of input.</summary>
     public static async Task RunAsync(string cluster)
     {
         await using var client = new QuorateClient(cluster);
         await using var service = await StartAsync(
             client, "orders", static services => services.AddHealthChecks().AddQuorate(), static _ => { });
         Console.WriteLine(service.Address);
-        await Task.Run(Console.In.ReadToEnd);
+        await Task.Run(Console.In.ReadLine);
     }
 
     public async ValueTask DisposeAsync()

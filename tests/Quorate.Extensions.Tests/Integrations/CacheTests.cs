@@ -12,7 +12,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
         new() { SlidingExpiration = TimeSpan.FromSeconds(1000) };
 
     private readonly OneNode _node;
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
     private readonly string _prefix = $"{Guid.NewGuid():N}/";
     private readonly IBufferDistributedCache _cache;
 
@@ -21,6 +21,8 @@ public sealed class CacheTests : IClassFixture<OneNode>
         _node = node;
         _cache = NewCache();
     }
+
+    private DateTimeOffset Now => _clock.GetUtcNow();
 
     [Fact]
     public async Task A_web_session_is_shared_between_application_instances()
@@ -73,7 +75,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
     {
         await _cache.SetStringAsync("k", "v", new DistributedCacheEntryOptions
         {
-            AbsoluteExpiration = absolute is { } at ? _clock.Now.AddSeconds(at) : null,
+            AbsoluteExpiration = absolute is { } at ? Now.AddSeconds(at) : null,
             AbsoluteExpirationRelativeToNow = relative is { } after ? TimeSpan.FromSeconds(after) : null,
         });
 
@@ -91,7 +93,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
         await _cache.SetStringAsync("idle", "v", options);
 
         Assert.Equal("v", await ReadAfterAsync(900));
-        _clock.Now += TimeSpan.FromSeconds(900);
+        _clock.Advance(TimeSpan.FromSeconds(900));
         await _cache.RefreshAsync("k");
         await _cache.RefreshAsync("idle");
 
@@ -126,7 +128,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
 
         for (var round = 1; round <= 3; round++)
         {
-            _clock.Now += TimeSpan.FromSeconds(900);
+            _clock.Advance(TimeSpan.FromSeconds(900));
             var reads = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => instances[i % 2].GetStringAsync("k")));
             Assert.All(reads, read => Assert.Equal(value, read));
         }
@@ -166,7 +168,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
         for (var step = 0; step < 150; step++)
         {
             var seconds = 100 * random.Next(1, 8);
-            _clock.Now += TimeSpan.FromSeconds(seconds);
+            _clock.Advance(TimeSpan.FromSeconds(seconds));
             expected = (idleSeconds += seconds) < 1000 ? expected : null;
             var (action, value) = (random.Next(10), $"{step}".PadRight(random.Next(3) * 500));
             if (action < 4)
@@ -193,7 +195,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
         var options = new DistributedCacheEntryOptions().SetAbsoluteExpiration(TimeSpan.FromHours(1));
         for (var key = 0; key < 50; key++)
         {
-            _clock.Now += TimeSpan.FromSeconds(1);
+            _clock.Advance(TimeSpan.FromSeconds(1));
             await _cache.SetStringAsync($"{key}", "v", options);
         }
 
@@ -240,7 +242,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
         await _node.Client.Kv.PutAsync(_prefix + "k", new string('x', 100));
 
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
-            () => _cache.SetStringAsync("k", "v", options: new() { AbsoluteExpiration = _clock.Now }));
+            () => _cache.SetStringAsync("k", "v", options: new() { AbsoluteExpiration = Now }));
         Assert.Null(await _cache.GetAsync("k"));
     }
 
@@ -257,12 +259,8 @@ public sealed class CacheTests : IClassFixture<OneNode>
         var error = await Assert.ThrowsAsync<QuorateException>(() => _cache.SetStringAsync("new", value, Sliding));
 
         Assert.Equal(QuorateErrorReason.LimitExceeded, error.Reason);
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while ((await client.Lease.ListAsync(timeout.Token)).Ids.Except(leases).Any())
-        {
-            await Task.Delay(10, timeout.Token);
-        }
-
+        await Wait.UntilAsync(
+            async () => !(await client.Lease.ListAsync()).Ids.Except(leases).Any(), TimeSpan.FromSeconds(30));
         Assert.Equal(value, await ReadAfterAsync(900));
         Assert.Equal(value, await ReadAfterAsync(900));
         await _cache.SetStringAsync("k", "smaller", Sliding);
@@ -283,7 +281,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
         var (bytes, window) = (new MemoryStream(), Sliding.SlidingExpiration!.Value);
         using var writer = new BinaryWriter(bytes);
         writer.Write("QCE1"u8);
-        Array.ForEach([(_clock.Now + window).UtcTicks, long.MaxValue, window.Ticks], ticks => writer.Write(ticks));
+        Array.ForEach([(Now + window).UtcTicks, long.MaxValue, window.Ticks], ticks => writer.Write(ticks));
         writer.Write(value.AsSpan());
         await _node.Client.Kv.PutAsync(_prefix + key, bytes.ToArray(), new() { TimeToLive = window });
     }
@@ -292,14 +290,7 @@ public sealed class CacheTests : IClassFixture<OneNode>
 
     private Task<string?> ReadAfterAsync(double seconds)
     {
-        _clock.Now += TimeSpan.FromMilliseconds(Math.Round(seconds * 1000));
+        _clock.Advance(TimeSpan.FromMilliseconds(Math.Round(seconds * 1000)));
         return _cache.GetStringAsync("k");
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; } = DateTimeOffset.UtcNow;
-
-        public override DateTimeOffset GetUtcNow() => Now;
     }
 }

@@ -16,7 +16,7 @@ internal sealed class HeldResponses : Interceptor, IAsyncDisposable
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly string _method;
 
-    public HeldResponses(SharedCluster node, string method)
+    public HeldResponses(ClusterFixture node, string method)
     {
         _method = method;
         _channel = GrpcChannel.ForAddress(

@@ -8,24 +8,17 @@ public sealed class StarvedPoolTests(OneNode node) : IClassFixture<OneNode>
     {
         string[] names = ["election", "handle", "job", "lock", "service"];
         using var limit = new CancellationTokenSource(2 * Wait.Limit);
-        using var holder = TestProcess.Start(nameof(StarvedProcess), node.Cluster.ConnectionString);
-        try
-        {
-            Assert.Equal("holding 5", await holder.StandardOutput.ReadLineAsync(limit.Token));
+        using var holder = new TestProcess(nameof(StarvedProcess), node.Cluster.ConnectionString);
+        Assert.Equal("holding 5", await holder.ReadLineAsync());
 
-            var states = new List<string?>();
-            var rivals = names.Select(name => node.Client.Lock.AcquireAsync(name, null, limit.Token));
-            await foreach (var rival in Task.WhenEach(rivals))
-            {
-                await holder.StandardInput.WriteLineAsync((await rival).Name.ToString());
-                states.Add(await holder.StandardOutput.ReadLineAsync(limit.Token));
-            }
-
-            Assert.Equal(names.Select(static name => $"{name} canceled"), states.Order());
-        }
-        finally
+        var states = new List<string>();
+        var rivals = names.Select(name => node.Client.Lock.AcquireAsync(name, null, limit.Token));
+        await foreach (var rival in Task.WhenEach(rivals))
         {
-            holder.Kill();
+            holder.Type((await rival).Name.ToString());
+            states.Add(await holder.ReadLineAsync());
         }
+
+        Assert.Equal(names.Select(static name => $"{name} canceled"), states.Order());
     }
 }

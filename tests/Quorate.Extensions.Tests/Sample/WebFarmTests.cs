@@ -8,7 +8,7 @@ namespace Quorate.Extensions.Tests.Sample;
 [Trait("Tier", "System")]
 public sealed class WebFarmTests : IDisposable
 {
-    private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("quorate-web-farm-");
+    private readonly TempFolder _data = new();
     private readonly List<WebFarmInstance> _instances = [];
 
     // Like a browser, this client shares cookies among all ports of a host, and therefore among all web instances.
@@ -19,8 +19,8 @@ public sealed class WebFarmTests : IDisposable
     {
         string[] names = ["web1", "web2", "web3"];
         var members = string.Join(',', names.Select(static name => $"{name}=http://{Ports.TakeAddress()}"));
-        _instances.AddRange(names.Select(name => new WebFarmInstance(name, members, _data.FullName)));
-        await WaitAsync("the job starts", () => Task.FromResult(_instances.Any(static one => !one.Ticks.IsEmpty)));
+        _instances.AddRange(names.Select(name => new WebFarmInstance(name, members, _data)));
+        await WaitAsync("the job starts", () => Task.FromResult(_instances.Any(static one => one.Ticks.Any())));
         var victim = _instances.MaxBy(static one => one.Ticks.LastOrDefault().FencingToken)!;
         var survivors = _instances.Except([victim]).ToArray();
         await using var client = new QuorateClient(new QuorateClientOptions
@@ -34,7 +34,8 @@ public sealed class WebFarmTests : IDisposable
         await client.Kv.PutAsync("config/Greeting", "Welcome");
         var visits = await WaitForPageAsync(victim, "<h1>Welcome, &lt;ada&gt;</h1>");
 
-        victim.Kill();
+        victim.Process.Kill();
+        await victim.Process.AwaitExitAsync();
 
         var killedAt = DateTimeOffset.Now;
         foreach (var survivor in survivors)
@@ -58,7 +59,7 @@ public sealed class WebFarmTests : IDisposable
     {
         _instances.ForEach(static instance => instance.Dispose());
         _browser.Dispose();
-        _data.Delete(recursive: true);
+        _data.Dispose();
     }
 
     // Returns the visit number on the page.
@@ -81,17 +82,14 @@ public sealed class WebFarmTests : IDisposable
 
     private async Task WaitAsync(string what, Func<Task<bool>> holds)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!await holds())
+        try
         {
-            if (limit.IsCancellationRequested)
-            {
-                var logs = _instances.SelectMany(static one => one.Output.TakeLast(15));
-                Assert.Fail($"Timed out before {what}.\n{string.Join('\n', logs)}");
-            }
-
-            await timer.WaitForNextTickAsync();
+            await Wait.UntilAsync(holds, 2 * Wait.Limit);
+        }
+        catch (TimeoutException)
+        {
+            var logs = _instances.SelectMany(static one => one.Process.Lines.TakeLast(15).Prepend($"{one.Name}:"));
+            Assert.Fail($"Timed out before {what}.\n{string.Join('\n', logs)}");
         }
     }
 }

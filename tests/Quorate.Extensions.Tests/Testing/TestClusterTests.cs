@@ -77,17 +77,17 @@ public sealed class TestClusterTests
     [Fact]
     public async Task Leadership_is_transferred_on_a_graceful_stop_but_not_on_a_kill()
     {
-        var logs = new LogLines();
+        var logs = new TestLog();
         await using var cluster = await TestCluster.StartAsync(3, new() { LoggerFactory = logs });
         var killed = await cluster.WaitForLeaderAsync();
 
         await killed.KillAsync();
 
         Assert.NotSame(killed, await cluster.WaitForLeaderAsync());
-        Assert.DoesNotContain(logs.All, IsTransfer);
+        Assert.DoesNotContain(logs.Lines, IsTransfer);
         await killed.StartAsync();
         await (await cluster.WaitForLeaderAsync()).StopAsync();
-        Assert.Contains(logs.All, IsTransfer);
+        Assert.Contains(logs.Lines, IsTransfer);
 
         static bool IsTransfer(string line) => line.Contains("transfer", StringComparison.OrdinalIgnoreCase);
     }

@@ -1,17 +1,17 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
 namespace Quorate.Hosts.Tests;
 
 /// <summary>A real silo in the test process, with Orleans's default timeouts.</summary>
-internal sealed class TestSilo : IFatalErrorHandler, ILoggerProvider, ILogger, IAsyncDisposable
+internal sealed class TestSilo : IFatalErrorHandler, IAsyncDisposable
 {
     private readonly TaskCompletionSource _died = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TestLog _log = new(LogLevel.Trace);
 
     public TestSilo(string connectionString)
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(null);
-        builder.Logging.AddProvider(this).SetMinimumLevel(LogLevel.Warning)
+        builder.Logging.AddProvider(_log).SetMinimumLevel(LogLevel.Warning)
             .AddFilter("Quorate.Orleans", LogLevel.Information);
         builder.Services.AddQuorateClient(connectionString);
         builder.UseOrleans(silo => silo
@@ -31,7 +31,8 @@ internal sealed class TestSilo : IFatalErrorHandler, ILoggerProvider, ILogger, I
     public IHost Host { get; }
 
     /// <summary>Orleans's warnings and errors, and the provider's messages.</summary>
-    public ConcurrentQueue<string> Log { get; } = [];
+    public IEnumerable<string> Log =>
+        _log.Records.Select(static one => $"{one.Level}: {one.Message} {one.Exception?.Message}");
 
     /// <summary>Completes when Orleans wants to end the silo's process.</summary>
     public Task Died => _died.Task;
@@ -54,19 +55,4 @@ internal sealed class TestSilo : IFatalErrorHandler, ILoggerProvider, ILogger, I
 
     void IFatalErrorHandler.OnFatalException(object? sender, string? context, Exception? exception) =>
         _died.TrySetResult();
-
-    ILogger ILoggerProvider.CreateLogger(string categoryName) => this;
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-        Func<TState, Exception?, string> formatter) =>
-        Log.Enqueue($"{logLevel}: {formatter(state, exception)} {exception?.Message}");
-
-    void IDisposable.Dispose()
-    {
-    }
 }

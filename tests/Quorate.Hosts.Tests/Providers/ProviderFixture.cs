@@ -1,24 +1,18 @@
-using Quorate.Testing;
-
 namespace Quorate.Hosts.Tests;
 
 /// <summary>One node, and silos that are built but not started, so that tests can call their providers.</summary>
-public sealed class ProviderFixture : IAsyncLifetime
+public sealed class ProviderFixture : ClusterFixture
 {
     private readonly List<IHost> _hosts = [];
 
-    public TestCluster Cluster { get; private set; } = null!;
-
-    public IKvClient Kv => Cluster.Client.Kv;
-
-    public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync();
+    public IKvClient Kv => Client.Kv;
 
     public IServiceProvider Silo(string? service = null, string cluster = "c", IQuorateClient? client = null) => Build(
         [$"Orleans:ServiceId={service ?? $"{Guid.NewGuid()}"}", $"Orleans:ClusterId={cluster}"],
         builder => builder
             .UseOrleans(silo => silo.UseQuorateClustering().UseQuorateReminderService()
                 .AddQuorateGrainStorageAsDefault().AddQuorateGrainStorage("second"))
-            .Services.AddSingleton(client ?? Cluster.Client));
+            .Services.AddSingleton(client ?? Client));
 
     public IServiceProvider Build(string[] settings, Action<HostApplicationBuilder> configure)
     {
@@ -29,13 +23,13 @@ public sealed class ProviderFixture : IAsyncLifetime
         return _hosts[^1].Services;
     }
 
-    public async Task DisposeAsync()
+    public override async Task DisposeAsync()
     {
         foreach (var host in _hosts)
         {
             await ((IAsyncDisposable)host).DisposeAsync();
         }
 
-        await Cluster.DisposeAsync();
+        await base.DisposeAsync();
     }
 }
