@@ -8,12 +8,11 @@ namespace Quorate.Server.Tests.ColdReads;
 /// Wraps the real file system, and treats segment files as if they were never in the page cache. A test can make reads
 /// of those files block or fail, and fsyncs of all files block.
 /// </summary>
-internal sealed class SlowDisk : IFileSystem
+internal sealed class SlowDisk() : FaultyDisk(new RealFileSystem())
 {
     private static readonly string[] MayBlock =
         ["quorate-disk", "quorate-scan", "quorate-history", "quorate-apply", "quorate-background"];
 
-    private readonly RealFileSystem _files = new();
     private volatile TaskCompletionSource? _hold;
     private int _blocked;
 
@@ -36,27 +35,17 @@ internal sealed class SlowDisk : IFileSystem
 
     public void Release() => _hold?.TrySetResult();
 
-    public void CreateDirectory(string path) => _files.CreateDirectory(path);
-
-    public bool FileExists(string path) => _files.FileExists(path);
-
-    public IReadOnlyList<string> List(string directory) => _files.List(directory);
-
-    public IFile Create(string path) => Wrap(_files.Create(path));
-
-    public IFile Open(string path, bool writable) => Wrap(_files.Open(path, writable));
-
-    public void Rename(string from, string to) => _files.Rename(from, to);
-
-    public void Delete(string path) => _files.Delete(path);
-
-    public void DeleteDirectory(string path) => _files.DeleteDirectory(path);
-
-    public void SyncDirectory(string path) => _files.SyncDirectory(path);
-
-    public IDisposable? TryLock(string path) => _files.TryLock(path);
-
-    private SlowFile Wrap(IFile file) => new(this, file);
+    protected override void OnCall(DiskCall diskCall)
+    {
+        if (diskCall.Operation == DiskOperation.Sync)
+        {
+            SyncsWaitFor.Wait();
+        }
+        else if (diskCall.Operation == DiskOperation.Read && diskCall.Path.Contains(".seg", StringComparison.Ordinal))
+        {
+            OnRead(diskCall.Path);
+        }
+    }
 
     private void OnRead(string path)
     {
@@ -77,36 +66,5 @@ internal sealed class SlowDisk : IFileSystem
         {
             throw new StorageException(path, $"{path}: input/output error", inner: null);
         }
-    }
-
-    private sealed class SlowFile(SlowDisk disk, IFile file) : IFile
-    {
-        public string Path => file.Path;
-
-        public long Length => file.Length;
-
-        public int Read(long offset, Span<byte> target)
-        {
-            if (Path.Contains(".seg", StringComparison.Ordinal))
-            {
-                disk.OnRead(Path);
-            }
-
-            return file.Read(offset, target);
-        }
-
-        public void Write(long offset, ReadOnlySpan<byte> bytes) => file.Write(offset, bytes);
-
-        public void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers) => file.Write(offset, buffers);
-
-        public void Sync()
-        {
-            disk.SyncsWaitFor.Wait();
-            file.Sync();
-        }
-
-        public void SetLength(long length) => file.SetLength(length);
-
-        public void Dispose() => file.Dispose();
     }
 }

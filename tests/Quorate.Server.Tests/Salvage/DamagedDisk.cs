@@ -6,11 +6,9 @@ using Quorate.Storage;
 namespace Quorate.Server.Tests.Salvage;
 
 /// <summary>A copy of a data directory for a test to damage. Any write by the code under test throws.</summary>
-internal sealed class DamagedDisk(IFileSystem original) : IFileSystem
+internal sealed class DamagedDisk(IFileSystem original) : FaultyDisk(new OverlayFileSystem(original))
 {
     public const string Root = "/data";
-
-    private readonly OverlayFileSystem _files = new(original);
 
     /// <summary>A page of 4 KiB that fails to read.</summary>
     public (string Path, int Page) BadPage { get; set; }
@@ -32,7 +30,7 @@ internal sealed class DamagedDisk(IFileSystem original) : IFileSystem
 
     public byte[] Read(string path)
     {
-        using var file = _files.Open(path, writable: false);
+        using var file = Files.Open(path, writable: false);
         var bytes = new byte[file.Length];
         file.Read(0, bytes);
         return bytes;
@@ -41,10 +39,10 @@ internal sealed class DamagedDisk(IFileSystem original) : IFileSystem
     /// <summary>Replaces a file, or deletes it if the content is null.</summary>
     public void Replace(string path, byte[]? content)
     {
-        _files.Delete(path);
+        Files.Delete(path);
         if (content is not null)
         {
-            _files.Create(path).Write(0, content);
+            Files.Create(path).Write(0, content);
         }
     }
 
@@ -84,47 +82,16 @@ internal sealed class DamagedDisk(IFileSystem original) : IFileSystem
         return (report, [.. view.ReadVersions()]);
     }
 
-    public bool FileExists(string path) => _files.FileExists(path);
-
-    public IReadOnlyList<string> List(string directory) => _files.List(directory);
-
-    public IFile Open(string path, bool writable) => new ReadOnlyFile(this, _files.Open(path, writable));
-
-    public IDisposable? TryLock(string path) => _files.TryLock(path);
-
-    public IFile Create(string path) => throw new NotSupportedException();
-
-    public void CreateDirectory(string path) => throw new NotSupportedException();
-
-    public void Rename(string from, string to) => throw new NotSupportedException();
-
-    public void Delete(string path) => throw new NotSupportedException();
-
-    public void DeleteDirectory(string path) => throw new NotSupportedException();
-
-    public void SyncDirectory(string path) => throw new NotSupportedException();
-
-    private sealed class ReadOnlyFile(DamagedDisk disk, IFile file) : IFile
+    protected override void OnCall(DiskCall diskCall)
     {
-        public string Path => file.Path;
-
-        public long Length => file.Length;
-
-        public int Read(long offset, Span<byte> target) =>
-            disk.BadPage.Path == Path && offset / 4096 <= disk.BadPage.Page
-            && disk.BadPage.Page * 4096 < offset + target.Length
-                ? throw new StorageException(Path, "Cannot read.", new IOException("Input/output error", 5))
-                : file.Read(offset, target);
-
-        public void Write(long offset, ReadOnlySpan<byte> bytes) => throw new NotSupportedException();
-
-        public void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> buffers) =>
+        if (diskCall.Modifies)
+        {
             throw new NotSupportedException();
+        }
 
-        public void Sync() => throw new NotSupportedException();
-
-        public void SetLength(long length) => throw new NotSupportedException();
-
-        public void Dispose() => file.Dispose();
+        if (diskCall.Path == BadPage.Path && diskCall.ReadsPage(BadPage.Page))
+        {
+            throw new StorageException(diskCall.Path, "Cannot read.", new IOException("Input/output error", 5));
+        }
     }
 }
