@@ -24,8 +24,7 @@ public sealed class BackupRetentionTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        using var temp = new TempDirectory();
-        await using var node = RunningNode.Lone(temp.Path, Compat.None, "n1")[0];
+        await using var node = new RunningNode();
         await node.StartAsync();
         _status = node.Server.Member.Status();
     }

@@ -5,29 +5,23 @@ namespace Quorate.Server.Tests.Backup;
 
 public sealed class ScheduledBackupTests : IAsyncLifetime
 {
-    private readonly TempDirectory _temp = new();
-    private readonly RunningNode _node;
+    private readonly RunningNode _node = new();
 
     public ScheduledBackupTests()
     {
-        _node = RunningNode.Lone(_temp.Path, Compat.None, "n1")[0];
         _node.Backup = new BackupOptions { Directory = Backups, Interval = TimeSpan.FromSeconds(1), Keep = 2 };
 
         // Give a backup in progress time to finish during shutdown, because the tests then list the backup files.
         _node.DrainTimeout = TimeSpan.FromMinutes(1);
     }
 
-    private string Backups => Path.Combine(_temp.Path, "backups");
+    private string Backups => Path.Combine(_node.Root, "backups");
 
     private string[] Files => [.. Directory.GetFiles(Backups).Order(StringComparer.Ordinal)];
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync()
-    {
-        await _node.DisposeAsync();
-        _temp.Dispose();
-    }
+    public async Task DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
     public async Task Node_keeps_its_newest_backups_and_continues_the_schedule_after_a_restart()
@@ -38,7 +32,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
         await Eventually.HoldsAsync(() =>
         {
             seen.UnionWith(Directory.GetFiles(Backups, "*-r2.db"));
-            return Task.FromResult(seen.Count >= 3);
+            return seen.Count >= 3;
         });
         await _node.StopAsync();
 
@@ -72,7 +66,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
 
         Directory.CreateDirectory(Backups);
 
-        await Eventually.HoldsAsync(() => Task.FromResult(Directory.GetFiles(Backups, "*-r2.db").Length > 0));
+        await Eventually.HoldsAsync(() => Directory.GetFiles(Backups, "*-r2.db").Length > 0);
         await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_failing") == "0");
     }
 
@@ -81,8 +75,8 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     [InlineData("file/backups", "cannot write to --backup-dir")]
     public async Task Startup_fails_if_the_backup_directory_is_unusable(string path, string message)
     {
-        await File.WriteAllTextAsync(Path.Combine(_temp.Path, "file"), "");
-        _node.Backup = new BackupOptions { Directory = Path.Combine(_temp.Path, path) };
+        await File.WriteAllTextAsync(Path.Combine(_node.Root, "file"), "");
+        _node.Backup = new BackupOptions { Directory = Path.Combine(_node.Root, path) };
 
         Assert.Contains(message, (await Assert.ThrowsAsync<IOException>(_node.StartAsync)).Message);
     }
@@ -91,7 +85,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     public async Task Embedded_node_rejects_a_url_as_its_backup_directory()
     {
         var embedded = new EmbeddedNodeOptions { Backup = new BackupOptions { Directory = "s3://bucket/x" } };
-        _node.Backup = embedded.ToServerOptions(_temp.Path).Backup;
+        _node.Backup = embedded.ToServerOptions(_node.Root).Backup;
 
         Assert.Contains("local directory", (await Assert.ThrowsAsync<ArgumentException>(_node.StartAsync)).Message);
     }
@@ -109,7 +103,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
         await File.WriteAllTextAsync(Path.Combine(Backups, $".{name}.partial"), "");
 
         await _node.StartAsync();
-        await Eventually.HoldsAsync(() => Task.FromResult(Directory.GetFiles(Backups, "*-r1.db.gz").Length > 0));
+        await Eventually.HoldsAsync(() => Directory.GetFiles(Backups, "*-r1.db.gz").Length > 0);
         await _node.StopAsync();
 
         Assert.Equal((2, lost), (Files.Length, Files[0]));

@@ -11,13 +11,12 @@ public abstract class ColdCluster : IAsyncLifetime
 {
     public const int PageKeys = 40;
 
-    private readonly TempDirectory _directory = new();
     private readonly RunningNode[] _nodes;
 
     protected ColdCluster(params string[] names)
     {
-        _nodes = RunningNode.Cluster(_directory.Path, names);
-        (Node.Files, Node.Loggers, Node.SnapshotCount) = (Disk, Log, 10);
+        _nodes = RunningNode.Cluster(names);
+        (Node.Files, Node.Log, Node.SnapshotCount) = (Disk, Log, 10);
         Channel = GrpcChannel.ForAddress(Node.ClientUrl);
         Kv = new KV.KVClient(Channel);
     }
@@ -28,7 +27,7 @@ public abstract class ColdCluster : IAsyncLifetime
 
     internal SlowDisk Disk { get; } = new();
 
-    internal LineLog Log { get; } = new();
+    internal TestLog Log { get; } = new();
 
     internal RunningNode Node => _nodes[0];
 
@@ -81,8 +80,7 @@ public abstract class ColdCluster : IAsyncLifetime
     {
         Disk.Release();
         Channel.Dispose();
-        await Task.WhenAll(_nodes.Select(static node => node.DisposeAsync().AsTask()));
-        _directory.Dispose();
+        await RunningNode.DisposeAllAsync(_nodes);
     }
 
     public sealed class OfOne() : ColdCluster("n1");

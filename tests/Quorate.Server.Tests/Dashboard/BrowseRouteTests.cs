@@ -205,7 +205,7 @@ public sealed class BrowseRouteTests(SecuredNode node) : IClassFixture<SecuredNo
         [.. page["leases"]!.AsArray().Select(static lease => ((string)lease!["id"]!, (int)lease["count"]!))];
 
     private async Task<long> GrantAsync(long id) =>
-        (await node.Leases.LeaseGrantAsync(new() { ID = id, TTL = 3600 }, node.Root)).ID;
+        (await node.Lease.LeaseGrantAsync(new() { ID = id, TTL = 3600 }, node.Root)).ID;
 
     private async Task PutAsync(long lease, params string[] keys)
     {

@@ -11,11 +11,11 @@ using Quorate.Server.Tests.Nodes;
 namespace Quorate.Server.Tests.Embedding;
 
 /// <summary>A web application with an in-memory node, on ports that the system chooses.</summary>
-internal sealed class EmbeddedHost(WebApplication app, LineLog log) : IAsyncDisposable
+internal sealed class EmbeddedHost(WebApplication app, TestLog log) : IAsyncDisposable
 {
     public WebApplication App => app;
 
-    public LineLog Log => log;
+    public TestLog Log => log;
 
     public string Url => app.Urls.Single();
 
@@ -38,7 +38,7 @@ internal sealed class EmbeddedHost(WebApplication app, LineLog log) : IAsyncDisp
             "Client:CallTimeout=2m", "Client:LeaderTimeout=2m", .. settings,
         ];
         var builder = WebApplication.CreateSlimBuilder([.. all.Select(static setting => $"Quorate:{setting}")]);
-        var log = new LineLog();
+        var log = new TestLog();
         builder.Services.AddSingleton<ILoggerFactory>(log);
         builder.WebHost.ConfigureKestrel(
             static kestrel => kestrel.Listen(IPAddress.Loopback, 0, static listen => listen.UseHttp2WithoutTls()));

@@ -7,15 +7,11 @@ using Quorate.Server.Tests.Nodes;
 namespace Quorate.Server.Tests.Grpc;
 
 /// <summary>One real node and a standard gRPC client.</summary>
-public sealed class GrpcNode : IAsyncLifetime
+public class GrpcNode : IAsyncLifetime
 {
-    private readonly TempDirectory _directory = new();
-    private readonly RunningNode _node;
-
     public GrpcNode()
     {
-        _node = RunningNode.Cluster(Path.Combine(_directory.Path, "data"), "n1")[0];
-        Channel = GrpcChannel.ForAddress(_node.ClientUrl, new GrpcChannelOptions { MaxReceiveMessageSize = null });
+        Channel = GrpcChannel.ForAddress(Node.ClientUrl, new GrpcChannelOptions { MaxReceiveMessageSize = null });
         Kv = new KV.KVClient(Channel);
         Watch = new Watch.WatchClient(Channel);
         Lease = new Lease.LeaseClient(Channel);
@@ -35,17 +31,25 @@ public sealed class GrpcNode : IAsyncLifetime
 
     public Election.ElectionClient Election { get; }
 
-    internal RunningNode Node => _node;
+    internal RunningNode Node { get; } = new();
 
     public static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
 
-    public Task InitializeAsync() => _node.StartAsync();
+    /// <summary>Starts a node for one test, which must dispose it.</summary>
+    internal static async Task<GrpcNode> StartAsync(Action<RunningNode>? configure = null)
+    {
+        var node = new GrpcNode();
+        configure?.Invoke(node.Node);
+        await node.InitializeAsync();
+        return node;
+    }
+
+    public virtual Task InitializeAsync() => Node.StartAsync();
 
     public async Task DisposeAsync()
     {
         Channel.Dispose();
-        await _node.DisposeAsync();
-        _directory.Dispose();
+        await Node.DisposeAsync();
     }
 
     public async Task<long> PutAsync(string key, string value) =>

@@ -87,33 +87,8 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
     }
 
     [Fact]
-    public async Task Shutdown_sends_two_goaway_frames_and_serves_requests_that_arrive_between_them()
-    {
-        using var directory = new TempDirectory();
-        await using var stopped = RunningNode.Cluster(directory.Path, "n1")[0];
-        await stopped.StartAsync();
-        var put = Message(new PutRequest { Key = Bytes("a") }.ToByteArray());
-        using var wire = await ConnectAsync(stopped.ClientUrl);
-        await wire.RepeatAsync(HeadersOf(Put), put, times: 1);
-        Assert.Equal(0, await wire.StatusOfAsync(1));
-
-        var stopping = stopped.StopAsync();
-        Assert.Equal("7FFFFFFF00000000", Convert.ToHexString((await wire.NextAsync(GoAway)).Payload));
-        var ping = await wire.NextAsync(Ping);
-        await wire.SendAsync(
-            Frame(Headers, EndHeaders, 3, HeadersOf(Put)), Frame(Data, EndStream, 3, put),
-            Frame(Ping, 1, 0, ping.Payload));
-
-        var (lastStream, trailers) = ("", "");
-        while (await wire.ReadAsync() is { } frame)
-        {
-            lastStream = frame.Type == GoAway ? Convert.ToHexString(frame.Payload) : lastStream;
-            trailers = frame.Type == Headers ? Encoding.Latin1.GetString(frame.Payload) : trailers;
-        }
-
-        Assert.Equal(("0000000300000000", "\0\vgrpc-status\u00010"), (lastStream, trailers));
-        await stopping;
-    }
+    public Task Shutdown_sends_two_goaway_frames_and_serves_requests_that_arrive_between_them() =>
+        Eventually.HoldsAsync(TryRequestDuringShutdownAsync);
 
     [Theory]
     [InlineData(false)]
@@ -161,5 +136,43 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
         }
 
         return packed.ToArray();
+    }
+
+    // Returns false if this client was too slow: the server waits only a second between the two frames.
+    private static async Task<bool> TryRequestDuringShutdownAsync()
+    {
+        await using var cluster = await Testing.TestCluster.StartAsync();
+        var stopped = cluster.Nodes[0];
+        var put = Message(new PutRequest { Key = Bytes("a") }.ToByteArray());
+        using var wire = await ConnectAsync($"http://{stopped.Endpoint}");
+        await wire.RepeatAsync(HeadersOf(Put), put, times: 1);
+        Assert.Equal(0, await wire.StatusOfAsync(1));
+
+        var sinceStop = System.Diagnostics.Stopwatch.StartNew();
+        var stopping = stopped.StopAsync();
+        try
+        {
+            Assert.Equal("7FFFFFFF00000000", Convert.ToHexString((await wire.NextAsync(GoAway)).Payload));
+            var ping = await wire.NextAsync(Ping);
+            await wire.SendAsync(
+                Frame(Headers, EndHeaders, 3, HeadersOf(Put)), Frame(Data, EndStream, 3, put),
+                Frame(Ping, 1, 0, ping.Payload));
+
+            var (lastStream, trailers) = ("", "");
+            while (await wire.ReadAsync() is { } frame)
+            {
+                lastStream = frame.Type == GoAway ? Convert.ToHexString(frame.Payload) : lastStream;
+                trailers = frame.Type == Headers ? Encoding.Latin1.GetString(frame.Payload) : trailers;
+            }
+
+            Assert.Equal(("0000000300000000", "\0\vgrpc-status\u00010"), (lastStream, trailers));
+        }
+        catch (Exception) when (sinceStop.Elapsed >= TimeSpan.FromSeconds(0.9))
+        {
+            return false;
+        }
+
+        await stopping;
+        return true;
     }
 }

@@ -205,10 +205,6 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     private async Task WaitForKeysAsync(string prefix, long count)
     {
         var range = new RangeRequest { Key = Bytes(prefix), RangeEnd = Bytes(prefix[..^1] + "0"), CountOnly = true };
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while ((await node.Kv.RangeAsync(range)).Count != count)
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(10), patience.Token);
-        }
+        await Eventually.HoldsAsync(async () => (await node.Kv.RangeAsync(range)).Count == count);
     }
 }

@@ -197,9 +197,8 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Trait("Tier", "System")]
     public async Task Reads_waiting_for_a_slow_disk_get_backpressure_if_their_client_stalls(string way)
     {
-        var (slow, disk) = (new GrpcNode(), new SlowDisk());
-        (slow.Node.Files, slow.Node.SnapshotCount) = (disk, 10);
-        await slow.InitializeAsync();
+        var disk = new SlowDisk();
+        await using var slow = await GrpcNode.StartAsync(own => (own.Files, own.SnapshotCount) = (disk, 10));
         try
         {
             var (headers, body) = RequestOf(way, await slow.PutAsync("unread", new string('x', 1 << 20)));
@@ -216,7 +215,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
             // The two delays give a node without backpressure time to fail the test. It would start every disk read
             // during the first delay, and finish them all during the second.
-            await Eventually.HoldsAsync(() => Task.FromResult(disk.Blocked > 0));
+            await Eventually.HoldsAsync(() => disk.Blocked > 0);
             await Task.Delay(TimeSpan.FromSeconds(1));
             disk.Release();
             await Task.Delay(TimeSpan.FromSeconds(4));
@@ -225,7 +224,6 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         finally
         {
             disk.Release();
-            await slow.DisposeAsync();
         }
     }
 

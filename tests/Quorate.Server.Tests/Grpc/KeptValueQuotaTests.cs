@@ -20,8 +20,7 @@ public sealed class KeptValueQuotaTests
     [InlineData(false, 50)]
     public async Task Puts_with_ignore_value_cannot_grow_the_store_beyond_the_quota(bool inTxn, int atOnce)
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         (node.QuotaBytes, node.History) = (Quota, Node.HistoryKept.All);
         await node.StartAsync();
         using var channel = GrpcChannel.ForAddress(node.ClientUrl);

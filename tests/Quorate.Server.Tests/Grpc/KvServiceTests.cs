@@ -184,8 +184,7 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     public async Task Compaction_removes_older_revisions_but_keeps_the_compact_revision()
     {
         // Use a separate node, because other tests read old revisions.
-        var own = new GrpcNode();
-        await own.InitializeAsync();
+        await using var own = await GrpcNode.StartAsync();
         await own.PutAsync("a", "1");
         var kept = await own.PutAsync("a", "2");
         await own.PutAsync("a", "3");
@@ -200,14 +199,12 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         Assert.Equal(
             (StatusCode.OutOfRange, Compacted),
             await RefusalOfAsync(own.Kv.CompactAsync(new CompactionRequest { Revision = kept })));
-        await own.DisposeAsync();
     }
 
     [Fact]
     public async Task Physical_compaction_responds_after_the_space_is_reclaimed()
     {
-        var own = new GrpcNode();
-        await own.InitializeAsync();
+        await using var own = await GrpcNode.StartAsync();
         var value = ByteString.CopyFrom(new byte[1_000_000]);
         for (var i = 0; i < 60; i++)
         {
@@ -218,7 +215,6 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         await own.Kv.CompactAsync(new CompactionRequest { Revision = newest, Physical = true });
 
         Assert.False(own.Node.Server.Member.Status().IsReclaiming);
-        await own.DisposeAsync();
     }
 
     [Fact]

@@ -13,9 +13,8 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Fact]
     public async Task Expired_lease_deletes_its_keys()
     {
-        var (own, clock) = (new GrpcNode(), new PausedClock());
-        own.Node.Clock = clock;
-        await own.InitializeAsync();
+        var clock = new ShiftedClock { IsPaused = true };
+        await using var own = await GrpcNode.StartAsync(running => running.Clock = clock);
         using var watch = own.Watch.Watch();
         await watch.RequestStream.WriteAsync(new WatchRequest
         {
@@ -25,7 +24,7 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         var lease = await own.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 1 });
         await own.Kv.PutAsync(new PutRequest { Key = Bytes("short/a"), Lease = lease.ID });
         await own.Kv.PutAsync(new PutRequest { Key = Bytes("short/b"), Lease = lease.ID });
-        clock.Resume();
+        clock.IsPaused = false;
 
         var gone = new List<Event>();
         while (gone.Count == 0 && await watch.ResponseStream.MoveNext(CancellationToken.None))
@@ -38,24 +37,30 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         Assert.Equal(2, lease.TTL);
         Assert.Equal(["short/a", "short/b"], gone.Select(static change => change.Kv.Key.ToStringUtf8()));
         Assert.Single(gone.Select(static change => change.Kv.ModRevision).Distinct());
-        await own.DisposeAsync();
     }
 
     [Fact]
     public async Task Renewed_lease_does_not_expire()
     {
-        var lease = await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 4 });
-        await PutAsync("renewed", lease.ID);
-        using var renewals = node.Lease.LeaseKeepAlive();
-        for (var i = 0; i < 12; i++)
+        var clock = new ShiftedClock { IsPaused = true };
+        await using var own = await GrpcNode.StartAsync(running => running.Clock = clock);
+        var lease = await own.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 4 });
+        var longer = await own.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 5 });
+        await own.Kv.PutAsync(new PutRequest { Key = Bytes("renewed"), Lease = lease.ID });
+        await own.Kv.PutAsync(new PutRequest { Key = Bytes("not renewed"), Lease = longer.ID });
+        using var renewals = own.Lease.LeaseKeepAlive();
+
+        // Renew until the longer lease has expired. The steps are small, because a node counts a jump as an outage.
+        await Eventually.HoldsAsync(async () =>
         {
             await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease.ID });
             Assert.True(await renewals.ResponseStream.MoveNext(CancellationToken.None));
             Assert.Equal((lease.ID, 4L), (renewals.ResponseStream.Current.ID, renewals.ResponseStream.Current.TTL));
-            await Task.Delay(TimeSpan.FromMilliseconds(500));
-        }
+            clock.AdvanceTimestamp(TimeSpan.FromMilliseconds(100));
+            return (await own.Kv.RangeAsync(new RangeRequest { Key = Bytes("not renewed") })).Count == 0;
+        });
 
-        Assert.Equal(1, (await node.Kv.RangeAsync(new RangeRequest { Key = Bytes("renewed") })).Count);
+        Assert.Equal(1, (await own.Kv.RangeAsync(new RangeRequest { Key = Bytes("renewed") })).Count);
     }
 
     [Fact]

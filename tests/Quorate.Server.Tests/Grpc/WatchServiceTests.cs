@@ -97,8 +97,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Fact]
     public async Task Watcher_at_a_compacted_revision_is_created_and_then_cancelled()
     {
-        var own = new GrpcNode();
-        await own.InitializeAsync();
+        await using var own = await GrpcNode.StartAsync();
         var first = await own.PutAsync("a", "1");
         var second = await own.PutAsync("a", "2");
         await own.Kv.CompactAsync(new CompactionRequest { Revision = second });
@@ -111,8 +110,6 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
             Assert.Equal((true, false), (created.Created, created.Canceled));
             Assert.Equal((true, second, ""), (cancelled.Canceled, cancelled.CompactRevision, cancelled.CancelReason));
         }
-
-        await own.DisposeAsync();
     }
 
     [Fact]
@@ -219,8 +216,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Fact]
     public async Task Shutdown_ends_open_streams_and_pending_lock_calls()
     {
-        var own = new GrpcNode();
-        await own.InitializeAsync();
+        await using var own = await GrpcNode.StartAsync();
         using var stream = new Stream(own);
         await stream.CreateAsync(new WatchCreateRequest { Key = Bytes("a") });
         using var renewals = own.Lease.LeaseKeepAlive();
@@ -249,8 +245,6 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
             Assert.True(ended.StatusCode == StatusCode.Unavailable, $"{Array.IndexOf(waiting, one)} {ended}");
             Assert.Equal("etcdserver: server stopped", ended.Status.Detail);
         }
-
-        await own.DisposeAsync();
     }
 
     private sealed class Stream(GrpcNode node) : IDisposable

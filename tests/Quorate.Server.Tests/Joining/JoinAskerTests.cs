@@ -12,7 +12,7 @@ public sealed class JoinAskerTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly FakeMember _member = new();
-    private readonly Lines _lines = new();
+    private readonly TestLog _log = new(LogLevel.Trace);
     private readonly CancellationTokenSource _stop = new();
 
     public JoinAskerTests() => Become(NodeState.Unconfigured);
@@ -68,7 +68,7 @@ public sealed class JoinAskerTests : IDisposable
                 $"Cannot join the cluster through {target.Address} yet: no leader. Retrying.",
                 "Joined the cluster as \"n1\".",
             ],
-            _lines.All);
+            _log.Lines);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class JoinAskerTests : IDisposable
 
         await AskAsync([Ports.TakeAddress()], ["me:12000"]).WaitAsync(Patience);
 
-        Assert.Empty(_lines.All);
+        Assert.Empty(_log.Lines);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class JoinAskerTests : IDisposable
         Assert.Equal(Enumerable.Repeat("{\"id\":\"n1\",\"addr\":\"me:12000\"}", 3), target.Bodies);
         Assert.StartsWith(
             $"No contact with a leader. Sending this member's address to {target.Address} in case",
-            Assert.Single(_lines.All), StringComparison.Ordinal);
+            Assert.Single(_log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -118,8 +118,8 @@ public sealed class JoinAskerTests : IDisposable
 
         await AskAsync([target.Address], ["me:12000"]).WaitAsync(Patience);
 
-        Assert.Equal($"{target.Address} rejected this member's address: only members.", _lines.All[1]);
-        Assert.Equal(2, _lines.All.Count);
+        Assert.Equal($"{target.Address} rejected this member's address: only members.", _log.Lines[1]);
+        Assert.Equal(2, _log.Lines.Count);
     }
 
     [Fact]
@@ -128,8 +128,8 @@ public sealed class JoinAskerTests : IDisposable
         using var target = new JoinTarget(int.MaxValue, 409, "{\"message\":\"name taken\"}", () => { });
         var asking = AskAsync([target.Address], ["me:12000"]);
 
-        await Eventually.HoldsAsync(() => Task.FromResult(target.Bodies.Count > 2));
-        Assert.Contains("name taken", Assert.Single(_lines.All));
+        await Eventually.HoldsAsync(() => target.Bodies.Count > 2);
+        Assert.Contains("name taken", Assert.Single(_log.Lines));
         await _stop.CancelAsync();
 
         await asking.WaitAsync(Patience);
@@ -154,38 +154,8 @@ public sealed class JoinAskerTests : IDisposable
             PauseWhenRefused = TimeSpan.FromMilliseconds(1),
             LeaderTimeout = TimeSpan.FromMilliseconds(1),
         };
-        return new JoinClient(options, _member, new(tls: null), new CryptoRandom(), TimeProvider.System, _lines)
+        var logger = _log.CreateLogger();
+        return new JoinClient(options, _member, new(tls: null), new CryptoRandom(), TimeProvider.System, logger)
             .RunAsync(_stop.Token);
-    }
-
-    private sealed class Lines : ILogger
-    {
-        private readonly List<string> _all = [];
-
-        public IReadOnlyList<string> All
-        {
-            get
-            {
-                lock (_all)
-                {
-                    return [.. _all];
-                }
-            }
-        }
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-            Func<TState, Exception?, string> formatter)
-        {
-            lock (_all)
-            {
-                _all.Add(formatter(state, exception));
-            }
-        }
     }
 }

@@ -10,12 +10,11 @@ public sealed class SecureJoinTests : IAsyncLifetime
 {
     private readonly TestCertificates _clientCa = new("Client CA");
     private readonly TestCertificates _peerCa = new("Peer CA");
-    private readonly TlsMember _first;
-    private readonly TlsMember _second;
+    private readonly TlsMember _first = new("n1");
+    private readonly TlsMember _second = new("n2");
 
     public SecureJoinTests()
     {
-        (_first, _second) = (new("n1", _peerCa.Directory), new("n2", _peerCa.Directory));
         foreach (var member in new[] { _first, _second })
         {
             (member.ClientTls, member.PeerTls) = (TlsMember.Mutual(_clientCa), TlsMember.Mutual(_peerCa));
@@ -32,7 +31,7 @@ public sealed class SecureJoinTests : IAsyncLifetime
     public async Task Node_can_make_http_and_grpc_calls_to_another_node_over_every_url_scheme()
     {
         await _second.StartAsync();
-        var outgoing = _second.Server!.Services.Outgoing;
+        var outgoing = _second.Server.Services.Outgoing;
 
         foreach (var url in _first.ClientUrls)
         {
@@ -54,7 +53,7 @@ public sealed class SecureJoinTests : IAsyncLifetime
     {
         await EnableAuthenticationAsync();
 
-        await _second.StartAsync(join: _first.Url("https", 1));
+        await _second.JoinAsync(_first.Url("https", 1));
 
         await _second.Log.AwaitAsync("Joined");
         Assert.Equal(_second.PeerUrls, _first.Status.FindName("n2")!.PeerUrls);
@@ -66,13 +65,13 @@ public sealed class SecureJoinTests : IAsyncLifetime
         await EnableAuthenticationAsync();
         var target = _first.Url("http", 2);
 
-        await _second.StartAsync(target);
+        await _second.JoinAsync(target);
         await _second.Log.AwaitAsync("start this node with --join-user root");
-        await _second.DisposeAsync();
-        await _second.StartAsync(target, new NetworkCredential("root", "wrong-secret"));
+        await _second.StopAsync();
+        await _second.JoinAsync(target, new NetworkCredential("root", "wrong-secret"));
         await _second.Log.AwaitAsync("check the password of --join-user");
-        await _second.DisposeAsync();
-        await _second.StartAsync(target, new NetworkCredential("root", "right-secret"));
+        await _second.StopAsync();
+        await _second.JoinAsync(target, new NetworkCredential("root", "right-secret"));
         await _second.Log.AwaitAsync("Joined");
 
         Assert.DoesNotContain(
@@ -87,7 +86,7 @@ public sealed class SecureJoinTests : IAsyncLifetime
         using var foreign = new TestCertificates("Foreign CA");
         _second.PeerTls = TlsMember.Mutual(foreign);
 
-        await _second.StartAsync(join: _first.Url(scheme, 1));
+        await _second.JoinAsync(_first.Url(scheme, 1));
 
         Assert.Contains("Cannot join", await _second.Log.AwaitAsync(expected), StringComparison.Ordinal);
     }
@@ -102,7 +101,7 @@ public sealed class SecureJoinTests : IAsyncLifetime
 
     private async Task EnableAuthenticationAsync()
     {
-        var auth = new Protocol.Auth.AuthClient(_first.Server!.CallInvoker);
+        var auth = new Protocol.Auth.AuthClient(_first.Server.CallInvoker);
         await auth.UserAddAsync(new AuthUserAddRequest { Name = "root", Password = "right-secret" });
         await auth.RoleAddAsync(new AuthRoleAddRequest { Name = "root" });
         await auth.UserGrantRoleAsync(new AuthUserGrantRoleRequest { User = "root", Role = "root" });

@@ -9,8 +9,7 @@ public sealed class ClusterLoadTests
     [Fact]
     public async Task Leases_are_limited_per_member_but_request_statistics_are_summed_over_reachable_members()
     {
-        using var directory = new TempDirectory();
-        var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");
+        var nodes = RunningNode.Cluster("n1", "n2", "n3");
         await using RunningNode one = nodes[0], two = nodes[1], three = nodes[2];
         await RunningNode.StartWithStableLeaderAsync(nodes);
         await Eventually.HoldsAsync(async () =>
@@ -41,8 +40,7 @@ public sealed class ClusterLoadTests
     [Fact]
     public async Task Metrics_show_the_usage_of_a_prefix_while_auth_is_off()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         await node.StartAsync();
         await Eventually.HoldsAsync(async () =>
             (await node.PostAsync("/policies", """{"prefixBase64":"+wo=","maxBytes":9}""")).Status
@@ -58,9 +56,10 @@ public sealed class ClusterLoadTests
     public async Task Slow_read_is_logged_with_its_range_and_its_caller()
     {
         await using var api = await ApiUnderTest.StartAsync();
-        using var log = new LineLog();
+        using var log = new TestLog();
         var monitor = new Services.RequestMonitor(
-            api.Member, outages: null!, api.Services.Rejections, TimeSpan.Zero, TimeProvider.System, log);
+            api.Member, outages: null!, api.Services.Rejections, TimeSpan.Zero, TimeProvider.System,
+            log.CreateLogger());
         var caller = new Caller(new Credentials(IPAddress.Loopback)) { User = "a\nb" };
 
         monitor.Gathered(new("/a/"u8.ToArray(), "/a0"u8.ToArray()), caller, bytes: 7, TimeSpan.FromSeconds(1));

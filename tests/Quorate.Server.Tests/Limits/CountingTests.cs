@@ -5,10 +5,10 @@ using Quorate.Server.Services;
 
 namespace Quorate.Server.Tests.Limits;
 
-/// <summary>The data structures behind user limits and <c>/top</c>, on a manual clock.</summary>
+/// <summary>The data structures behind user limits and <c>/top</c>, on a fake clock.</summary>
 public sealed class CountingTests
 {
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
 
     [Fact]
     public void Throttle_refills_at_its_rate_and_stores_at_most_one_second_of_tokens()
@@ -20,23 +20,34 @@ public sealed class CountingTests
 
         int TakeAfter(int ms)
         {
-            _clock.Ms += ms;
+            Advance(ms);
             return Enumerable.Range(0, 1000).Count(_ => throttle.TryTake(100));
         }
     }
 
     [Fact]
-    public void Throttle_delays_a_limited_number_of_calls_by_varied_but_bounded_times()
+    public async Task Throttle_delays_a_limited_number_of_calls_by_varied_but_bounded_times()
     {
         var throttle = new Throttle(_clock);
 
-        var delayed = Enumerable.Range(0, 10_000)
-            .Count(at => !throttle.DelayAsync(0, TimeSpan.FromMilliseconds(at == 3 ? 10 : 9000)).AsTask().IsCompleted);
+        // Without a synchronization context, each call resumes inside Advance, and so measures its exact delay.
+        var delaysMs = await Task.Run(async () =>
+        {
+            var calls = Enumerable.Range(0, 10_000)
+                .Select(at => throttle.DelayAsync(0, TimeSpan.FromMilliseconds(at == 3 ? 10 : 9000)).AsTask())
+                .Where(static call => !call.IsCompleted).ToList();
+            while (!calls.TrueForAll(static call => call.IsCompleted))
+            {
+                Advance(1);
+            }
 
-        Assert.Equal(4096, delayed);
-        Assert.Equal([20, 25, 30, 5], _clock.DelaysMs.Take(4));
-        Assert.Equal(Throttle.DelayMsMax, _clock.DelaysMs.Max());
-        Assert.InRange(_clock.DelaysMs.CountBy(ms => ms).Max(same => same.Value), 1, 10);
+            return Array.ConvertAll(await Task.WhenAll(calls), static delay => (int)delay.TotalMilliseconds);
+        });
+
+        Assert.Equal(4096, delaysMs.Length);
+        Assert.Equal([20, 25, 30, 5], delaysMs.Take(4));
+        Assert.Equal(Throttle.DelayMsMax, delaysMs.Max());
+        Assert.InRange(delaysMs.CountBy(ms => ms).Max(same => same.Value), 1, 10);
     }
 
     [Theory]
@@ -46,7 +57,7 @@ public sealed class CountingTests
     {
         var (random, table, owners) = (new Random(seed), LeaseTable.Empty, new Dictionary<long, string>());
         var counts = new LeaseCounts(() => table, _clock);
-        for (var step = 0; step < 5000; step++, _clock.Ms += 10)
+        for (var step = 0; step < 5000; step++, Advance(10))
         {
             var (user, id) = ($"u{random.Next(3)}", random.Next(1, 40));
             if (owners.Remove(id))
@@ -67,7 +78,7 @@ public sealed class CountingTests
                     // grant is applied below, the lease must still count toward the user's limit.
                     counts.SweepAll();
                     counts.End(user, id, TimeSpan.FromMilliseconds(5));
-                    _clock.Ms++;
+                    Advance(1);
                     counts.SweepAll();
                 }
 
@@ -82,7 +93,7 @@ public sealed class CountingTests
     {
         var counts = new LeaseCounts(() => LeaseTable.Empty, _clock);
 
-        for (var id = 1; id < 10_000; id++, _clock.Ms++)
+        for (var id = 1; id < 10_000; id++, Advance(1))
         {
             if (counts.TryBegin("a", max: 0) && counts.End("a", id))
             {
@@ -138,13 +149,13 @@ public sealed class CountingTests
     {
         var (tracker, caller) = (new LoadTracker(_clock), CallerOf("k"));
 
-        for (; _clock.Ms < 31_000; _clock.Ms += 10)
+        for (var ms = 0; ms < 31_000; ms += 10, Advance(10))
         {
             tracker.Record(caller, new Cost(Requests: 2));
         }
 
         Assert.Equal(2000, tracker.Read().Where(row => row.Name == "192.0.2.1").Sum(row => row.Load.Requests));
-        _clock.Ms += 12_000;
+        Advance(12_000);
         Assert.Empty(tracker.Read());
     }
 
@@ -166,28 +177,12 @@ public sealed class CountingTests
         Assert.InRange(allocating, 1, 32);
     }
 
+    private void Advance(int ms) => _clock.Advance(TimeSpan.FromMilliseconds(ms));
+
     private static Caller CallerOf(string key)
     {
         var caller = new Caller(new Credentials(IPAddress.Parse("::ffff:192.0.2.1"))) { User = "alice" };
         caller.Usage.OnKeys(new KeySpan(Encoding.UTF8.GetBytes(key), new byte[1]));
         return caller;
-    }
-
-    // A manual clock whose timers never fire.
-    private sealed class Clock : TimeProvider
-    {
-        public long Ms { get; set; }
-
-        public List<int> DelaysMs { get; } = [];
-
-        public override long TimestampFrequency => 1000;
-
-        public override long GetTimestamp() => Ms;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            DelaysMs.Add((int)dueTime.TotalMilliseconds);
-            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
-        }
     }
 }

@@ -31,7 +31,7 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
             who => ResultOfAsync(node.Kv.PutAsync(new() { Key = key }, who)),
             who => ResultOfAsync(node.Kv.RangeAsync(new() { Key = key }, who)),
             who => ResultOfAsync(node.Kv.TxnAsync(mixed, who)),
-            who => ResultOfAsync(node.Leases.LeaseTimeToLiveAsync(new() { ID = 1 }, who)),
+            who => ResultOfAsync(node.Lease.LeaseTimeToLiveAsync(new() { ID = 1 }, who)),
             who => ResultOfAsync(embedded.PutAsync(new() { Key = key }, who)),
             who => HttpAsync("POST", "/v3/kv/put", who, $$"""{"key":"{{key.ToBase64()}}"}"""),
             who => HttpAsync("PUT", "/key/fast/k", who, "v"),
@@ -71,8 +71,8 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
             () => ResultOfAsync(node.Kv.DeleteRangeAsync(new() { Key = key }, user)),
             () => ResultOfAsync(node.Kv.TxnAsync(delete, user)),
             () => ResultOfAsync(new Protocol.Lock.LockClient(node.Channel).UnlockAsync(new() { Key = key }, user)),
-            async () => await ResultOfAsync(node.Leases.LeaseRevokeAsync(
-                new() { ID = (await node.Leases.LeaseGrantAsync(new() { TTL = 600 }, node.Root)).ID }, user)),
+            async () => await ResultOfAsync(node.Lease.LeaseRevokeAsync(
+                new() { ID = (await node.Lease.LeaseGrantAsync(new() { TTL = 600 }, node.Root)).ID }, user)),
             () => HttpAsync("DELETE", "/key/tidy/k", user),
             () => HttpAsync("POST", "/txn", user, """{"writes":[{"op":"remove","key":"tidy/k"}]}"""),
             () => HttpAsync("POST", "/v3/lease/keepalive", user, $$"""{"ID":{{SecuredNode.SecretLease}}}"""),
@@ -123,8 +123,8 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
     public async Task Only_live_leases_and_pending_grants_count_toward_the_lease_limit()
     {
         var user = await node.AddUserAsync("tenant");
-        await node.Leases.LeaseGrantAsync(new() { ID = 500, TTL = 600 }, user);
-        await node.Leases.LeaseGrantAsync(new() { TTL = 1 }, user);
+        await node.Lease.LeaseGrantAsync(new() { ID = 500, TTL = 600 }, user);
+        await node.Lease.LeaseGrantAsync(new() { TTL = 1 }, user);
         await _policies.SetAsync(new() { User = new() { User = "tenant", MaxLeases = 3 } }, node.Root);
         Assert.Contains("already exists", await GrantAsync(SecuredNode.SecretLease));
         await Eventually.HoldsAsync(async () => (await UsageAsync("tenant")).UsedLeases == 1);
@@ -132,11 +132,11 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
         var errors = await ErrorsOfBurstAsync(() => GrantAsync(0));
 
         Assert.Equal(18, errors.Count(error => error.Contains("user \"tenant\" has max-leases 3")));
-        await node.Leases.LeaseRevokeAsync(new() { ID = 500 }, node.Root);
+        await node.Lease.LeaseRevokeAsync(new() { ID = 500 }, node.Root);
         Assert.Equal(Ok, await GrantAsync(0));
 
         Task<string> GrantAsync(long id) =>
-            ResultOfAsync(node.Leases.LeaseGrantAsync(new() { ID = id, TTL = 600 }, user));
+            ResultOfAsync(node.Lease.LeaseGrantAsync(new() { ID = id, TTL = 600 }, user));
     }
 
     [Fact]

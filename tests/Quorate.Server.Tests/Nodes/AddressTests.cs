@@ -65,23 +65,19 @@ public sealed class AddressTests
     [Fact]
     public async Task A_node_without_an_advertised_url_accepts_setup_at_any_local_address()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         var port = new Uri(node.ServerOptions.ListenPeerUrls[0]).Port;
-        await using var server = await QuorateServer.StartAsync(
+        await node.StartAsync(
             node.ServerOptions,
             new MemberOptions
             {
                 Name = "n1",
-                DataDirectory = directory.Path,
+                DataDirectory = node.Root,
                 InitialCluster = [],
                 StartsUnconfigured = true,
                 AdvertisePeerUrls = [$"http://no-such-host.invalid:{port}"],
                 AdvertisedIsAssumed = true,
-            },
-            NullLoggerFactory.Instance,
-            meters: null,
-            CancellationToken.None);
+            });
 
         Assert.Equal(HttpStatusCode.BadRequest, (await node.PostAsync("/setup", Setup(port - 1))).Status);
         var done = await node.PostAsync("/setup", Setup(port));

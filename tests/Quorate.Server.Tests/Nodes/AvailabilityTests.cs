@@ -16,8 +16,7 @@ public sealed class AvailabilityTests
     [Fact]
     public async Task Removed_or_wiped_member_appears_unavailable_to_load_balancers()
     {
-        using var directory = new TempDirectory();
-        var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");
+        var nodes = RunningNode.Cluster("n1", "n2", "n3");
         await using RunningNode healthy = nodes[0], second = nodes[1], victim = nodes[2];
         await victim.StartAsync();
         using (var early = await Http2Wire.ConnectAsync(victim.ClientUrl))
@@ -51,8 +50,7 @@ public sealed class AvailabilityTests
     [Fact]
     public async Task Member_with_a_stalled_disk_keeps_leases_alive_and_sends_other_calls_elsewhere()
     {
-        using var directory = new TempDirectory();
-        var (nodes, disk) = (RunningNode.Cluster(directory.Path, "n1", "n2", "n3"), new SlowDisk());
+        var (nodes, disk) = (RunningNode.Cluster("n1", "n2", "n3"), new SlowDisk());
         await using RunningNode healthy = nodes[0], second = nodes[1], victim = nodes[2];
         (victim.Files, victim.RequestTimeout) = (disk, TimeSpan.FromMinutes(1));
         await RunningNode.StartWithStableLeaderAsync(nodes, electionTimeout: TimeSpan.FromSeconds(4));

@@ -7,18 +7,10 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>A node that has reached a limit on memory or connections logs that, and can still be monitored.</summary>
-public sealed class ExhaustedLimitTests : IAsyncLifetime, IDisposable
+public sealed class ExhaustedLimitTests : IAsyncLifetime
 {
-    private readonly TempDirectory _directory = new();
-    private readonly LineLog _log = new();
     private readonly List<Http2Wire> _wires = [];
-    private readonly RunningNode _node;
-
-    public ExhaustedLimitTests()
-    {
-        _node = RunningNode.Cluster(_directory.Path, "n1")[0];
-        (_node.Limits, _node.Loggers) = (new ClientLimits { MemoryBudgetBytes = MemoryBudget.MinBytes }, _log);
-    }
+    private readonly RunningNode _node = new() { Limits = new() { MemoryBudgetBytes = MemoryBudget.MinBytes } };
 
     private MemoryBudget Budget => _node.Server.Services.Memory;
 
@@ -43,7 +35,7 @@ public sealed class ExhaustedLimitTests : IAsyncLifetime, IDisposable
 
         using var channel = GrpcChannel.ForAddress(_node.ClientUrl);
         await new Health.HealthClient(channel).CheckAsync(new HealthCheckRequest());
-        var line = Assert.Single(_log.Lines, static line => line.StartsWith("Rejected", StringComparison.Ordinal));
+        var line = Assert.Single(_node.Log.Lines, static line => line.StartsWith("Rejected", StringComparison.Ordinal));
         Assert.Contains(cause, line, StringComparison.Ordinal);
         Assert.Contains(flag, line, StringComparison.Ordinal);
     }
@@ -58,7 +50,7 @@ public sealed class ExhaustedLimitTests : IAsyncLifetime, IDisposable
             _wires.Add(await ConnectAsync(_node.ClientUrl));
         }
 
-        await Eventually.HoldsAsync(() => Task.FromResult(connections.Rejections >= 1100));
+        await Eventually.HoldsAsync(() => connections.Rejections >= 1100);
 
         Assert.Equal(HttpStatusCode.OK, await GetAsync("/livez", HttpVersion.Version11));
     }
@@ -91,14 +83,12 @@ public sealed class ExhaustedLimitTests : IAsyncLifetime, IDisposable
         await _node.DisposeAsync();
     }
 
-    public void Dispose() => _directory.Dispose();
-
     // Starts the node, and opens one connection.
     private async Task StartAsync(int connectionsMax)
     {
         _node.ConnectionsMax = connectionsMax;
         await _node.StartAsync();
-        await _log.AwaitAsync("ready to serve client requests");
+        await _node.Log.AwaitAsync("ready to serve client requests");
         _wires.Add(await ConnectAsync(_node.ClientUrl));
         await _wires[0].SettleAsync();
     }

@@ -1,14 +1,10 @@
 using System.IO.Pipelines;
-using Microsoft.Extensions.Logging;
-using Quorate.Server.Tests.Users;
 
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>Other code stays off the I/O threads, and a blocked I/O thread is reported.</summary>
 public sealed class IoThreadTests
 {
-    private readonly LineLog _log = new();
-
     [Theory]
     [InlineData(false, false)]
     [InlineData(false, true)]
@@ -46,12 +42,12 @@ public sealed class IoThreadTests
     [InlineData(5, 0)]
     public void Blocked_thread_is_reported_once_unless_the_process_was_paused(int secondsPerCheck, int stalls)
     {
-        var (clock, blocked) = (new ManualClock(), new List<IThreadPoolWorkItem>());
-        var monitor = new IoThreadMonitor([static probe => probe.Execute(), blocked.Add], _log, clock);
+        var (log, clock, blocked) = (new TestLog(), new FakeTimeProvider(), new List<IThreadPoolWorkItem>());
+        var monitor = new IoThreadMonitor([static probe => probe.Execute(), blocked.Add], log.CreateLogger(), clock);
 
         for (var check = 0; check < 6; check++)
         {
-            clock.Seconds += secondsPerCheck;
+            clock.Advance(TimeSpan.FromSeconds(secondsPerCheck));
             monitor.Check();
         }
 
@@ -59,48 +55,24 @@ public sealed class IoThreadTests
         monitor.Check();
 
         Assert.Equal(stalls, monitor.Stalls);
-        Assert.Equal(stalls, _log.Lines.Count(static line => line.Contains("blocked for 2000 ms")));
-        Assert.Equal(stalls, _log.Lines.Count(static line => line.Contains("resumed")));
+        Assert.Equal(stalls, log.Lines.Count(static line => line.Contains("blocked for 2000 ms")));
+        Assert.Equal(stalls, log.Lines.Count(static line => line.Contains("resumed")));
     }
 
     [Fact]
     public async Task Blocked_log_sink_loses_messages_but_does_not_block_the_caller()
     {
-        var sink = new BlockedSink(_log);
-        using var sinks = new LoggerFactory([sink]);
-        using var loggers = new QueuedLoggers(sinks);
+        var released = new TaskCompletionSource();
+        var log = new TestLog(onRecord: _ => released.Task.Wait());
+        using var loggers = new QueuedLoggers(log);
         var logger = loggers.CreateLogger("test");
 
         await Task.Run(() => Enumerable.Range(1, QueuedLoggers.QueuedMax + 7).ToList()
             .ForEach(number => logger.Joined($"{number}"))).WaitAsync(TimeSpan.FromMinutes(1));
-        sink.Released.SetResult();
+        released.SetResult();
 
-        await _log.AwaitAsync($"\"{QueuedLoggers.QueuedMax}\"");
-        await _log.AwaitAsync("Dropped 7 log messages");
-        Assert.Equal(QueuedLoggers.QueuedMax + 1, _log.Lines.Count);
-    }
-
-    private sealed class BlockedSink(ILogger inner) : ILoggerProvider, ILogger
-    {
-        public TaskCompletionSource Released { get; } = new();
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-            Func<TState, Exception?, string> formatter)
-        {
-            Released.Task.Wait();
-            inner.Log(logLevel, eventId, state, exception, formatter);
-        }
-
-        public void Dispose()
-        {
-        }
+        await log.AwaitAsync($"\"{QueuedLoggers.QueuedMax}\"");
+        await log.AwaitAsync("Dropped 7 log messages");
+        Assert.Equal(QueuedLoggers.QueuedMax + 1, log.Lines.Count);
     }
 }

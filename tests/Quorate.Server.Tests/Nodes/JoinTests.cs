@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Node;
 using Quorate.Server.Tests.Http;
 
@@ -10,15 +9,9 @@ namespace Quorate.Server.Tests.Nodes;
 [Collection("real nodes")]
 public sealed class JoinTests : IAsyncLifetime
 {
-    private readonly TempDirectory _directory = new();
-    private readonly List<QuorateServer> _servers = [];
-    private RunningNode[] _nodes = [];
+    private readonly RunningNode[] _nodes = [new("n1"), new("n2"), new("n3")];
 
-    public Task InitializeAsync()
-    {
-        _nodes = RunningNode.Cluster(_directory.Path, "n1", "n2", "n3");
-        return Task.CompletedTask;
-    }
+    public Task InitializeAsync() => Task.CompletedTask;
 
     [Fact]
     public async Task A_node_joins_through_the_first_reachable_join_address_and_needs_none_after_a_restart()
@@ -32,12 +25,12 @@ public sealed class JoinTests : IAsyncLifetime
         await BecomesMemberAsync(_nodes[2]);
         Assert.Equal(HttpStatusCode.OK, (await _nodes[2].PostAsync("/key?wait=1m", "{\"a\":\"1\"}")).Status);
 
-        await _servers[1].StopAsync();
+        await _nodes[1].StopAsync();
         await StartAsync(_nodes[1], [Ports.TakeAddress()]);
-        Assert.Equal(NodeState.Member, _servers[3].Member.Status().NodeState);
+        Assert.Equal(NodeState.Member, _nodes[1].Server.Member.Status().NodeState);
         Assert.Equal("{\"a\":\"1\"}", (await _nodes[1].GetAsync("/key/a?wait=1m")).Text);
         Assert.Equal(
-            ["n1", "n2", "n3"], _servers[3].Member.Status().Members.Select(member => member.Name).Order());
+            ["n1", "n2", "n3"], _nodes[1].Server.Member.Status().Members.Select(member => member.Name).Order());
     }
 
     [Fact]
@@ -48,7 +41,7 @@ public sealed class JoinTests : IAsyncLifetime
 
         await BecomesMemberAsync(_nodes[1]);
 
-        Assert.Equal(_servers[0].Member.Status().ClusterId, _servers[1].Member.Status().ClusterId);
+        Assert.Equal(_nodes[0].Server.Member.Status().ClusterId, _nodes[1].Server.Member.Status().ClusterId);
     }
 
     [Fact]
@@ -64,24 +57,15 @@ public sealed class JoinTests : IAsyncLifetime
         using var request = new StreamReader(connection.GetStream());
         Assert.Equal("POST /join HTTP/1.1", await request.ReadLineAsync(limit.Token));
 
-        await _servers[0].StopAsync().WaitAsync(limit.Token);
-        await _servers[0].Stopped;
+        await _nodes[0].Server.StopAsync().WaitAsync(limit.Token);
+        await _nodes[0].Server.Stopped;
 
         var error = await Xunit.Record.ExceptionAsync(() => request.ReadToEndAsync(limit.Token));
         Assert.True(error is null or IOException, $"The connection was neither closed nor reset: {error}");
         Assert.False(target.Pending());
     }
 
-    public async Task DisposeAsync()
-    {
-        await Task.WhenAll(_servers.Select(server => server.StopAsync("the test", isGraceful: false)));
-        foreach (var node in _nodes)
-        {
-            await node.DisposeAsync();
-        }
-
-        _directory.Dispose();
-    }
+    public Task DisposeAsync() => RunningNode.DisposeAllAsync(_nodes);
 
     // Polls the status over HTTP, because the server's Member object is unavailable while the node switches clusters.
     private static Task BecomesMemberAsync(RunningNode node) =>
@@ -98,7 +82,7 @@ public sealed class JoinTests : IAsyncLifetime
         while (true)
         {
             var connection = await target.AcceptTcpClientAsync(limit);
-            await Eventually.HoldsAsync(() => Task.FromResult(connection.Client.Poll(0, SelectMode.SelectRead)));
+            await Eventually.HoldsAsync(() => connection.Client.Poll(0, SelectMode.SelectRead));
             if (connection.Available > 0)
             {
                 return connection;
@@ -110,29 +94,11 @@ public sealed class JoinTests : IAsyncLifetime
 
     private static string Authority(RunningNode node) => new Uri(node.ClientUrl).Authority;
 
-    private async Task StartAsync(RunningNode node, string[] targets, bool? waits = null, JoinOptions? join = null)
+    private static Task StartAsync(RunningNode node, string[] targets, bool? waits = null, JoinOptions? join = null)
     {
-        join ??= new JoinOptions();
-        var peers = node.ServerOptions.ListenPeerUrls;
-        _servers.Add(await QuorateServer.StartAsync(
-            new ServerOptions
-            {
-                ListenClientUrls = [node.ClientUrl],
-                ListenPeerUrls = peers,
-                Join = join with { Targets = targets, Addresses = [new Uri(peers[0]).Authority] },
-            },
-            new MemberOptions
-            {
-                Name = node.Name,
-                DataDirectory = node.MemberOptions.DataDirectory,
-                InitialCluster = [new StartMember(node.Name, peers)],
-                StartsUnconfigured = waits ?? targets.Length > 0,
-                AdvertisePeerUrls = peers,
-                AdvertiseClientUrls = [node.ClientUrl],
-                ElectionTimeout = RunningNode.StableElectionTimeout,
-            },
-            NullLoggerFactory.Instance,
-            meters: null,
-            CancellationToken.None));
+        node.Join = (join ?? new JoinOptions()) with { Targets = targets, Addresses = [node.PeerAddress] };
+        node.StartsUnconfigured = waits ?? targets.Length > 0;
+        node.ElectionTimeout = RunningNode.StableElectionTimeout;
+        return node.StartAsync();
     }
 }

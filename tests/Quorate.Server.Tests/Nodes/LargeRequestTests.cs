@@ -18,8 +18,7 @@ public sealed class LargeRequestTests
     [Fact]
     public async Task Value_of_32_MiB_is_replicated_and_recovered_by_nodes_with_a_lower_request_limit()
     {
-        using var directory = new TempDirectory();
-        var nodes = RunningNode.Cluster(directory.Path, "n1", "n2", "n3");
+        var nodes = RunningNode.Cluster("n1", "n2", "n3");
         await using RunningNode writer = nodes[0], other = nodes[1], third = nodes[2];
         var (usual, bytes) = (writer.Limits, new byte[32 << 20]);
         new Random(1).NextBytes(bytes);

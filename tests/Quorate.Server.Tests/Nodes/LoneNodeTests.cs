@@ -5,7 +5,6 @@ using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Protocol;
 
 namespace Quorate.Server.Tests.Nodes;
@@ -16,8 +15,7 @@ public sealed class LoneNodeTests
     [Fact]
     public async Task Node_keeps_its_data_across_a_graceful_shutdown()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
 
         await node.StartAsync();
         var written = await node.PostAsync("/key?wait=1m", "{\"a\":\"1\"}");
@@ -34,45 +32,35 @@ public sealed class LoneNodeTests
     [Fact]
     public async Task Startup_on_a_port_in_use_reports_the_port_and_releases_its_resources()
     {
-        using var directory = new TempDirectory();
-        await using var first = RunningNode.Cluster(Path.Combine(directory.Path, "a"), "n1")[0];
-        await using var second = RunningNode.Cluster(Path.Combine(directory.Path, "b"), "n1")[0];
+        await using RunningNode first = new(), second = new() { ClientUrls = first.ClientUrls };
         await first.StartAsync();
-        var options = new ServerOptions
-        {
-            ListenClientUrls = [first.ClientUrl],
-            ListenPeerUrls = second.ServerOptions.ListenPeerUrls,
-        };
 
-        var fault = await Assert.ThrowsAnyAsync<IOException>(() => QuorateServer.StartAsync(
-            options, second.MemberOptions, NullLoggerFactory.Instance, meters: null, CancellationToken.None));
+        var fault = await Assert.ThrowsAnyAsync<IOException>(second.StartAsync);
 
         Assert.Contains(first.ClientUrl, fault.Message, StringComparison.Ordinal);
 
         // Directory and peer port are free again.
+        second.ClientUrls = [second.ClientUrl];
         await second.StartAsync();
     }
 
     [Fact]
     public async Task All_invalid_settings_are_reported_before_startup()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         var options = new ServerOptions { ListenClientUrls = ["ftp://x:1"], KeysMax = 0 };
 
-        var fault = await Assert.ThrowsAsync<ArgumentException>(() => QuorateServer.StartAsync(
-            options, node.MemberOptions, NullLoggerFactory.Instance, meters: null, CancellationToken.None));
+        var fault = await Assert.ThrowsAsync<ArgumentException>(() => node.StartAsync(options, node.MemberOptions));
 
         Assert.Contains("ftp://x:1", fault.Message, StringComparison.Ordinal);
         Assert.Contains("keys per request", fault.Message, StringComparison.Ordinal);
-        Assert.Empty(Directory.GetFileSystemEntries(directory.Path));
+        Assert.Empty(Directory.GetFileSystemEntries(node.Root));
     }
 
     [Fact]
     public async Task Node_can_be_embedded_in_an_existing_web_application()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddQuorateServer(

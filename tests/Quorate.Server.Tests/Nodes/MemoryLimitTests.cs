@@ -70,8 +70,8 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
 
         // A large range releases its first reservation when it switches to pieces, so usage rises and falls until the
         // last ones have been rejected.
-        await Eventually.HoldsAsync(() => Task.FromResult(kind != "large Range" || Budget.Rejections > rejections));
-        await Eventually.HoldsAsync(() => Task.FromResult(Budget.Used >= Budget.Limit / 4));
+        await Eventually.HoldsAsync(() => kind != "large Range" || Budget.Rejections > rejections);
+        await Eventually.HoldsAsync(() => Budget.Used >= Budget.Limit / 4);
         await AssertOthersAreServedAsync();
         Assert.InRange(Budget.Used, Budget.Limit / 4, Budget.Limit);
         Assert.True(streams < 600 || Budget.Rejections > rejections);
@@ -92,7 +92,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
             await socket.GetStream().WriteAsync("GET /range?prefix=large/ HTTP/1.1\r\nHost: h\r\n\r\n"u8.ToArray());
         }
 
-        await Eventually.HoldsAsync(() => Task.FromResult(Budget.Waiting > 0));
+        await Eventually.HoldsAsync(() => Budget.Waiting > 0);
         await AssertOthersAreServedAsync();
         Assert.InRange(Budget.Used, Budget.Limit / 2, Budget.Limit);
 
@@ -128,7 +128,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
         var range = node.Kv.RangeAsync(One).ResponseAsync;
         var (key, list) = (node.Node.GetAsync("/key/large/00"), node.Node.GetAsync("/range?prefix=large/00"));
 
-        await Eventually.HoldsAsync(() => Task.FromResult(Budget.Waiting == 5 || range.IsCompleted));
+        await Eventually.HoldsAsync(() => Budget.Waiting == 5 || range.IsCompleted);
         other.Dispose();
 
         Assert.Equal(1 << 20, Assert.Single((await range).Kvs).Value.Length);
@@ -233,8 +233,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     [Fact]
     public async Task Connections_beyond_the_limit_get_an_error_but_can_still_read_metrics()
     {
-        using var directory = new TempDirectory();
-        await using var full = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var full = new RunningNode();
         full.ConnectionsMax = 1;
         await full.StartAsync();
         using var only = await ConnectAsync(full.ClientUrl);
@@ -269,26 +268,11 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
     }
 
     /// <summary>A node that stores 1 MiB values whose total size exceeds the memory limit of one response.</summary>
-    public sealed class SmallNode : IAsyncLifetime
+    public sealed class SmallNode : GrpcNode
     {
-        private readonly TempDirectory _directory = new();
-
-        public SmallNode()
+        public override async Task InitializeAsync()
         {
-            Node = RunningNode.Cluster(_directory.Path, "n1")[0];
             Node.Limits = new ClientLimits { MemoryBudgetBytes = MemoryBudget.MinBytes };
-            Channel = GrpcChannel.ForAddress(Node.ClientUrl, new GrpcChannelOptions { MaxReceiveMessageSize = null });
-            Kv = new KV.KVClient(Channel);
-        }
-
-        public GrpcChannel Channel { get; }
-
-        public KV.KVClient Kv { get; }
-
-        internal RunningNode Node { get; }
-
-        public async Task InitializeAsync()
-        {
             await Node.StartAsync();
             await FillAsync("large/", Values);
         }
@@ -306,13 +290,6 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
         /// Waits until less than 1 MiB of the budget is in use, which allows for a few open connections.
         /// </summary>
         public Task WaitUntilIdleAsync() => Eventually.HoldsAsync(
-            () => Task.FromResult(Node.Server.Services.Memory is { Used: >= 0 and < 1 << 20, Waiting: 0 }));
-
-        public async Task DisposeAsync()
-        {
-            Channel.Dispose();
-            await Node.DisposeAsync();
-            _directory.Dispose();
-        }
+            () => Node.Server.Services.Memory is { Used: >= 0 and < 1 << 20, Waiting: 0 });
     }
 }

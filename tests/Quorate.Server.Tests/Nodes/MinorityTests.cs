@@ -9,35 +9,27 @@ public sealed class MinorityTests
     [Fact]
     public async Task Node_without_a_quorum_serves_only_stale_reads_until_a_peer_returns()
     {
-        var cluster = new ThreeNodes { HasStableLeader = false };
+        await using var cluster = new ThreeNodes { HasStableLeader = false };
         await cluster.InitializeAsync();
-        try
-        {
-            var (leader, followers) = await cluster.RolesAsync();
-            await leader.PostAsync("/key?wait=1m", "{\"kept\":\"1\"}");
-            await Eventually.HoldsAsync(async () =>
-                (await leader.GetAsync("/key/kept?level=stale")).Status == HttpStatusCode.OK);
+        var (leader, followers) = await cluster.RolesAsync();
+        await leader.PostAsync("/key?wait=1m", "{\"kept\":\"1\"}");
+        await Eventually.HoldsAsync(async () =>
+            (await leader.GetAsync("/key/kept?level=stale")).Status == HttpStatusCode.OK);
 
-            await Task.WhenAll(followers.Select(follower => follower.StopAsync()));
-            await AssertRefusesAsync(leader, followers);
-            await AssertReadsStaleAsync(leader);
+        await Task.WhenAll(followers.Select(follower => follower.StopAsync()));
+        await AssertRefusesAsync(leader, followers);
+        await AssertReadsStaleAsync(leader);
 
-            await followers[0].StartAsync();
-            await Eventually.HoldsAsync(async () =>
-                (await followers[0].PostAsync("/key?wait=1m", "{\"after\":\"1\"}")).Status == HttpStatusCode.OK);
-            Assert.Equal("{\"kept\":\"1\"}", (await followers[0].GetAsync("/key/kept?wait=1m")).Text);
-        }
-        finally
-        {
-            await cluster.DisposeAsync();
-        }
+        await followers[0].StartAsync();
+        await Eventually.HoldsAsync(async () =>
+            (await followers[0].PostAsync("/key?wait=1m", "{\"after\":\"1\"}")).Status == HttpStatusCode.OK);
+        Assert.Equal("{\"kept\":\"1\"}", (await followers[0].GetAsync("/key/kept?wait=1m")).Text);
     }
 
     [Fact]
     public async Task Bootstrapping_node_rejects_requests_and_names_the_members_it_is_waiting_for()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1", "n2", "n3")[0];
+        await using var node = RunningNode.Cluster("n1", "n2", "n3")[0];
         await node.StartAsync();
 
         var write = await node.PostAsync("/key", "{\"a\":\"1\"}");

@@ -76,10 +76,8 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
         }
 
         await node.Lease.LeaseRevokeAsync(new LeaseRevokeRequest { ID = revoked.ID });
-        while ((await node.Lease.LeaseTimeToLiveAsync(new LeaseTimeToLiveRequest { ID = expired.ID })).TTL >= 0)
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(50));
-        }
+        await Eventually.HoldsAsync(
+            async () => (await node.Lease.LeaseTimeToLiveAsync(new() { ID = expired.ID })).TTL < 0);
 
         var page = await ScrapeAsync();
         Assert.Equal(

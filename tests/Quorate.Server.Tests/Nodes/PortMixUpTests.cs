@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Node;
 using Quorate.Server.Tests.Http;
 
@@ -13,22 +12,11 @@ namespace Quorate.Server.Tests.Nodes;
 [Collection("real nodes")]
 public sealed class PortMixUpTests : IAsyncLifetime
 {
-    private readonly TempDirectory _directory = new();
-    private readonly LineLog _log = new();
-    private RunningNode _node = null!;
+    private readonly RunningNode _node = new();
 
-    public async Task InitializeAsync()
-    {
-        _node = RunningNode.Cluster(_directory.Path, "n1")[0];
-        _node.Loggers = _log;
-        await _node.StartAsync();
-    }
+    public Task InitializeAsync() => _node.StartAsync();
 
-    public async Task DisposeAsync()
-    {
-        await _node.DisposeAsync();
-        _directory.Dispose();
-    }
+    public async Task DisposeAsync() => await _node.DisposeAsync();
 
     [Fact]
     public async Task Client_that_connects_to_the_peer_port_by_mistake_gets_an_error_with_the_client_url()
@@ -51,7 +39,8 @@ public sealed class PortMixUpTests : IAsyncLifetime
             Assert.Contains("this is the Raft peer port of \"n1\"", answer.Message, StringComparison.Ordinal);
             Assert.Contains(_node.ClientUrl, answer.Message, StringComparison.Ordinal);
         });
-        var line = Assert.Single(_log.Lines, line => line.Contains("sent an HTTP request", StringComparison.Ordinal));
+        var line = Assert.Single(
+            _node.Log.Lines, line => line.Contains("sent an HTTP request", StringComparison.Ordinal));
         Assert.StartsWith("127.0.0.1:", line, StringComparison.Ordinal);
         Assert.Contains(_node.ClientUrl, line, StringComparison.Ordinal);
     }
@@ -59,27 +48,12 @@ public sealed class PortMixUpTests : IAsyncLifetime
     [Fact]
     public async Task Peer_that_connects_to_the_client_port_by_mistake_gets_an_error_with_the_peer_url()
     {
-        using var directory = new TempDirectory();
-        await using var second = RunningNode.Cluster(directory.Path, "n2")[0];
-        var own = second.MemberOptions;
-        var log = new LineLog();
-        await using var server = await QuorateServer.StartAsync(
-            second.ServerOptions,
-            new MemberOptions
-            {
-                Name = "n2",
-                DataDirectory = own.DataDirectory,
-                InitialCluster =
-                    [new StartMember("n1", [_node.ClientUrl]), new StartMember("n2", own.AdvertisePeerUrls)],
-                AdvertisePeerUrls = own.AdvertisePeerUrls,
-                AdvertiseClientUrls = own.AdvertiseClientUrls,
-            },
-            log,
-            meters: null,
-            CancellationToken.None);
+        await using var second = new RunningNode("n2");
+        second.InitialCluster = [new StartMember("n1", [_node.ClientUrl]), new StartMember("n2", second.PeerUrls)];
+        await second.StartAsync();
 
-        var dialer = await log.AwaitAsync("rejected this node (ClientPort)");
-        var dialed = await _log.AwaitAsync("connected to the client port");
+        var dialer = await second.Log.AwaitAsync("rejected this node (ClientPort)");
+        var dialed = await _node.Log.AwaitAsync("connected to the client port");
 
         Assert.Contains("this is the client port of \"n1\"", dialer, StringComparison.Ordinal);
         Assert.Contains($"http://{_node.PeerAddress}", dialer, StringComparison.Ordinal);
@@ -91,8 +65,7 @@ public sealed class PortMixUpTests : IAsyncLifetime
     [Fact]
     public async Task Adding_a_member_by_its_client_address_fails_with_an_error_that_gives_its_peer_address()
     {
-        using var directory = new TempDirectory();
-        await using var second = RunningNode.Cluster(directory.Path, "n2")[0];
+        await using var second = new RunningNode("n2");
         await second.StartAsync();
         var address = new Uri(second.ClientUrl).Authority;
 
@@ -105,30 +78,12 @@ public sealed class PortMixUpTests : IAsyncLifetime
     [Fact]
     public async Task Join_request_sent_to_the_peer_port_gets_an_error_that_explains_which_port_to_use()
     {
-        using var directory = new TempDirectory();
-        await using var second = RunningNode.Cluster(directory.Path, "n2")[0];
-        var own = second.MemberOptions;
-        var log = new LineLog();
-        await using var server = await QuorateServer.StartAsync(
-            new ServerOptions
-            {
-                ListenClientUrls = [second.ClientUrl],
-                ListenPeerUrls = own.AdvertisePeerUrls,
-                Join = new JoinOptions { Targets = [_node.PeerAddress], Addresses = [second.PeerAddress] },
-            },
-            new MemberOptions
-            {
-                Name = "n2",
-                DataDirectory = own.DataDirectory,
-                InitialCluster = own.InitialCluster,
-                StartsUnconfigured = true,
-                AdvertisePeerUrls = own.AdvertisePeerUrls,
-            },
-            log,
-            meters: null,
-            CancellationToken.None);
+        await using var second = new RunningNode("n2");
+        second.Join = new JoinOptions { Targets = [_node.PeerAddress], Addresses = [second.PeerAddress] };
+        second.StartsUnconfigured = true;
+        await second.StartAsync();
 
-        var line = await log.AwaitAsync("Cannot join the cluster");
+        var line = await second.Log.AwaitAsync("Cannot join the cluster");
         var put = await second.PostAsync("/key", """{"a":"1"}""");
 
         foreach (var words in new[] { line, put.Message })

@@ -1,20 +1,54 @@
 using System.Text;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Node;
 using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>One real node on loopback, with its own data directory and ports.</summary>
-internal sealed class RunningNode(
-    string name, string directory, IReadOnlyList<StartMember> cluster, string clientUrl) : IAsyncDisposable
+/// <summary>
+/// One real node on loopback, with its own ports and temporary directory. Its settings apply each time it starts.
+/// Unlike a node of <c>TestCluster</c>, it has real files or a fake disk, and accepts the member's internal settings.
+/// </summary>
+internal class RunningNode : IAsyncDisposable
 {
     /// <summary>Long enough that neither a stalled thread nor a slow fsync changes the leader.</summary>
     public static readonly TimeSpan StableElectionTimeout = TimeSpan.FromSeconds(20);
 
-    private QuorateServer? _server;
+    private readonly TempDirectory _directory = new();
+    private volatile QuorateServer? _server;
     private bool _hastensFirstElection = true;
+
+    public RunningNode(string name = "n1")
+    {
+        (Name, ClientUrl) = (name, $"http://{Ports.TakeAddress()}");
+        (ClientUrls, PeerUrls) = ([ClientUrl], [$"http://{Ports.TakeAddress()}"]);
+        Client = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
+        {
+            BaseAddress = new Uri(ClientUrl),
+            Timeout = TimeSpan.FromMinutes(2),
+        };
+    }
+
+    public IReadOnlyList<string> ClientUrls { get; set; }
+
+    public IReadOnlyList<string> PeerUrls { get; set; }
+
+    /// <summary>Peer URLs that the node listens on without advertising them.</summary>
+    public IReadOnlyList<string> ExtraPeerUrls { get; set; } = [];
+
+    public IReadOnlyList<string> MetricsUrls { get; set; } = [];
+
+    /// <summary>The bootstrap list. The default is a cluster of one.</summary>
+    public IReadOnlyList<StartMember> InitialCluster { get => field ?? [new(Name, PeerUrls)]; set; }
+
+    public bool StartsUnconfigured { get; set; }
+
+    public JoinOptions Join { get; set; } = new();
+
+    public TlsOptions ClientTls { get; set; } = new();
+
+    public TlsOptions PeerTls { get; set; } = new();
+
+    public bool InMemory { get; set; }
 
     /// <summary>The compatibility mode of the HTTP API.</summary>
     public Compat Compat { get; init; }
@@ -26,8 +60,7 @@ internal sealed class RunningNode(
 
     public int ConnectionsMax { get; set; } = new ServerOptions().ConnectionsMax;
 
-    /// <summary>The node's logger factory.</summary>
-    public ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
+    public TestLog Log { get; set; } = new();
 
     /// <summary>The store's quota; null for none.</summary>
     public long? QuotaBytes { get; set; } = 2L << 30;
@@ -60,43 +93,37 @@ internal sealed class RunningNode(
     /// <summary>Replaces the member's clock.</summary>
     public TimeProvider? Clock { get; set; }
 
+    public TimeSpan HeartbeatInterval { get; set; } = TimeSpan.FromMilliseconds(100);
+
     public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     public TimeSpan DrainTimeout { get; set; } = new ServerOptions().DrainTimeout;
 
-    public string Name => name;
+    public string Name { get; }
 
-    public string ClientUrl => clientUrl;
+    /// <summary>The default client URL, to which <see cref="Client"/> sends its requests.</summary>
+    public string ClientUrl { get; }
 
-    public QuorateServer Server => _server ?? throw new InvalidOperationException($"{name} does not run.");
+    /// <summary>The parent of the data directory. It is deleted with the node.</summary>
+    public string Root => _directory.Path;
 
-    public HttpClient Client { get; } = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
+    public QuorateServer? ServerIfRunning => _server;
+
+    public QuorateServer Server => _server ?? throw new InvalidOperationException($"{Name} is not running.");
+
+    public HttpClient Client { get; }
+
+    /// <summary>Creates the initial members of one cluster, without starting them.</summary>
+    public static RunningNode[] Cluster(params string[] names)
     {
-        BaseAddress = new Uri(clientUrl),
-        Timeout = TimeSpan.FromMinutes(2),
-    };
-
-    public static RunningNode[] Cluster(string directory, params string[] names)
-    {
-        var ports = Ports.Take(2 * names.Length);
-        var members = names.Select((name, at) => new StartMember(name, [$"http://127.0.0.1:{ports[at]}"])).ToArray();
-        return [.. names.Select((name, at) => new RunningNode(
-            name, Path.Combine(directory, name), members, $"http://127.0.0.1:{ports[names.Length + at]}"))];
+        var nodes = Array.ConvertAll(names, static name => new RunningNode(name));
+        var members = Array.ConvertAll(nodes, static node => new StartMember(node.Name, node.PeerUrls));
+        Array.ForEach(nodes, node => node.InitialCluster = members);
+        return nodes;
     }
 
-    /// <summary>Nodes that know nothing of each other, each a cluster of one when it is started.</summary>
-    public static RunningNode[] Lone(string directory, Compat compat, params string[] names)
-    {
-        var ports = Ports.Take(2 * names.Length);
-        return [.. names.Select((name, at) => new RunningNode(
-            name,
-            Path.Combine(directory, name),
-            [new StartMember(name, [$"http://127.0.0.1:{ports[at]}"])],
-            $"http://127.0.0.1:{ports[names.Length + at]}")
-        {
-            Compat = compat,
-        })];
-    }
+    public static Task DisposeAllAsync(IEnumerable<RunningNode> nodes) =>
+        Task.WhenAll(nodes.Select(static node => node.DisposeAsync().AsTask()));
 
     /// <summary>Starts the nodes of a cluster, and waits until all are ready with the first one as leader.</summary>
     public static async Task StartWithStableLeaderAsync(RunningNode[] nodes, TimeSpan? electionTimeout = null)
@@ -123,12 +150,16 @@ internal sealed class RunningNode(
     }
 
     /// <summary>Host and port of its Raft listener.</summary>
-    public string PeerAddress => new Uri(MemberOptions.AdvertisePeerUrls[0]).Authority;
+    public string PeerAddress => new Uri(PeerUrls[0]).Authority;
 
     public ServerOptions ServerOptions => new()
     {
-        ListenClientUrls = [clientUrl],
-        ListenPeerUrls = cluster.Single(member => member.Name == name).PeerUrls,
+        ListenClientUrls = ClientUrls,
+        ListenPeerUrls = [.. PeerUrls, .. ExtraPeerUrls],
+        ListenMetricsUrls = MetricsUrls,
+        ClientTls = ClientTls,
+        PeerTls = PeerTls,
+        Join = Join,
         Compat = Compat,
         MemoryLimitBytes = MemoryLimitBytes,
         AuditLogFile = AuditLogFile,
@@ -144,23 +175,29 @@ internal sealed class RunningNode(
 
     public MemberOptions MemberOptions => new()
     {
-        Name = name,
-        DataDirectory = directory,
-        InitialCluster = cluster,
-        AdvertisePeerUrls = cluster.Single(member => member.Name == name).PeerUrls,
-        AdvertiseClientUrls = [clientUrl],
+        Name = Name,
+        DataDirectory = Path.Combine(Root, Name),
+        InMemory = InMemory,
+        InitialCluster = InitialCluster,
+        StartsUnconfigured = StartsUnconfigured,
+        AdvertisePeerUrls = PeerUrls,
+        AdvertiseClientUrls = ClientUrls,
         QuotaBytes = QuotaBytes,
         History = History ?? new HistoryKept(TimeSpan.FromHours(1)),
         HasDefaultHistory = History is null,
         HasDefaultQuota = HasDefaultQuota,
         SnapshotCount = SnapshotCount,
         ScrubRest = ScrubRest,
+        HeartbeatInterval = HeartbeatInterval,
         ElectionTimeout = ElectionTimeout,
         HastensFirstElection = _hastensFirstElection,
     };
 
-    public async Task StartAsync() => _server = await QuorateServer.StartAsync(
-        ServerOptions, MemberOptions, Loggers, meters: null, CancellationToken.None);
+    public Task StartAsync() => StartAsync(ServerOptions, MemberOptions);
+
+    /// <summary>Starts the node with options that its properties cannot express.</summary>
+    public async Task StartAsync(ServerOptions options, MemberOptions settings) =>
+        _server = await QuorateServer.StartAsync(options, settings, Log, meters: null, CancellationToken.None);
 
     public async Task StopAsync()
     {
@@ -195,5 +232,6 @@ internal sealed class RunningNode(
 
         await StopAsync();
         Client.Dispose();
+        _directory.Dispose();
     }
 }

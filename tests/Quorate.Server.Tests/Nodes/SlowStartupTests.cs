@@ -1,26 +1,23 @@
 using System.Net;
 using Google.Protobuf;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Node;
 using Quorate.Protocol;
 
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>What probes and clients see while a node loads its store.</summary>
-public sealed class SlowStartupTests : IDisposable
+public sealed class SlowStartupTests : IAsyncLifetime
 {
-    private readonly TempDirectory _directory = new();
+    private readonly RunningNode _node = new();
     private readonly TestCertificates _ca = new();
-    private readonly HeldLoader _loader = new();
-    private readonly int[] _ports = [.. Ports.Take(4)];
+    private readonly TaskCompletionSource _loaded = new();
+    private readonly int[] _ports = Ports.Take(2);
 
-    private string Plain => $"http://127.0.0.1:{_ports[0]}";
+    private string Plain => _node.ClientUrl;
 
-    private string Tls => $"https://127.0.0.1:{_ports[1]}";
+    private string Tls => $"https://127.0.0.1:{_ports[0]}";
 
-    private string Metrics => $"http://127.0.0.1:{_ports[2]}";
+    private string Metrics => $"http://127.0.0.1:{_ports[1]}";
 
     [Fact]
     public async Task Health_probes_report_loading_progress_while_client_requests_wait_for_startup()
@@ -42,8 +39,8 @@ public sealed class SlowStartupTests : IDisposable
         }
 
         Assert.DoesNotContain(waiting, static request => request.IsCompleted);
-        _loader.Result.SetResult();
-        await using var server = await starting;
+        _loaded.SetResult();
+        await starting;
         await Task.WhenAll(waiting);
         await Eventually.HoldsAsync(async () =>
         {
@@ -66,7 +63,7 @@ public sealed class SlowStartupTests : IDisposable
         var waiting = http.GetAsync($"{Plain}/version");
         Assert.Equal("ok\n", await http.GetStringAsync($"{Plain}/livez"));
 
-        _loader.Result.SetException(new IOException("unreadable"));
+        _loaded.SetException(new IOException("unreadable"));
 
         Assert.Equal("unreadable", (await Assert.ThrowsAsync<IOException>(() => starting)).Message);
         await Assert.ThrowsAsync<HttpRequestException>(() => waiting);
@@ -77,86 +74,47 @@ public sealed class SlowStartupTests : IDisposable
     public async Task Progress_of_loading_and_replaying_is_logged_periodically()
     {
         await using var api = await Http.ApiUnderTest.StartAsync();
-        var (log, timer) = (new LineLog(), new ManualTimer());
-        using var progress = new StartupProgress(log, timer);
+        var (log, clock, interval) = (new TestLog(), new FakeTimeProvider(), TimeSpan.FromSeconds(3));
+        using var progress = new StartupProgress(log.CreateLogger(), clock);
 
         progress.OnLoading(done: 1, total: 4);
         Assert.Empty(log.Lines);
-        timer.Fire();
+        clock.Advance(interval);
         await log.AwaitAsync("Still starting: loading the store (25%).");
         api.Member.ReplayPercent = 7;
         progress.OnLoaded(api.Services.Health);
-        timer.Fire();
+        clock.Advance(interval);
 
         await log.AwaitAsync("Still starting: replaying the log (7%).");
     }
 
-    public void Dispose()
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
     {
-        _loader.Result.TrySetCanceled();
+        _loaded.TrySetCanceled();
+        await _node.DisposeAsync();
         _ca.Dispose();
-        _directory.Dispose();
     }
 
-    // Starts a server, waits until HeldLoader has blocked its startup, and returns the unfinished startup task.
-    private async Task<Task<QuorateServer>> StartAsync()
+    // Starts the node and returns its unfinished startup. The member creates a logger just before it opens the data
+    // directory, so blocking there until _loaded completes simulates a slow load.
+    private async Task<Task> StartAsync()
     {
-        var (own, peerUrl) = (_ca.Node(), $"http://127.0.0.1:{_ports[3]}");
-        var options = new ServerOptions
-        {
-            ListenClientUrls = [Plain, Tls],
-            ListenMetricsUrls = [Metrics],
-            ListenPeerUrls = [peerUrl],
-            ClientTls = new TlsOptions { CertFile = own.CertFile, KeyFile = own.KeyFile },
-        };
-        var settings = new MemberOptions
-        {
-            Name = "n1",
-            DataDirectory = Path.Join(_directory.Path, "n1"),
-            InitialCluster = [new StartMember("n1", [peerUrl])],
-        };
-        var starting = Task.Run(() => QuorateServer.StartAsync(options, settings, _loader, meters: null, default));
-        await await Task.WhenAny(starting, _loader.Entered.Task);
+        var (own, entered) = (_ca.Node(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        (_node.ClientUrls, _node.MetricsUrls) = ([Plain, Tls], [Metrics]);
+        _node.ClientTls = new TlsOptions { CertFile = own.CertFile, KeyFile = own.KeyFile };
+        _node.Log = new TestLog { OnCreateLogger = Block };
+        var starting = Task.Run(_node.StartAsync);
+        await await Task.WhenAny(starting, entered.Task);
         return starting;
-    }
 
-    /// <summary>
-    /// Simulates a slow startup by blocking in <c>CreateLogger</c>, which the member calls just before it opens the
-    /// data directory.
-    /// </summary>
-    private sealed class HeldLoader : ILoggerFactory
-    {
-        public TaskCompletionSource Entered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public TaskCompletionSource Result { get; } = new();
-
-        public ILogger CreateLogger(string categoryName)
+        void Block(string category)
         {
-            if (categoryName == "Quorate.Node" && Entered.TrySetResult())
+            if (category == "Quorate.Node" && entered.TrySetResult())
             {
-                Result.Task.GetAwaiter().GetResult();
+                _loaded.Task.GetAwaiter().GetResult();
             }
-
-            return NullLogger.Instance;
-        }
-
-        public void AddProvider(ILoggerProvider provider)
-        {
-        }
-
-        public void Dispose()
-        {
-        }
-    }
-
-    private sealed class ManualTimer : TimeProvider
-    {
-        public Action Fire { get; private set; } = static () => { };
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            Fire = () => callback(state);
-            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
     }
 }

@@ -1,25 +1,24 @@
 using System.Net.Sockets;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>What can be observed of a node while it starts.</summary>
-public sealed class StartupTests : IDisposable
+public sealed class StartupTests
 {
     private const string Ready = "ready to serve client requests";
-    private readonly TempDirectory _directory = new();
 
     [Fact]
     public async Task Ports_accept_connections_before_the_data_directory_is_created()
     {
-        await using var node = RunningNode.Cluster(_directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         Uri[] urls = [new(node.ClientUrl), new($"http://{node.PeerAddress}")];
         var seen = new List<(bool HasDirectory, bool AreOpen)>();
 
         // Probe the ports whenever a logger is created. The member creates one as it starts to open the directory.
-        node.Loggers = new ProbingLoggers(
-            () => seen.Add((Directory.Exists(node.MemberOptions.DataDirectory), urls.All(Accepts))));
+        node.Log = new TestLog
+        {
+            OnCreateLogger = _ => seen.Add((Directory.Exists(node.MemberOptions.DataDirectory), urls.All(Accepts))),
+        };
         await node.StartAsync();
 
         Assert.Contains((HasDirectory: false, AreOpen: true), seen);
@@ -28,10 +27,9 @@ public sealed class StartupTests : IDisposable
     [Fact]
     public async Task Ready_is_logged_once_after_the_member_has_published_its_urls_and_has_a_quorum()
     {
-        var nodes = RunningNode.Cluster(_directory.Path, "n1", "n2");
+        var nodes = RunningNode.Cluster("n1", "n2");
         await using RunningNode first = nodes[0], second = nodes[1];
-        var (log, afterRestart) = (new LineLog(), new LineLog());
-        first.Loggers = log;
+        var (log, afterRestart) = (first.Log, new TestLog());
 
         await Task.WhenAll(first.StartAsync(), second.StartAsync());
         await log.AwaitAsync(Ready);
@@ -39,7 +37,7 @@ public sealed class StartupTests : IDisposable
         await Task.WhenAll(first.StopAsync(), second.StopAsync());
 
         // The restarted member has already published its URLs, but has no quorum on its own.
-        first.Loggers = afterRestart;
+        first.Log = afterRestart;
         await first.StartAsync();
         await first.GetAsync("/key/a?wait=300ms&timeout=300ms");
         var alone = afterRestart.Lines;
@@ -51,8 +49,6 @@ public sealed class StartupTests : IDisposable
         Assert.Equal(Ready, await afterRestart.AwaitAsync(Ready));
     }
 
-    public void Dispose() => _directory.Dispose();
-
     private static bool Accepts(Uri url)
     {
         try
@@ -63,23 +59,6 @@ public sealed class StartupTests : IDisposable
         catch (SocketException)
         {
             return false;
-        }
-    }
-
-    private sealed class ProbingLoggers(Action probe) : ILoggerFactory
-    {
-        public ILogger CreateLogger(string categoryName)
-        {
-            probe();
-            return NullLogger.Instance;
-        }
-
-        public void AddProvider(ILoggerProvider provider)
-        {
-        }
-
-        public void Dispose()
-        {
         }
     }
 }

@@ -11,8 +11,7 @@ public sealed class StoreMemoryTests
     [Fact]
     public async Task Memory_shortage_is_reported_in_the_status_the_metrics_and_put_errors()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         (node.MemoryLimitBytes, node.HasDefaultQuota) = (6 * 1024, true);
         await node.StartAsync();
 
@@ -28,14 +27,13 @@ public sealed class StoreMemoryTests
         Assert.Equal(1024, status.GetProperty("storeMemoryLimitBytes").GetInt64());
         Assert.Contains("\nquorate_store_memory_limit_bytes 1024\n", metrics, StringComparison.Ordinal);
         Assert.Equal(
-            Node.DefaultQuota.OnDisk(DiskRoom.Measure(directory.Path)), status.GetProperty("quotaBytes").GetInt64());
+            Node.DefaultQuota.OnDisk(DiskRoom.Measure(node.Root)), status.GetProperty("quotaBytes").GetInt64());
     }
 
     [Fact]
     public async Task Put_rejected_for_low_memory_is_not_written_to_the_wal()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         node.MemoryLimitBytes = 6 * 1024;
         await node.StartAsync();
         await Eventually.HoldsAsync(async () =>
@@ -52,8 +50,7 @@ public sealed class StoreMemoryTests
     [Fact]
     public async Task Metrics_show_that_values_were_flushed_from_memory_to_a_segment_file()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         node.SnapshotCount = 1;
         await node.StartAsync();
         await node.Server.Ready;

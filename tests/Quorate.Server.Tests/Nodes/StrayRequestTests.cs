@@ -11,18 +11,13 @@ namespace Quorate.Server.Tests.Nodes;
 [Collection("real nodes")]
 public sealed class StrayRequestTests : IAsyncLifetime
 {
-    private readonly TempDirectory _directory = new();
     private readonly List<RunningNode> _nodes = [];
     private readonly string _closed = Ports.TakeAddress();
     private TimeSpan _electionTimeout = RunningNode.StableElectionTimeout;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync()
-    {
-        await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
-        _directory.Dispose();
-    }
+    public Task DisposeAsync() => RunningNode.DisposeAllAsync(_nodes);
 
     [Fact]
     public async Task Writing_a_key_named_after_the_leader_does_not_change_where_followers_redirect()
@@ -182,9 +177,9 @@ public sealed class StrayRequestTests : IAsyncLifetime
 
     private async Task<RunningNode[]> StartLoneAsync(Compat compat, params string[] names)
     {
-        var nodes = RunningNode.Lone(_directory.Path, compat, names);
+        var nodes = Array.ConvertAll(
+            names, name => new RunningNode(name) { Compat = compat, ElectionTimeout = _electionTimeout });
         _nodes.AddRange(nodes);
-        Array.ForEach(nodes, node => node.ElectionTimeout = _electionTimeout);
         await Task.WhenAll(nodes.Select(node => node.StartAsync()));
         foreach (var node in nodes)
         {

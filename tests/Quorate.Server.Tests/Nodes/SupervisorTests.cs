@@ -1,33 +1,34 @@
 using Quorate.Raft;
-using Quorate.Server.Tests.Users;
 
 namespace Quorate.Server.Tests.Nodes;
 
 public sealed class SupervisorTests
 {
-    private readonly LineLog _log = new();
-    private readonly ManualClock _clock = new();
+    private readonly TestLog _log = new();
+    private readonly FakeTimeProvider _clock = new();
 
     [Fact]
     public async Task Loop_that_throws_is_restarted_and_reported_for_a_while()
     {
-        using var supervisor = new Supervisor(_log, _clock);
-        var runs = 0;
+        using var supervisor = new Supervisor(_log.CreateLogger(), _clock);
+        var (runs, restartDelay) = (0, TimeSpan.FromSeconds(1));
 
-        await supervisor.RunAsync(
+        var running = supervisor.RunAsync(
             "join", _ => ++runs == 1 ? throw new OperationCanceledException("oops") : Task.CompletedTask, default);
+        _clock.Advance(restartDelay);
+        await running.WaitAsync(TimeSpan.FromMinutes(1));
 
         Assert.Equal(2, runs);
         Assert.Matches("join.* OperationCanceledException: oops", Assert.Single(_log.Lines));
         Assert.Contains("join", supervisor.Problem);
-        _clock.Seconds += (long)Supervisor.ReportTime.TotalSeconds;
+        _clock.Advance(Supervisor.ReportTime - restartDelay);
         Assert.Null(supervisor.Problem);
     }
 
     [Fact]
     public async Task Shutdown_is_not_a_failure()
     {
-        using var supervisor = new Supervisor(_log, _clock);
+        using var supervisor = new Supervisor(_log.CreateLogger(), _clock);
 
         await supervisor.RunAsync("join", Task.FromCanceled, new CancellationToken(canceled: true));
 
@@ -37,12 +38,12 @@ public sealed class SupervisorTests
     [Fact]
     public async Task Timer_that_throws_keeps_firing_and_is_logged_once()
     {
-        using var supervisor = new Supervisor(_log, _clock);
+        using var supervisor = new Supervisor(_log.CreateLogger(), _clock);
 
         await using (supervisor.TimersFor("check").CreateTimer(
             static _ => throw new FormatException(), null, TimeSpan.Zero, TimeSpan.FromMilliseconds(10)))
         {
-            await Eventually.HoldsAsync(() => Task.FromResult(supervisor.Failures >= 3));
+            await Eventually.HoldsAsync(() => supervisor.Failures >= 3);
         }
 
         Assert.Single(_log.Lines);
@@ -51,8 +52,7 @@ public sealed class SupervisorTests
     [Fact]
     public async Task Failure_shows_in_health_and_metrics_and_a_violated_invariant_stops_the_node()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         await node.StartAsync();
         await node.Server.Ready;
         var supervisor = node.Server.Services.Supervisor;

@@ -13,9 +13,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
 {
     private readonly TestCertificates _ca = new();
     private readonly ConcurrentQueue<string> _written = new();
-    private readonly TlsMember[] _members;
-
-    public TlsClusterTests() => _members = [.. "123".Select(number => new TlsMember($"n{number}", _ca.Directory))];
+    private readonly TlsMember[] _members = [new("n1"), new("n2"), new("n3")];
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -48,8 +46,8 @@ public sealed class TlsClusterTests : IAsyncLifetime
 
             (member.PeerUrls, member.ExtraPeerUrls) = ([url], []);
             await RestartAsync(member);
-            await Eventually.HoldsAsync(() => Task.FromResult(
-                _members.All(other => other.Status.FindName(member.Name)!.PeerUrls.SequenceEqual([url]))));
+            await Eventually.HoldsAsync(() =>
+                _members.All(other => other.Status.FindName(member.Name)!.PeerUrls.SequenceEqual([url])));
         }
 
         await stop.CancelAsync();
@@ -57,7 +55,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
         foreach (var member in _members)
         {
             var all = new RangeRequest { Key = ByteString.CopyFromUtf8("k"), RangeEnd = ByteString.CopyFromUtf8("l") };
-            var found = await RetryAsync(() => new KV.KVClient(member.Server!.CallInvoker).RangeAsync(all));
+            var found = await RetryAsync(() => new KV.KVClient(member.Server.CallInvoker).RangeAsync(all));
             Assert.Empty(_written.Except(found.Kvs.Select(static pair => pair.Key.ToStringUtf8())));
         }
     }
@@ -90,7 +88,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
         var (one, two) = (_members[0], _members[1]);
         (one.PeerTls, two.PeerTls) = (TlsMember.Mutual(_ca), TlsMember.Mutual(_ca));
         (one.PeerUrls, two.PeerUrls) = ([one.Url("http", 0)], [two.Url(listened, 0)]);
-        one.Cluster = [new(one.Name, one.PeerUrls), new(two.Name, [two.Url(dialed, 0)])];
+        one.InitialCluster = [new(one.Name, one.PeerUrls), new(two.Name, [two.Url(dialed, 0)])];
 
         await two.StartAsync();
         await one.StartAsync();
@@ -101,7 +99,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        await Task.WhenAll(_members.Select(static member => member.DisposeAsync().AsTask()));
+        await RunningNode.DisposeAllAsync(_members);
         _ca.Dispose();
     }
 
@@ -111,7 +109,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
             [.. members.Zip(schemes, (one, scheme) => new StartMember(one.Name, [one.Url(scheme, 0)]))];
         foreach (var (member, line) in members.Zip(cluster))
         {
-            (member.Cluster, member.PeerUrls) = (cluster, line.PeerUrls);
+            (member.InitialCluster, member.PeerUrls) = (cluster, line.PeerUrls);
             await member.StartAsync();
         }
     }
@@ -137,14 +135,14 @@ public sealed class TlsClusterTests : IAsyncLifetime
     // The other two members must keep committing while this member is down.
     private async Task RestartAsync(TlsMember member)
     {
-        await member.DisposeAsync();
+        await member.StopAsync();
         var before = _written.Count;
-        await Eventually.HoldsAsync(() => Task.FromResult(_written.Count >= before + 2));
+        await Eventually.HoldsAsync(() => _written.Count >= before + 2);
         await member.StartAsync();
     }
 
     private Task<MemberUpdateResponse> UpdateAsync(TlsMember member, string url) => RetryAsync(() =>
-        new Protocol.Cluster.ClusterClient(member.Server!.CallInvoker).MemberUpdateAsync(
+        new Protocol.Cluster.ClusterClient(member.Server.CallInvoker).MemberUpdateAsync(
             new MemberUpdateRequest { ID = member.Status.Raft.Self.Value, PeerURLs = { url } }));
 
     private async Task WriteAsync(CancellationToken stop)
@@ -155,7 +153,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
             await pace.WaitForNextTickAsync(CancellationToken.None);
             try
             {
-                if (_members[i % _members.Length].Server is { } server)
+                if (_members[i % _members.Length].ServerIfRunning is { } server)
                 {
                     var put = new PutRequest { Key = ByteString.CopyFromUtf8($"k{i}") };
                     await new KV.KVClient(server.CallInvoker).PutAsync(put, cancellationToken: stop);

@@ -3,34 +3,19 @@ using Quorate.Node;
 
 namespace Quorate.Server.Tests.Nodes;
 
-/// <summary>A real node whose URLs and certificates may change from one start to the next.</summary>
-internal sealed class TlsMember(string name, string directory) : IAsyncDisposable
+/// <summary>A real node with short timeouts, whose URLs and certificates may change between restarts.</summary>
+internal sealed class TlsMember : RunningNode
 {
-    private readonly int[] _ports = [.. Ports.Take(3)];
-    private volatile QuorateServer? _server;
+    private readonly int[] _ports = Ports.Take(3);
 
-    public string Name => name;
+    public TlsMember(string name)
+        : base(name)
+    {
+        (ClientUrls, PeerUrls) = ([], []);
+        (HeartbeatInterval, ElectionTimeout) = (TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(500));
+    }
 
-    public LineLog Log { get; } = new();
-
-    /// <summary>The running server; null while it is stopped.</summary>
-    public QuorateServer? Server => _server;
-
-    public MemberStatus Status => _server!.Member.Status();
-
-    public IReadOnlyList<string> ClientUrls { get; set; } = [];
-
-    public IReadOnlyList<string> PeerUrls { get; set; } = [];
-
-    /// <summary>Peer URLs that the node listens on without advertising them.</summary>
-    public IReadOnlyList<string> ExtraPeerUrls { get; set; } = [];
-
-    public TlsOptions ClientTls { get; set; } = new();
-
-    public TlsOptions PeerTls { get; set; } = new();
-
-    /// <summary>The bootstrap list; empty for a cluster of one.</summary>
-    public IReadOnlyList<StartMember> Cluster { get; set; } = [];
+    public MemberStatus Status => Server.Member.Status();
 
     public static TlsOptions Mutual(TestCertificates ca, string name = "node")
     {
@@ -42,46 +27,14 @@ internal sealed class TlsMember(string name, string directory) : IAsyncDisposabl
     /// Returns one of this node's URLs. The number (0 to 2) selects the TCP port, or for a Unix scheme the socket file.
     /// </summary>
     public string Url(string scheme, int number) => scheme is "unix" or "unixs"
-        ? $"{scheme}://{directory}/{name}.{number}"
+        ? $"{scheme}://{Root}/{Name}.{number}"
         : $"{scheme}://127.0.0.1:{_ports[number]}";
 
-    public async Task StartAsync(string? join = null, NetworkCredential? user = null) =>
-        _server = await QuorateServer.StartAsync(
-            new ServerOptions
-            {
-                ListenClientUrls = ClientUrls,
-                ListenPeerUrls = [.. PeerUrls, .. ExtraPeerUrls],
-                ClientTls = ClientTls,
-                PeerTls = PeerTls,
-                Join = new JoinOptions
-                {
-                    Targets = join is null ? [] : [join],
-                    Addresses = PeerUrls,
-                    Credentials = user,
-                    PauseWhenRefused = TimeSpan.FromMilliseconds(200),
-                },
-            },
-            new MemberOptions
-            {
-                Name = name,
-                DataDirectory = Path.Join(directory, name),
-                InitialCluster = Cluster.Count > 0 ? Cluster : [new StartMember(name, PeerUrls)],
-                StartsUnconfigured = join is not null,
-                AdvertisePeerUrls = PeerUrls,
-                AdvertiseClientUrls = ClientUrls,
-                HeartbeatInterval = TimeSpan.FromMilliseconds(50),
-                ElectionTimeout = TimeSpan.FromMilliseconds(500),
-            },
-            Log,
-            meters: null,
-            CancellationToken.None);
-
-    /// <summary>Stops the node, which can be started again later.</summary>
-    public async ValueTask DisposeAsync()
+    public Task JoinAsync(string target, NetworkCredential? user = null)
     {
-        if (Interlocked.Exchange(ref _server, null) is { } server)
-        {
-            await server.StopAsync();
-        }
+        var pause = TimeSpan.FromMilliseconds(200);
+        Join = new() { Targets = [target], Addresses = PeerUrls, Credentials = user, PauseWhenRefused = pause };
+        StartsUnconfigured = true;
+        return StartAsync();
     }
 }

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Grpc.Core;
-using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Protocol;
@@ -16,17 +15,14 @@ using Quorate.Storage;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>Unusable addresses and names are rejected, and a node that has already stored one keeps running.</summary>
-public sealed class UndialableAddressTests : IDisposable
+public sealed class UndialableAddressTests
 {
     /// <summary>Uri accepts this host name but cannot convert it to ASCII, so it never reaches a resolver.</summary>
     public const string BadHost = "שרת1.invalid";
 
-    private readonly TempDirectory _directory = new();
     private readonly int _port = Ports.Take();
 
     private string BadUrl => $"http://{BadHost}:{_port}";
-
-    public void Dispose() => _directory.Dispose();
 
     [Fact]
     public async Task Grpc_rejects_a_peer_url_that_cannot_be_dialed()
@@ -106,7 +102,7 @@ public sealed class UndialableAddressTests : IDisposable
     [InlineData(false)]
     public async Task Leader_can_update_or_remove_a_member_whose_stored_url_cannot_be_dialed(bool isAnnounced)
     {
-        await using var node = RunningNode.Cluster(_directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         var (moved, removed) = (new NodeId(2), new NodeId(3));
         using var last = new TcpListener(IPAddress.Loopback, 0);
         last.Start();
@@ -159,7 +155,8 @@ public sealed class UndialableAddressTests : IDisposable
     [InlineData("join target")]
     public async Task Startup_rejects_an_undialable_address_without_creating_the_data_directory(string setting)
     {
-        var own = $"http://{Ports.TakeAddress()}";
+        await using var node = new RunningNode();
+        var own = node.PeerUrls[0];
         var options = new ServerOptions
         {
             ListenPeerUrls = [own],
@@ -169,17 +166,13 @@ public sealed class UndialableAddressTests : IDisposable
         var member = new MemberOptions
         {
             Name = "n1",
-            DataDirectory = Path.Combine(_directory.Path, "n1"),
+            DataDirectory = Path.Combine(node.Root, "n1"),
             InitialCluster = [new("n1", [own, .. BadIf("initial cluster URL")])],
             AdvertisePeerUrls = [own, .. BadIf("advertised peer URL")],
             AdvertiseClientUrls = BadIf("advertised client URL"),
         };
 
-        var fault = await Assert.ThrowsAsync<ArgumentException>(async () =>
-        {
-            await using var server = await QuorateServer.StartAsync(
-                options, member, NullLoggerFactory.Instance, meters: null, CancellationToken.None);
-        });
+        var fault = await Assert.ThrowsAsync<ArgumentException>(() => node.StartAsync(options, member));
 
         Assert.StartsWith($"{setting} '{BadUrl}'", fault.Message);
         Assert.False(Directory.Exists(member.DataDirectory));
@@ -201,11 +194,11 @@ public sealed class UndialableAddressTests : IDisposable
         DataDirectory.Create(new RealFileSystem(), options.DataDirectory, identity, start).Dispose();
     }
 
-    private async Task<RunningNode> StartAsync()
+    private static async Task<RunningNode> StartAsync()
     {
-        var node = RunningNode.Cluster(_directory.Path, "n1")[0];
+        var node = new RunningNode();
         await node.StartAsync();
-        await Eventually.HoldsAsync(() => Task.FromResult(node.Server.Member.Status().NodeState == NodeState.Alone));
+        await Eventually.HoldsAsync(() => node.Server.Member.Status().NodeState == NodeState.Alone);
         return node;
     }
 }

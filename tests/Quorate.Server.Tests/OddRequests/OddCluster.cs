@@ -12,14 +12,13 @@ internal sealed class OddCluster : IAsyncDisposable
     private const int CallsAtOnce = 32;
     private const int ReportCharsMax = 1500;
     private static readonly TimeSpan CallLimit = TimeSpan.FromMinutes(1);
-    private readonly TempDirectory _directory = new();
     private readonly ConcurrentQueue<string> _faults = new();
     private readonly OddAddresses _addresses;
     private readonly Random _random;
 
     public OddCluster(int seed, params string[] names)
     {
-        var running = RunningNode.Cluster(_directory.Path, names);
+        var running = RunningNode.Cluster(names);
         Nodes = [.. running.Select(node => new OddNode(node, _faults))];
         (_addresses, _random) = (new OddAddresses(running), new Random(seed));
     }
@@ -78,7 +77,7 @@ internal sealed class OddCluster : IAsyncDisposable
             var isQuiet = Nodes.DistinctBy(static node => node.Running.Server.Member.Machine.Applied).Count() == 1;
             images = isQuiet ? Array.ConvertAll(Nodes, static node => TryRead(node.Running.Server.Member)) : [null];
             var index = images[0]?.Live.Index;
-            return Task.FromResult(index is not null && images.All(image => image?.Live.Index == index));
+            return index is not null && images.All(image => image?.Live.Index == index);
         });
         foreach (var (node, (live, rebuilt)) in Nodes.Zip(images.Select(static image => image!.Value)))
         {
@@ -105,7 +104,6 @@ internal sealed class OddCluster : IAsyncDisposable
     {
         await Task.WhenAll(Nodes.Select(static node => node.DisposeAsync().AsTask()));
         _addresses.Dispose();
-        _directory.Dispose();
     }
 
     // Captures the member's live state, and the state rebuilt from a snapshot of it. Returns null if a log entry was

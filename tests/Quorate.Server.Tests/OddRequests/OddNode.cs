@@ -2,12 +2,13 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.OddRequests;
 
 /// <summary>A real node that receives fuzzed requests, with a gRPC channel to it and its log output.</summary>
-internal sealed class OddNode : ILoggerFactory, ILogger, IAsyncDisposable
+internal sealed class OddNode : IAsyncDisposable
 {
     private const int SnapshotTaken = 1010;
     private const int SnapshotReceived = 1011;
@@ -21,7 +22,7 @@ internal sealed class OddNode : ILoggerFactory, ILogger, IAsyncDisposable
     public OddNode(RunningNode running, ConcurrentQueue<string> faults)
     {
         (Running, _faults) = (running, faults);
-        running.Loggers = this;
+        running.Log = new TestLog(onRecord: OnRecord);
         running.SnapshotCount = 100;
 
         // Use a short timeout, because many fuzzed requests wait for a revision that is never reached.
@@ -51,33 +52,16 @@ internal sealed class OddNode : ILoggerFactory, ILogger, IAsyncDisposable
         await Running.DisposeAsync();
     }
 
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-        Func<TState, Exception?, string> formatter)
+    private void OnRecord(FakeLogRecord record)
     {
-        if (eventId.Id is SnapshotTaken or SnapshotReceived)
+        if (record.Id.Id is SnapshotTaken or SnapshotReceived)
         {
-            var last = ((IEnumerable<KeyValuePair<string, object>>)state!).First(static pair => pair.Key == "Last");
-            Volatile.Write(ref _snapshotIndex, ((Raft.LogIndex)last.Value).Value);
+            Volatile.Write(ref _snapshotIndex, ulong.Parse(record.GetStructuredStateValue("Last")!));
         }
-        else if (logLevel >= LogLevel.Error || eventId.Id == DrainCutShort
-            || (exception is not null && logLevel == LogLevel.Warning))
+        else if (record.Level >= LogLevel.Error || record.Id.Id == DrainCutShort
+            || (record.Exception is not null && record.Level == LogLevel.Warning))
         {
-            _faults.Enqueue($"{Running.Name} logged: {formatter(state, exception)} {exception}");
+            _faults.Enqueue($"{Running.Name} logged: {record.Message} {record.Exception}");
         }
-    }
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    ILogger ILoggerFactory.CreateLogger(string categoryName) => this;
-
-    void ILoggerFactory.AddProvider(ILoggerProvider provider)
-    {
-    }
-
-    void IDisposable.Dispose()
-    {
     }
 }

@@ -22,6 +22,13 @@ public sealed class OddRequestTests(ITestOutputHelper output)
         "PUT /key", "POST /key", "POST /txn",
     ];
 
+    // The write paths that must accept a request, so that a run does not just exercise validation.
+    private static readonly string[] MustAccept =
+    [
+        "/etcdserverpb.KV/Put", "/etcdserverpb.KV/Txn", "/quorate.v1.Transactions/Commit",
+        .. Writes.Select(InWriteBatch),
+    ];
+
     public static TheoryData<int> Seeds
     {
         get
@@ -38,28 +45,31 @@ public sealed class OddRequestTests(ITestOutputHelper output)
     {
         var targets = await FindTargetsAsync();
         await using var cluster = new OddCluster(seed, "n1", "n2", "n3");
-        await Task.WhenAll(cluster.Nodes.Select(static node => node.StartAsync()));
-        for (var round = 0; round < Rounds; round++)
+        await FuzzAndRestartAsync(cluster, targets, seed);
+
+        // On a slow machine a valid write can time out, so continue until each write path has accepted one.
+        await Nodes.Eventually.HoldsAsync(async () =>
         {
-            await FuzzAsync(cluster, targets);
-        }
+            if (MustAccept.Any(name => cluster.Accepted[name] == 0))
+            {
+                await FuzzAsync(cluster, targets);
+            }
 
-        // Restart two members from snapshots. The third keeps running, so the comparison reveals any state that a
-        // snapshot fails to restore.
-        await PrepareAsync(cluster);
-        await SnapshotAsync(cluster);
-        await cluster.Nodes[seed % 3].StartAsync();
-        await cluster.Nodes[(seed + 1) % 3].StartAsync();
-        await cluster.AssertEqualStatesAsync();
-        await FuzzAsync(cluster, targets);
+            return MustAccept.All(name => cluster.Accepted[name] > 0);
+        });
+    }
 
-        output.WriteLine($"Accepted: {string.Join(", ", cluster.Accepted.OrderBy(static pair => pair.Key))}");
-        Assert.All(
-            [
-                "/etcdserverpb.KV/Put", "/etcdserverpb.KV/Txn", "/quorate.v1.Transactions/Commit",
-                .. Writes.Select(InWriteBatch),
-            ],
-            name => Assert.True(cluster.Accepted[name] > 0, $"no request to {name} was accepted"));
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    [Trait("Tier", "Nightly")]
+    public async Task Every_write_path_accepts_a_fuzzed_request_without_extra_rounds(int seed)
+    {
+        var targets = await FindTargetsAsync();
+        await using var cluster = new OddCluster(seed, "n1", "n2", "n3");
+
+        await FuzzAndRestartAsync(cluster, targets, seed);
+
+        Assert.All(MustAccept, name => Assert.True(cluster.Accepted[name] > 0, $"no request to {name} was accepted"));
     }
 
     // Setup requests need their own test, because only a node without data accepts a new name, address or cluster.
@@ -78,6 +88,25 @@ public sealed class OddRequestTests(ITestOutputHelper output)
 
         await cluster.Nodes[0].StartAsync();
         cluster.AssertNoFault();
+        output.WriteLine($"Accepted: {string.Join(", ", cluster.Accepted.OrderBy(static pair => pair.Key))}");
+    }
+
+    private async Task FuzzAndRestartAsync(OddCluster cluster, OddTarget[] targets, int seed)
+    {
+        await Task.WhenAll(cluster.Nodes.Select(static node => node.StartAsync()));
+        for (var round = 0; round < Rounds; round++)
+        {
+            await FuzzAsync(cluster, targets);
+        }
+
+        // Restart two members from snapshots. The third keeps running, so the comparison reveals any state that a
+        // snapshot fails to restore.
+        await PrepareAsync(cluster);
+        await SnapshotAsync(cluster);
+        await cluster.Nodes[seed % 3].StartAsync();
+        await cluster.Nodes[(seed + 1) % 3].StartAsync();
+        await cluster.AssertEqualStatesAsync();
+        await FuzzAsync(cluster, targets);
         output.WriteLine($"Accepted: {string.Join(", ", cluster.Accepted.OrderBy(static pair => pair.Key))}");
     }
 

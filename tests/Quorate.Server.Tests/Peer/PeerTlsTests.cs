@@ -66,7 +66,7 @@ public sealed class PeerTlsTests : IDisposable
     public async Task A_bad_certificate_is_logged_with_its_cause(string fault, string? atServer, string atClient)
     {
         using var foreign = new TestCertificates("Foreign CA");
-        var (serverLog, clientLog) = (new LineLog(), new LineLog());
+        var (serverLog, clientLog) = (new TestLog(), new TestLog());
         await using var server = Bind(AnyPort, (fault == "foreign server" ? foreign : _ca).Node(), serverLog);
         await using var client = Bind(
             AnyPort,
@@ -96,7 +96,7 @@ public sealed class PeerTlsTests : IDisposable
         using var listener = UnixSocket.Bind(new UnixDomainSocketEndPoint($"{_ca.Directory}/s"));
         listener.Listen();
         var tls = new TlsOptions { TrustedCaFile = hasCa ? _ca.CaFile : null };
-        await using var client = Bind("http://127.0.0.1:0", tls, new LineLog(), domain: "example.test");
+        await using var client = Bind("http://127.0.0.1:0", tls, new TestLog(), domain: "example.test");
 
         client.Dial($"unixs://{_ca.Directory}/s", new Recorder());
 
@@ -133,10 +133,10 @@ public sealed class PeerTlsTests : IDisposable
         return accepted;
     }
 
-    private static TcpPeerTransport Bind(string url, TlsOptions tls, LineLog log, int limit = 64, string? domain = null)
+    private static TcpPeerTransport Bind(string url, TlsOptions tls, TestLog log, int limit = 64, string? domain = null)
     {
         var limits = new HandshakeLimits { AcceptedMax = limit, Timeout = TimeSpan.FromMinutes(5) };
-        var context = new TlsContext(TlsRole.Peer, tls, log, TimeProvider.System, limits: limits);
+        var context = new TlsContext(TlsRole.Peer, tls, log.CreateLogger(), TimeProvider.System, limits: limits);
         return TcpPeerTransport.Bind(
             new TcpPeerOptions
             {
@@ -145,10 +145,10 @@ public sealed class PeerTlsTests : IDisposable
                 AcceptedMax = limit,
                 DialTimeout = TcpParts.Patience,
             },
-            log);
+            log.CreateLogger());
     }
 
-    private TcpPeerTransport Bind(string url, TestCertificate own, LineLog? log = null, int limit = 64) => Bind(
+    private TcpPeerTransport Bind(string url, TestCertificate own, TestLog? log = null, int limit = 64) => Bind(
         url, new TlsOptions { CertFile = own.CertFile, KeyFile = own.KeyFile, TrustedCaFile = _ca.CaFile },
-        log ?? new LineLog(), limit);
+        log ?? new TestLog(), limit);
 }

@@ -9,7 +9,7 @@ namespace Quorate.Server.Tests.Peer;
 /// <summary>
 /// A <c>PeerHub</c> (one member's peer connections) over TCP with a real timer. Records its events in order.
 /// </summary>
-internal sealed class TcpHub : IPeerSink, IGroupSink, ILogger, IRandomSource, IAsyncDisposable
+internal sealed class TcpHub : IPeerSink, IGroupSink, IRandomSource, IAsyncDisposable
 {
     private readonly TcpPeerTransport _transport = TcpParts.Bind();
     private readonly Lock _ticking = new();
@@ -24,7 +24,7 @@ internal sealed class TcpHub : IPeerSink, IGroupSink, ILogger, IRandomSource, IA
                 Self = new NodeId(id), Name = $"n{id}", ClusterId = clusterId, DirectoryId = 0xD0 + id,
                 ProtocolMin = protocol, ProtocolMax = protocol,
             },
-            _transport, this, this, Metrics);
+            _transport, this, Log.CreateLogger(), Metrics);
         Link = Hub.LinkOf(GroupId.First);
         Hub.Open(GroupId.First, this);
         Hub.Listen(this);
@@ -45,20 +45,9 @@ internal sealed class TcpHub : IPeerSink, IGroupSink, ILogger, IRandomSource, IA
 
     public ConcurrentQueue<string> News { get; } = new();
 
-    public ConcurrentQueue<string> Lines { get; } = new();
+    public TestLog Log { get; } = new(LogLevel.Trace);
 
     public ConcurrentQueue<PeerMessage> Messages { get; } = new();
-
-    /// <summary>Waits until a condition holds.</summary>
-    public static async Task Until(Func<bool> isSo)
-    {
-        using var patience = new CancellationTokenSource(TcpParts.Patience);
-        using var often = new PeriodicTimer(TimeSpan.FromMilliseconds(2));
-        while (!isSo())
-        {
-            await often.WaitForNextTickAsync(patience.Token);
-        }
-    }
 
     public ulong Next() => _draws++;
 
@@ -98,14 +87,6 @@ internal sealed class TcpHub : IPeerSink, IGroupSink, ILogger, IRandomSource, IA
         Hub.Close();
         await _transport.DisposeAsync();
     }
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-        Func<TState, Exception?, string> formatter) => Lines.Enqueue($"{eventId.Id} {formatter(state, exception)}");
 
     // Timer callbacks can overlap, so the lock ensures that only one thread at a time calls PeerHub.Tick.
     private void Tick()

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Storage;
+using Quorate.Server.Tests.Nodes;
 
 namespace Quorate.Server.Tests.Peer;
 
@@ -18,9 +19,9 @@ public sealed class TcpHubTests
 
         Assert.True(two.Link.SendNow(new Message.CommitNews(
             new NodeId(2), new NodeId(1), new Term(3), new LogIndex(4))));
-        await TcpHub.Until(() => !one.Messages.IsEmpty);
+        await Eventually.HoldsAsync(() => !one.Messages.IsEmpty);
         await two.DisposeAsync();
-        await TcpHub.Until(() => one.News.Count == 3);
+        await Eventually.HoldsAsync(() => one.News.Count == 3);
 
         Assert.Equal(["n2 up", "n2 down", "n2 refused"], one.News);
     }
@@ -37,7 +38,7 @@ public sealed class TcpHubTests
         Assert.True(Append(one, payloadBytes: ClientLimits.RequestBytesUpperLimit));
         one.Link.FlushTurn();
 
-        await TcpHub.Until(() => two.Messages.Count == 2);
+        await Eventually.HoldsAsync(() => two.Messages.Count == 2);
         Assert.Equal(1536 * 1024, EntryPayload(two.Messages.First()));
         Assert.Equal(1, one.Metrics.DropsOut);
     }
@@ -52,12 +53,12 @@ public sealed class TcpHubTests
         await using var two = new TcpHub(2, (UInt128)cluster, protocol);
 
         two.Link.SetPeers([one.Info]);
-        await TcpHub.Until(() => one.Metrics.Refusals(because) >= 3 && two.Metrics.Refusals(because) >= 3);
+        await Eventually.HoldsAsync(() => one.Metrics.Refusals(because) >= 3 && two.Metrics.Refusals(because) >= 3);
 
         Assert.Empty(one.News);
         Assert.Empty(two.News);
-        Assert.Single(one.Lines, static line => line.StartsWith("1203 ", StringComparison.Ordinal));
-        Assert.Single(two.Lines, static line => line.StartsWith("1204 ", StringComparison.Ordinal));
+        Assert.Single(one.Log.Records, static record => record.Id == 1203);
+        Assert.Single(two.Log.Records, static record => record.Id == 1204);
     }
 
     [Fact]
@@ -66,7 +67,7 @@ public sealed class TcpHubTests
         await using var one = new TcpHub(1, Cluster);
 
         one.Link.SetPeers([new MemberInfo(new NodeId(2), "n2", one.Info.PeerUrls)]);
-        await TcpHub.Until(() => one.Metrics.Refusals(RefusedBecause.SelfSent) >= 2);
+        await Eventually.HoldsAsync(() => one.Metrics.Refusals(RefusedBecause.SelfSent) >= 2);
 
         Assert.Empty(one.News);
     }
@@ -90,11 +91,10 @@ public sealed class TcpHubTests
 
         Assert.True(one.Link.SendNow(new Message.CommitNews(
             new NodeId(1), new NodeId(2), new Term(3), new LogIndex(4))));
-        await TcpHub.Until(() => !two.Messages.IsEmpty);
+        await Eventually.HoldsAsync(() => !two.Messages.IsEmpty);
 
         Assert.Equal(20, one.Metrics.Garbage);
-        Assert.Contains(one.Lines, static line => line.StartsWith("1205 ", StringComparison.Ordinal)
-            && line.Contains("127.0.0.1", StringComparison.Ordinal));
+        Assert.Contains(one.Log.Records, static record => record.Id == 1205 && record.Message.Contains("127.0.0.1"));
         Assert.Equal(["n2 up"], one.News);
     }
 
@@ -113,7 +113,7 @@ public sealed class TcpHubTests
     {
         one.Link.SetPeers([one.Info, two.Info]);
         two.Link.SetPeers([one.Info, two.Info]);
-        await TcpHub.Until(() => one.Hub.IsUp(new NodeId(2)) && two.Hub.IsUp(new NodeId(1)));
+        await Eventually.HoldsAsync(() => one.Hub.IsUp(new NodeId(2)) && two.Hub.IsUp(new NodeId(1)));
     }
 
     private static bool Append(TcpHub from, int payloadBytes)

@@ -46,11 +46,12 @@ public sealed class TcpPeerTransportTests
     public async Task Lookup_that_outlasts_a_dial_serves_later_dials_while_DNS_is_down()
     {
         TaskCompletionSource<IPAddress[]> slow = new(), never = new();
-        var lookups = 0;
+        var (lookups, clock) = (0, new FakeTimeProvider());
         var options = new TcpPeerOptions
         {
             ListenUrls = ["http://127.0.0.1:0"],
-            DialTimeout = TimeSpan.FromSeconds(1),
+            DialTimeout = TimeSpan.FromSeconds(15),
+            Time = clock,
             Resolve = (_, token) => (Interlocked.Increment(ref lookups) == 1 ? slow : never).Task.WaitAsync(token),
         };
         await using var transport = TcpPeerTransport.Bind(options, NullLogger.Instance);
@@ -62,14 +63,25 @@ public sealed class TcpPeerTransportTests
         });
 
         transport.Dial(url, first);
-        Assert.Equal((false, "DNS lookup of peer.invalid timed out"), await first.WhenClosed);
+        var closed = first.WhenClosed;
+        await Nodes.Eventually.HoldsAsync(() => Volatile.Read(ref lookups) == 1);
+        clock.Advance(options.DialTimeout);
+        await RunClockUntilAsync(() => closed.IsCompleted);
+        Assert.Equal((false, "DNS lookup of peer.invalid timed out"), await closed);
         slow.SetResult([IPAddress.Loopback]);
 
         for (var dials = 1; dials <= 2; dials++)
         {
             transport.Dial(url, new Recorder());
-            await Nodes.Eventually.HoldsAsync(() => Task.FromResult(Volatile.Read(ref accepted) == dials));
+            await RunClockUntilAsync(() => Volatile.Read(ref accepted) == dials);
         }
+
+        // A dial creates its timers on another thread, so a single Advance could come too early.
+        Task RunClockUntilAsync(Func<bool> condition) => Nodes.Eventually.HoldsAsync(() =>
+        {
+            clock.Advance(TimeSpan.FromMilliseconds(20));
+            return condition();
+        });
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class AuditLogTests : IDisposable
     [Fact]
     public async Task Admin_call_is_logged_even_while_the_logging_of_denied_requests_is_rate_limited()
     {
-        await using (var log = new AuditLog(LogFile, new ManualClock(), NullLogger.Instance))
+        await using (var log = new AuditLog(LogFile, new FakeTimeProvider(), NullLogger.Instance))
         {
             Enumerable.Repeat(Denial, AuditLog.DenialsPerSecond + 50).ToList().ForEach(log.Record);
 

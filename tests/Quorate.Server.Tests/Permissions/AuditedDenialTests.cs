@@ -54,7 +54,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
         var user = await node.AddUserAsync("rpc");
         var put = new RequestOp { RequestPut = new() { Key = Bytes("b"), Value = Bytes("classified") } };
         var txn = new TxnRequest { Compare = { new Compare { Key = Bytes("a") } }, Failure = { put } };
-        using var renewals = node.Leases.LeaseKeepAlive(user);
+        using var renewals = node.Lease.LeaseKeepAlive(user);
 
         await RefusalOfAsync(node.Kv.TxnAsync(txn, user));
         await renewals.RequestStream.WriteAsync(new() { ID = SecuredNode.SecretLease });
@@ -94,7 +94,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
     {
         var path = $"{node.Node.AuditLogFile}.flood";
         var credentials = Credentials.Of(IPAddress.Loopback, new("shop", IsPeer: true), null, forwarded: "user=root");
-        await using (var log = new AuditLog(path, new ManualClock(), NullLogger.Instance))
+        await using (var log = new AuditLog(path, new FakeTimeProvider(), NullLogger.Instance))
         {
             var denial = new AuditEvent(credentials, User: null, "denial", IsDenied: true);
             Enumerable.Repeat(denial, AuditLog.DenialsPerSecond + 8).ToList().ForEach(log.Record);

@@ -156,7 +156,7 @@ public sealed class NonInterferenceTests : IAsyncLifetime
             await Secured.AddUserAsync($"hidden{number}");
             await Secured.Auth.RoleGrantPermissionAsync(
                 new() { Name = "shop", Perm = new() { Key = Bytes("zoo/"), RangeEnd = Bytes("zoo0") } }, Secured.Root);
-            await Secured.Leases.LeaseGrantAsync(new() { ID = 100 + number, TTL = 3600 }, _them);
+            await Secured.Lease.LeaseGrantAsync(new() { ID = 100 + number, TTL = 3600 }, _them);
             await new Protocol.Lock.LockClient(Secured.Channel)
                 .LockAsync(new() { Name = Bytes($"them/lock{number}"), Lease = 100 + number }, _them);
         }
@@ -265,7 +265,7 @@ public sealed class NonInterferenceTests : IAsyncLifetime
         private Task WaitForStatusAsync() => Eventually.HoldsAsync(() =>
         {
             using var view = Secured.Node.Server.Member.OpenView();
-            return Task.FromResult(Secured.Node.Server.Services.Cluster.Status.Revision == view.Revision);
+            return Secured.Node.Server.Services.Cluster.Status.Revision == view.Revision;
         });
     }
 }

@@ -96,8 +96,7 @@ public sealed class PolicyApiTests(SecuredNode node) : IClassFixture<SecuredNode
     [Fact]
     public async Task Write_rejected_by_a_prefix_limit_raises_no_alarm_even_if_it_exceeds_the_store_quota()
     {
-        using var directory = new TempDirectory();
-        await using var small = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var small = new RunningNode();
         small.QuotaBytes = 500_000;
         await small.StartAsync();
         using var channel = GrpcChannel.ForAddress(small.ClientUrl);

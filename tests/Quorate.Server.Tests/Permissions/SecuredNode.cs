@@ -1,49 +1,35 @@
 using System.Net.Http.Headers;
 using Google.Protobuf;
 using Grpc.Core;
-using Grpc.Net.Client;
 using Quorate.Protocol;
-using Quorate.Server.Tests.Nodes;
-using static Quorate.Server.Tests.Grpc.GrpcNode;
+using Quorate.Server.Tests.Grpc;
 using PermissionType = Quorate.Protocol.Permission.Types.Type;
 
 namespace Quorate.Server.Tests.Permissions;
 
 /// <summary>A real node with auth enabled. The key <c>secret/key</c> has a lease, and is for root only.</summary>
-public sealed class SecuredNode : IAsyncLifetime
+public sealed class SecuredNode : GrpcNode
 {
     public const string Password = "correct horse";
     public const long SecretLease = 77;
 
-    private readonly TempDirectory _directory = new();
-
     public SecuredNode()
     {
-        Node = RunningNode.Cluster(_directory.Path, "n1")[0];
         Node.Auth = new AuthOptions { BcryptCost = 4, SimpleTokenTtl = TimeSpan.FromHours(1) };
-        Node.AuditLogFile = Path.Combine(_directory.Path, "audit.log");
-        Channel = GrpcChannel.ForAddress(Node.ClientUrl);
-        (Auth, Kv, Leases) = (new(Channel), new(Channel), new(Channel));
+        Node.AuditLogFile = Path.Combine(Node.Root, "audit.log");
+        Auth = new(Channel);
     }
-
-    public GrpcChannel Channel { get; }
 
     public Auth.AuthClient Auth { get; }
 
-    public KV.KVClient Kv { get; }
-
-    public Lease.LeaseClient Leases { get; }
-
     public Metadata Root { get; private set; } = [];
 
-    internal RunningNode Node { get; }
-
-    public async Task InitializeAsync()
+    public override async Task InitializeAsync()
     {
         await Node.StartAsync();
         await Auth.UserAddAsync(new() { Name = "root", Password = Password });
         await Auth.UserGrantRoleAsync(new() { User = "root", Role = "root" });
-        await Leases.LeaseGrantAsync(new() { ID = SecretLease, TTL = 3600 });
+        await Lease.LeaseGrantAsync(new() { ID = SecretLease, TTL = 3600 });
         await Kv.PutAsync(new() { Key = Bytes("secret/key"), Value = Bytes("classified"), Lease = SecretLease });
         await Auth.AuthEnableAsync(new());
         Root = await LogInAsync("root");
@@ -84,13 +70,6 @@ public sealed class SecuredNode : IAsyncLifetime
         }
 
         return await Node.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
-    }
-
-    public async Task DisposeAsync()
-    {
-        Channel.Dispose();
-        await Node.DisposeAsync();
-        _directory.Dispose();
     }
 
     private async Task<Metadata> LogInAsync(string name) =>

@@ -15,9 +15,8 @@ public sealed class AuthorTests
     [Fact]
     public async Task Revisions_created_by_writes_and_by_locks_and_by_ended_leases_have_an_author()
     {
-        using var temp = new TempDirectory();
-        await using var node = RunningNode.Lone(temp.Path, Compat.None, "n1")[0];
-        var clock = new PausedClock();
+        await using var node = new RunningNode();
+        var clock = new ShiftedClock { IsPaused = true };
         node.Clock = clock;
         var began = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         await node.StartAsync();
@@ -34,8 +33,8 @@ public sealed class AuthorTests
         await node.PostAsync("/v3/lease/revoke", """{"ID":1}""");
         await node.PostAsync("/v3/lease/grant", """{"ID":255,"TTL":3}""");
         await node.PostAsync("/v3/kv/put", """{"key":"aw==","lease":255}""");
-        clock.Resume();
-        await Eventually.HoldsAsync(() => Task.FromResult(Stamps().Count == 6));
+        clock.IsPaused = false;
+        await Eventually.HoldsAsync(() => Stamps().Count == 6);
 
         Assert.Equal(
             [.. Enumerable.Repeat("Address 127.0.0.1", 5), "Lease 00000000000000ff"],

@@ -10,8 +10,7 @@ public sealed class CustomFrontendTests
     [Fact]
     public async Task A_line_protocol_frontend_can_put_and_get_keys_and_list_members()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         await node.StartAsync();
         var door = DoorOf(node.Server.Services);
 

@@ -5,11 +5,12 @@ namespace Quorate.Server.Tests.Service;
 public sealed class PriorityGateTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(1);
+    private readonly FakeTimeProvider _clock = new() { AutoAdvanceAmount = TimeSpan.FromTicks(1) };
 
     [Fact]
     public void Background_work_is_not_paused_when_no_urgent_work_is_running()
     {
-        var gate = new PriorityGate(new Clock(), Long);
+        var gate = new PriorityGate(_clock, Long);
         gate.Enter();
         gate.Exit();
 
@@ -19,13 +20,15 @@ public sealed class PriorityGateTests
     [Fact]
     public async Task Background_work_resumes_when_all_urgent_work_has_finished()
     {
-        var clock = new Clock();
-        var gate = new PriorityGate(clock, TimeSpan.FromHours(1));
+        var gate = new PriorityGate(_clock, TimeSpan.FromHours(1));
         gate.Enter();
         gate.Enter();
         var pause = Task.Factory.StartNew(
             gate.PauseIfBusy, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        await Eventually.HoldsAsync(() => Task.FromResult(clock.Now >= 2));
+
+        // The gate reads the clock twice before it pauses. Each poll is a read too.
+        var polls = 0;
+        await Eventually.HoldsAsync(() => ReadClock() - polls++ >= 2);
 
         gate.Exit();
         Assert.False(pause.IsCompleted);
@@ -39,21 +42,14 @@ public sealed class PriorityGateTests
     [Fact]
     public void Background_work_is_paused_at_most_a_tenth_of_the_time_under_constant_urgent_work()
     {
-        var clock = new Clock();
-        var gate = new PriorityGate(clock, TimeSpan.Zero);
+        var gate = new PriorityGate(_clock, TimeSpan.Zero);
         gate.Enter();
 
         var pauses = Enumerable.Range(0, 1000).Count(_ => gate.PauseIfBusy());
 
-        Assert.InRange(pauses, clock.Now / 20, clock.Now / 10);
+        var ticks = ReadClock();
+        Assert.InRange(pauses, ticks / 20, ticks / 10);
     }
 
-    private sealed class Clock : TimeProvider
-    {
-        private long _now;
-
-        public long Now => Volatile.Read(ref _now);
-
-        public override long GetTimestamp() => Interlocked.Increment(ref _now);
-    }
+    private long ReadClock() => (_clock.GetUtcNow() - _clock.Start).Ticks;
 }

@@ -20,26 +20,19 @@ public sealed class RealNodeStreamTests
     [Fact]
     public async Task Removed_member_ends_its_calls_and_rejects_new_ones()
     {
-        var cluster = new ThreeNodes();
+        await using var cluster = new ThreeNodes();
         await cluster.InitializeAsync();
-        try
-        {
-            var (leader, followers) = await cluster.RolesAsync();
-            using var client = new LongCallClient(followers[0].ClientUrl, followers[0].Server.CallInvoker);
-            var calls = await BeginAllAsync(followers[0], client);
+        var (leader, followers) = await cluster.RolesAsync();
+        using var client = new LongCallClient(followers[0].ClientUrl, followers[0].Server.CallInvoker);
+        var calls = await BeginAllAsync(followers[0], client);
 
-            var target = $"/members/{followers[0].Name}";
-            await Eventually.HoldsAsync(async () =>
-                (int)(await leader.SendAsync(HttpMethod.Delete, target)).Status is < 300 or 404);
+        var target = $"/members/{followers[0].Name}";
+        await Eventually.HoldsAsync(async () =>
+            (int)(await leader.SendAsync(HttpMethod.Delete, target)).Status is < 300 or 404);
 
-            string[] expected = [Stopped, Stopped, Stopped, NoLeader, NoLeader, "unconfigured"];
-            Assert.Equal(expected, await Task.WhenAll(calls.Select(static call => call.Ended)));
-            Assert.Equal(expected, await Task.WhenAll(Names.Select(name => client.Begin(name, lease: 1).Ended)));
-        }
-        finally
-        {
-            await cluster.DisposeAsync();
-        }
+        string[] expected = [Stopped, Stopped, Stopped, NoLeader, NoLeader, "unconfigured"];
+        Assert.Equal(expected, await Task.WhenAll(calls.Select(static call => call.Ended)));
+        Assert.Equal(expected, await Task.WhenAll(Names.Select(name => client.Begin(name, lease: 1).Ended)));
     }
 
     // The test fails the node with an unsupported command; a disk failure is handled in the same way. A failed node's
@@ -47,8 +40,7 @@ public sealed class RealNodeStreamTests
     [Fact]
     public async Task Fatal_node_error_ends_all_open_long_lived_calls()
     {
-        using var directory = new TempDirectory();
-        await using var node = RunningNode.Cluster(directory.Path, "n1")[0];
+        await using var node = new RunningNode();
         await node.StartAsync();
         using var client = new LongCallClient(node.ClientUrl, node.Server.CallInvoker);
         var calls = await BeginAllAsync(node, client);

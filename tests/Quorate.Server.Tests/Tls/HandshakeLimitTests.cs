@@ -19,17 +19,17 @@ public sealed class HandshakeLimitTests : IDisposable
     [Fact]
     public async Task Stalled_handshake_times_out()
     {
-        var clock = new ManualTimeout();
-        var context = new TlsContext(TlsRole.Peer, TlsEnd.Options(_ca.Node()), new Nodes.LineLog(), clock);
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        var context = new TlsContext(TlsRole.Peer, TlsEnd.Options(_ca.Node()), new TestLog().CreateLogger(), clock);
         var (server, client) = await TlsEnd.PairAsync();
         await using (server)
         await using (client)
         {
             var accepting = context.AcceptAsync(server, remote: null, default);
             await client.WriteAsync(PartialHello);
-            await Nodes.Eventually.HoldsAsync(() => Task.FromResult(context.StartedHandshakes == 1));
+            await Nodes.Eventually.HoldsAsync(() => context.StartedHandshakes == 1);
 
-            clock.Fire();
+            clock.Advance(context.Limits.Timeout);
 
             Assert.Equal(TlsFailure.Timeout, (await TlsEnd.FailureOfAsync(accepting, server))?.Reason);
             Assert.Equal(0, context.StartedHandshakes);
@@ -65,7 +65,7 @@ public sealed class HandshakeLimitTests : IDisposable
         {
             var stalled = end.Context.AcceptAsync(server, remote: null, default);
             await client.WriteAsync(PartialHello);
-            await Nodes.Eventually.HoldsAsync(() => Task.FromResult(end.Context.StartedHandshakes == 1));
+            await Nodes.Eventually.HoldsAsync(() => end.Context.StartedHandshakes == 1);
 
             Assert.Equal((null, null), await end.AcceptAsync(new TlsEnd(TlsEnd.Options(null, _ca))));
             Assert.Equal(TlsFailure.Overload, (await TlsEnd.FailureOfAsync(stalled, server))?.Reason);
@@ -177,18 +177,5 @@ public sealed class HandshakeLimitTests : IDisposable
         public override ValueTask WriteAsync(
             ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
             inner.WriteAsync(buffer, cancellationToken);
-    }
-
-    private sealed class ManualTimeout : TimeProvider
-    {
-        private Action? _fire;
-
-        public void Fire() => _fire!();
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            _fire = () => callback(state);
-            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
-        }
     }
 }

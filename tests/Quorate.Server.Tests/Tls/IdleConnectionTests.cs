@@ -12,7 +12,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
     private const byte Unknown = 0x20;
 
     private readonly MemoryBudget _budget = new(MemoryBudget.MinBytes, measureHeadroom: static () => 1L << 40);
-    private readonly LineLog _log = new();
+    private readonly TestLog _log = new();
 
     private ConnectionMemory Memory => _budget.Connections;
 
@@ -22,7 +22,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
         using var listener = await ListenAsync("https");
         using var wire = await OpenAsync(listener);
 
-        await Eventually.HoldsAsync(() => Task.FromResult(Memory.Used == 40 << 10));
+        await Eventually.HoldsAsync(() => Memory.Used == 40 << 10);
         Assert.Equal(0, _budget.Used);
     }
 
@@ -46,7 +46,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
 
                 return Memory.Used >= idle + (scheme == "https" ? 40 << 10 : 8 << 10);
             });
-            await Eventually.HoldsAsync(() => Task.FromResult(Memory.Used == idle));
+            await Eventually.HoldsAsync(() => Memory.Used == idle);
         }
     }
 
@@ -66,7 +66,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
         var before = await MeasureIdleAsync();
 
         await StallAsync(kept);
-        await Eventually.HoldsAsync(() => Task.FromResult(Memory.Used >= before + (kibibytes << 10)));
+        await Eventually.HoldsAsync(() => Memory.Used >= before + (kibibytes << 10));
         Assert.Empty(_log.Lines);
         Memory.AddState(0, 2 * Memory.Limit);
         await StallAsync(closed);
@@ -103,7 +103,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
 
         Assert.Equal(new string('x', ResponseBytes), await http.GetStringAsync(url));
 
-        await Eventually.HoldsAsync(() => Task.FromResult(Memory.Used - before == (hasSpare ? 40 << 10 : 0)));
+        await Eventually.HoldsAsync(() => Memory.Used - before == (hasSpare ? 40 << 10 : 0));
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
         await Eventually.HoldsAsync(() =>
         {
             used = Memory.Used;
-            return Task.FromResult(Memory.CanSpare(Memory.Limit / 4) && Memory.Used == used);
+            return Memory.CanSpare(Memory.Limit / 4) && Memory.Used == used;
         });
         return used;
     }
@@ -155,7 +155,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
     private Task<ClientListener> ListenAsync(string scheme) => node.ListenAsync(
         $"{scheme}://127.0.0.1:0",
         static http => http.Response.WriteAsync(new string('x', http.Request.Path == "/small" ? 1 : ResponseBytes)),
-        new ConnectionLimit(_budget, max: 100, new RejectionLogger(_log, TimeProvider.System)));
+        new ConnectionLimit(_budget, max: 100, new RejectionLogger(_log.CreateLogger(), TimeProvider.System)));
 
     private async Task<Http2Wire> OpenAsync(ClientListener listener)
     {

@@ -13,10 +13,11 @@ internal sealed class TlsEnd
     public TlsEnd(TlsOptions options, HandshakeLimits? limits = null, SelfSignedCertificate? selfSigned = null)
     {
         Assert.Empty(options.Faults(TlsRole.Peer, []));
-        Context = new TlsContext(TlsRole.Peer, options, Log, TimeProvider.System, selfSigned, limits ?? Patient);
+        Context = new TlsContext(
+            TlsRole.Peer, options, Log.CreateLogger(), TimeProvider.System, selfSigned, limits ?? Patient);
     }
 
-    public LineLog Log { get; } = new();
+    public TestLog Log { get; } = new();
 
     public TlsContext Context { get; }
 

@@ -174,6 +174,7 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
 
     public sealed class Node : IAsyncLifetime
     {
+        private readonly RunningNode _running = new();
         private readonly Dictionary<string, string> _urls = [];
         private readonly ConcurrentBag<NodeTls> _contexts = [];
         private TestCertificate _alice = null!;
@@ -181,13 +182,13 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
 
         internal TestCertificates Ca { get; } = new();
 
-        internal LineLog Log { get; } = new();
+        internal TestLog Log => _running.Log;
 
         internal TestCertificate Certificate { get; private set; } = null!;
 
         internal TestCertificate Revoked { get; private set; } = null!;
 
-        internal QuorateServer Server { get; private set; } = null!;
+        internal QuorateServer Server => _running.Server;
 
         private MemberOptions Settings { get; set; } = null!;
 
@@ -228,14 +229,14 @@ public sealed class TlsListenerTests(TlsListenerTests.Node node) : IClassFixture
                 PeerTls = new() { AutoTls = true },
                 RequestTimeout = TimeSpan.FromMinutes(1),
             };
-            Server = await QuorateServer.StartAsync(options, Settings, Log, meters: null, CancellationToken.None);
+            await _running.StartAsync(options, Settings);
             await Log.AwaitAsync("ready to serve client requests");
             Assert.Equal(_urls.Values, Server.ClientUrls);
         }
 
         public async Task DisposeAsync()
         {
-            await Server.DisposeAsync();
+            await _running.DisposeAsync();
             foreach (var context in _contexts)
             {
                 context.Dispose();

@@ -184,7 +184,7 @@ public sealed class VerificationTests : IDisposable
     {
         var server = new TlsEnd(TlsEnd.Options(_ca.Node(), _ca) with { AllowedCommonNames = ["node"] });
         var client = new TlsEnd(TlsEnd.Options(_ca.Client("a\n\u001b[2Jb"), _ca));
-        var failures = new HandshakeFailures(TlsRole.Peer, server.Log, new FrozenClock());
+        var failures = new HandshakeFailures(TlsRole.Peer, server.Log.CreateLogger(), new FakeTimeProvider());
 
         var (failure, _) = await server.AcceptAsync(client);
         for (var i = 0; i < 100; i++)
@@ -195,10 +195,5 @@ public sealed class VerificationTests : IDisposable
         Assert.Contains("\"a\\u000a\\u001b[2Jb\"", server.Log.Lines[0], StringComparison.Ordinal);
         Assert.Equal(1 + 5, server.Log.Lines.Count);
         Assert.Equal(100, failures.Counts[TlsFailure.NotAllowed]);
-    }
-
-    private sealed class FrozenClock : TimeProvider
-    {
-        public override long GetTimestamp() => 0;
     }
 }

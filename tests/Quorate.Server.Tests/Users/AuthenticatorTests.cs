@@ -9,14 +9,14 @@ using Quorate.Server.Tests.Http;
 
 namespace Quorate.Server.Tests.Users;
 
-/// <summary>Tests how credentials are authenticated, using a fake member and a manual clock.</summary>
+/// <summary>Tests how credentials are authenticated, using a fake member and a fake clock.</summary>
 public sealed class AuthenticatorTests : IDisposable
 {
     private const string Secret = "abcdefghijklmnop";
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(300);
 
     private readonly FakeMember _member = new();
-    private readonly ManualClock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly PasswordChecker _passwords = new(cost: 4, TimeSpan.FromMinutes(10), TimeProvider.System);
     private readonly JwtTokens _jwt;
     private Authenticator _authenticator;
@@ -52,11 +52,11 @@ public sealed class AuthenticatorTests : IDisposable
 
         for (var i = 0; i < 3; i++)
         {
-            _clock.Seconds += 300;
+            _clock.Advance(TimeSpan.FromSeconds(300));
             Assert.Equal("root", (await CheckAsync(token)).User);
         }
 
-        _clock.Seconds += 301;
+        _clock.Advance(TimeSpan.FromSeconds(301));
         Assert.Equal(AuthFailures.InvalidToken, (await CheckAsync(token)).Error);
         Assert.Equal(AuthFailures.InvalidToken, (await CheckAsync(token)).Error);
     }
@@ -66,7 +66,7 @@ public sealed class AuthenticatorTests : IDisposable
     {
         var token = CommitLogin();
 
-        _clock.Seconds += 301;
+        _clock.Advance(TimeSpan.FromSeconds(301));
 
         Assert.Equal(AuthFailures.InvalidToken, (await CheckAsync(token)).Error);
     }
@@ -83,7 +83,7 @@ public sealed class AuthenticatorTests : IDisposable
         {
             for (var i = 0; i < 4; i++)
             {
-                _clock.Seconds += 200;
+                _clock.Advance(TimeSpan.FromSeconds(200));
                 Assert.True(byStream || other.Touch(token, Table) is not null);
                 Commit(new AuthCommand.RenewTokens(other.CollectRenewals(() => Table)));
             }
@@ -91,10 +91,10 @@ public sealed class AuthenticatorTests : IDisposable
 
         // The member under test has not yet applied the token renewals that the other member committed.
         _member.Status = _member.Status with { Raft = _member.Raft with { Applied = new LogIndex(5) } };
-        _clock.Seconds += 300;
+        _clock.Advance(TimeSpan.FromSeconds(300));
         Assert.Equal("root", (await CheckAsync(token)).User);
         Assert.Empty(other.CollectRenewals(() => Table));
-        _clock.Seconds++;
+        _clock.Advance(TimeSpan.FromSeconds(1));
         Assert.Null(other.Touch(token, Table));
     }
 
@@ -206,7 +206,7 @@ public sealed class AuthenticatorTests : IDisposable
         var token = await _jwt.IssueAsync("root", Table.Revision);
         Assert.Equal("root", (await CheckAsync(token)).User);
 
-        _clock.Seconds += 299;
+        _clock.Advance(TimeSpan.FromSeconds(299));
         var again = CheckAsync(token);
         Assert.True(again.IsCompletedSuccessfully);
         Assert.Equal("root", (await again).User);
@@ -215,7 +215,7 @@ public sealed class AuthenticatorTests : IDisposable
         _member.ApplyLog();
         Assert.Equal(AuthFailures.OldRevision, (await CheckAsync(token)).Error);
 
-        _clock.Seconds++;
+        _clock.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(AuthFailures.InvalidToken, (await CheckAsync(token)).Error);
     }
 

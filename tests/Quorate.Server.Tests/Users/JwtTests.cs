@@ -104,7 +104,7 @@ public sealed class JwtTests : IDisposable
     [InlineData("[]", false)]
     public async Task Externally_issued_JWT_is_accepted_only_if_its_payload_is_valid(string claims, bool isValid)
     {
-        var tokens = new JwtTokens(Load("HS256", Secret), TimeSpan.FromMinutes(5), new ManualClock());
+        var tokens = new JwtTokens(Load("HS256", Secret), TimeSpan.FromMinutes(5), new FakeTimeProvider());
 
         var verified = await tokens.VerifyAsync(Sign("HS256", claims, Secret));
 

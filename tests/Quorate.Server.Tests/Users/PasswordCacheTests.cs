@@ -5,7 +5,7 @@ namespace Quorate.Server.Tests.Users;
 /// <summary>The cache must not let a client test passwords faster than bcrypt does.</summary>
 public sealed class PasswordCacheTests
 {
-    private readonly ManualClock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
 
     [Fact]
     public async Task Cancelled_login_with_a_wrong_password_briefly_disables_the_cache_for_that_client()
@@ -20,7 +20,7 @@ public sealed class PasswordCacheTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => CheckAsync(source: 1, "right", waits: false));
         Assert.Null(await CheckAsync(source: 1, "right", waits: true));
         Assert.Null(await CheckAsync(source: 2, "right", waits: false));
-        _clock.Seconds += 2;
+        _clock.Advance(TimeSpan.FromSeconds(2));
         Assert.Null(await CheckAsync(source: 1, "right", waits: false));
 
         Task<Failure?> CheckAsync(int source, string password, bool waits) =>

@@ -19,12 +19,12 @@ public sealed class TokenRenewalTests : IAsyncLifetime
     [Fact]
     public async Task Auth_token_is_renewed_while_a_keep_alive_stream_that_uses_it_is_open()
     {
-        using var stream = _node.Leases.LeaseKeepAlive(_node.Root);
+        using var stream = _node.Lease.LeaseKeepAlive(_node.Root);
         await stream.RequestStream.WriteAsync(new() { ID = SecuredNode.SecretLease });
         Assert.True(await stream.ResponseStream.MoveNext(default));
         var lastRequestAt = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
-        await Eventually.HoldsAsync(() => Task.FromResult(
-            _node.Node.Server.Services.Authorizer.Table.Tokens.All[0].IssuedAt > lastRequestAt));
+        await Eventually.HoldsAsync(() =>
+            _node.Node.Server.Services.Authorizer.Table.Tokens.All[0].IssuedAt > lastRequestAt);
     }
 }

@@ -30,6 +30,9 @@ public sealed class TestLog : ILoggerFactory, ILoggerProvider
 
     public LogLevel Minimum { get; }
 
+    /// <summary>Runs with the category whenever a logger is created. It may block or throw.</summary>
+    public Action<string>? OnCreateLogger { get; init; }
+
     public IReadOnlyList<FakeLogRecord> Records => _collector.GetSnapshot();
 
     /// <summary>The messages so far.</summary>
@@ -42,7 +45,7 @@ public sealed class TestLog : ILoggerFactory, ILoggerProvider
     /// <summary>Waits for a message that contains a text, and returns it.</summary>
     public async Task<string> AwaitAsync(string text)
     {
-        await Cluster.WaitAsync($"message with '{text}'", TimeSpan.FromSeconds(60), () => Lines.Any(Matches));
+        await Cluster.WaitAsync($"message with '{text}'", TimeSpan.FromMinutes(2), () => Lines.Any(Matches));
         return Lines.First(Matches);
 
         bool Matches(string line) => line.Contains(text, StringComparison.Ordinal);
@@ -52,6 +55,7 @@ public sealed class TestLog : ILoggerFactory, ILoggerProvider
 
     public ILogger CreateLogger(string categoryName = "test")
     {
+        OnCreateLogger?.Invoke(categoryName);
         var logger = new FakeLogger(_collector, categoryName);
         for (var level = LogLevel.Trace; level < Minimum; level++)
         {

@@ -6,10 +6,45 @@ namespace Quorate.TestKit;
 /// </summary>
 public sealed class ShiftedClock(TimeSpan offset = default) : TimeProvider
 {
+    private readonly Lock _gate = new();
     private long _offsetTicks = offset.Ticks;
+    private long _timestampOffset;
+    private long? _pausedAt;
+
+    /// <summary>Whether timestamps are paused, so that no lease or deadline expires.</summary>
+    public bool IsPaused
+    {
+        get => _pausedAt is not null;
+        set
+        {
+            lock (_gate)
+            {
+                var now = base.GetTimestamp();
+                _timestampOffset -= now - (_pausedAt ?? now);
+                _pausedAt = value ? now : null;
+            }
+        }
+    }
 
     /// <summary>Moves the time of day. Timestamps and timers are not affected.</summary>
     public void Advance(TimeSpan by) => Interlocked.Add(ref _offsetTicks, by.Ticks);
+
+    /// <summary>Moves the timestamps forward, even while paused. The time of day and timers are not affected.</summary>
+    public void AdvanceTimestamp(TimeSpan by)
+    {
+        lock (_gate)
+        {
+            _timestampOffset += (long)(by.TotalSeconds * TimestampFrequency);
+        }
+    }
+
+    public override long GetTimestamp()
+    {
+        lock (_gate)
+        {
+            return (_pausedAt ?? base.GetTimestamp()) + _timestampOffset;
+        }
+    }
 
     public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddTicks(Interlocked.Read(ref _offsetTicks));
 }
