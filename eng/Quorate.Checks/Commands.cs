@@ -40,7 +40,8 @@ public static class Commands
         new("mirror-lag", c => new MirrorLag(c), "Measure a standby's lag at the source's full put rate."),
         new("dotnext", c => new DotNext(c), "Measure Quorate beside a store on DotNext's Raft."),
         new("fuzz", c => new Fuzz(c), "Fuzz the parsers that face the network.", StartsNodes: false),
-        new("mutants", c => new Mutants(c), "Inject known bugs, and check that the tests catch them.", StartsNodes: false),
+        new("mutants", c => new Mutants(c), "Inject known bugs, and check that the tests catch them.",
+            StartsNodes: false),
     ];
 
     /// <summary>Returns the exit code: 0 passed, 1 failed, 2 invalid options or a missing prerequisite.</summary>

@@ -23,13 +23,18 @@ internal sealed class Contention(CheckContext context) : ICheck
         await _cluster.StartAllAsync();
         await _cluster.WaitForHealthAsync(TimeSpan.FromMinutes(1));
         _clients = [.. Enumerable.Range(0, _clientCount).Select(i => new QuorateClient(_cluster.Nodes[i % 3].Url))];
-        var passed = await CountAsync("adjusts", isBlind: true) & await CountAsync("read-and-put", isBlind: false)
-            & await PrevailAsync() & await FillAsync();
+        var registers = new Registers(_cluster);
+        var passed = await context.RunStepsAsync(
+            _cluster, [registers],
+            new("adjust a counter", () => CountAsync("adjusts", isBlind: true)),
+            new("read and put a counter", () => CountAsync("read-and-put", isBlind: false)),
+            new("scan a range that keeps changing", PrevailAsync),
+            new("send the largest commit to a slow follower", () => FillAsync(registers)));
         await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
         return passed && await _cluster.StopAllAsync();
     }
 
-    private async Task<bool> CountAsync(string key, bool isBlind)
+    private async Task CountAsync(string key, bool isBlind)
     {
         var stubborn = new TransactionOptions { Retry = new RetryOptions { Tries = 1000 } };
         var (clock, retries) = (Stopwatch.StartNew(), 0);
@@ -47,7 +52,8 @@ internal sealed class Contention(CheckContext context) : ICheck
         Console.WriteLine(
             $"{key}: {total} of {_clientCount * _adds} in {clock.Elapsed.TotalSeconds:F1} s, {lost.Conflicts} "
             + $"conflicts, {retries} retries");
-        return total == _clientCount * _adds && (!isBlind || lost.Conflicts == 0);
+        context.Require(total == _clientCount * _adds, "The counter is wrong.");
+        context.Require(!isBlind || lost.Conflicts == 0, "Adjustments conflicted.");
 
         async Task AddAsync(ITransaction tx)
         {
@@ -61,7 +67,7 @@ internal sealed class Contention(CheckContext context) : ICheck
         }
     }
 
-    private async Task<bool> PrevailAsync()
+    private async Task PrevailAsync()
     {
         var (puts, isOver) = (new int[16], false);
         var writers = Task.WhenAll(puts.Select(async (_, i) =>
@@ -77,7 +83,8 @@ internal sealed class Contention(CheckContext context) : ICheck
         Volatile.Write(ref isOver, true);
         await writers;
         Console.WriteLine($"all 16 writers continued after each; {puts.Sum()} puts, none failed");
-        return won == 20 && (context.IsShort || longest < 2000);
+        context.Require(won == 20, "A transaction with priority did not commit.");
+        context.Require(context.IsShort || longest < 2000, "A transaction with priority took 2 s or more.");
 
         Task AwaitWritersAsync()
         {
@@ -110,7 +117,7 @@ internal sealed class Contention(CheckContext context) : ICheck
         }
     }
 
-    private async Task<bool> FillAsync()
+    private async Task FillAsync(Registers registers)
     {
         var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromMinutes(1));
         var slow = _cluster.Nodes.First(node => node != leader);
@@ -122,7 +129,7 @@ internal sealed class Contention(CheckContext context) : ICheck
         try
         {
             tx.Put("larger", value);
-            return false;
+            throw new InvalidOperationException("A commit above the limit was accepted.");
         }
         catch (QuorateException e) when (e.Reason == QuorateErrorReason.TooLarge)
         {
@@ -132,7 +139,7 @@ internal sealed class Contention(CheckContext context) : ICheck
         tx.Put("large", value);
         slow.Pause();
         await tx.CommitAsync();
-        var (clock, agree) = (Stopwatch.StartNew(), _cluster.HashesAgreeAsync(TimeSpan.FromMinutes(2)));
+        var (clock, agree) = (Stopwatch.StartNew(), context.RequireEqualHashesAsync(_cluster, registers));
         do
         {
             slow.Pause();
@@ -142,9 +149,7 @@ internal sealed class Contention(CheckContext context) : ICheck
         }
         while (!agree.IsCompleted);
 
-        Console.WriteLine(
-            $"{limits.CommitBytes} bytes: at the slow follower after {clock.Elapsed.TotalSeconds:F1} s, hashes "
-            + (await agree ? "agree" : "DIFFER"));
-        return await agree;
+        await agree;
+        Console.WriteLine($"{limits.CommitBytes} bytes: at the slow follower after {clock.Elapsed.TotalSeconds:F1} s");
     }
 }

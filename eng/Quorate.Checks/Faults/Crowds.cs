@@ -277,14 +277,10 @@ internal sealed class Crowds(CheckContext context) : ICheck
     private async Task LeasesAsync(Scene scene)
     {
         var (leases, ttl) = context.IsShort ? (1000, 4) : (10_000, 15);
-        var (lease, kv) = (new Lease.LeaseClient(scene.Channel), new KV.KVClient(scene.Channel));
+        var kv = new KV.KVClient(scene.Channel);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = 64 };
-        var granting = Parallel.ForAsync(0, leases, parallel, async (at, stop) =>
-        {
-            var granted = await lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = ttl }, cancellationToken: stop);
-            var key = ByteString.CopyFromUtf8($"leased/{at}");
-            await kv.PutAsync(new PutRequest { Key = key, Lease = granted.ID }, cancellationToken: stop);
-        });
+        var granting = Parallel.ForAsync(0, leases, parallel, async (at, _) =>
+            await LeaseExpiry.GrantAsync(scene.Channel, $"leased/{at}", ttl, context.IsShort));
         Print($"while {leases} leases are granted", await scene.Puts.WhileAsync(granting), scene.Node);
         Print("before they expire", await scene.Puts.TimesAsync(_sample), scene.Node);
         await UntilAsync(static (left, all) => left < all);

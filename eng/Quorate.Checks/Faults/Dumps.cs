@@ -24,22 +24,13 @@ internal sealed class Dumps(CheckContext context) : ICheck
             Path.Combine(context.Folder, "first.jsonl"), Enumerable.Range(0, _mib * 1024).Select(LineOf));
         string[] commands =
             ["kvload -R first.jsonl", "kvsave between.xml", "kvload -R between.xml", "kvsave last.jsonl"];
-        foreach (var (i, command) in commands.Index())
-        {
-            if (!await RunShellAsync(command, _cluster.Nodes[i % 3]))
-            {
-                return false;
-            }
-        }
-
-        if (HashOf("first.jsonl") != HashOf("last.jsonl") || !await _cluster.HashesAgreeAsync(TimeSpan.FromMinutes(1)))
-        {
-            Console.WriteLine("the files or the nodes DIFFER");
-            return false;
-        }
-
-        Console.WriteLine("the last file is the first, and the nodes' hashes agree");
-        return true;
+        return await context.RunStepsAsync(
+            _cluster, loads: [],
+            [
+                .. commands.Select((command, i) => new Step(command, () => RunShellAsync(command, i % 3))),
+                new("compare the files", async () => context.Require(
+                    await HashAsync("first.jsonl") == await HashAsync("last.jsonl"), "The files differ.")),
+            ]);
     }
 
     private static string LineOf(int number)
@@ -48,14 +39,15 @@ internal sealed class Dumps(CheckContext context) : ICheck
         return $$"""{"key":"{{key}}","value":"{{Convert.ToBase64String(RandomNumberGenerator.GetBytes(1024))}}"}""";
     }
 
-    private string HashOf(string name)
+    private async Task<string> HashAsync(string name)
     {
-        using var file = File.OpenRead(Path.Combine(context.Folder, name));
-        return Convert.ToHexString(SHA256.HashData(file));
+        await using var file = File.OpenRead(Path.Combine(context.Folder, name));
+        return Convert.ToHexString(await SHA256.HashDataAsync(file));
     }
 
-    private async Task<bool> RunShellAsync(string command, ClusterNode node)
+    private async Task RunShellAsync(string command, int member)
     {
+        var node = _cluster.Nodes[member];
         var words = context.Build.CommandLine("shell", "-n", "-c", command, "--endpoints", node.Url);
         var (clock, peak) = (Stopwatch.StartNew(), 0L);
         using var shell = Process.Start(new ProcessStartInfo(words[0], words[1..])
@@ -76,7 +68,7 @@ internal sealed class Dumps(CheckContext context) : ICheck
             await shell.WaitForExitAsync();
         }
 
-        Console.WriteLine($"{command} at {node.Name}: {clock.Elapsed.TotalSeconds:F1} s, {peak >> 20} MiB resident");
-        return shell.ExitCode == 0;
+        Console.WriteLine($"at {node.Name}: {clock.Elapsed.TotalSeconds:F1} s, {peak >> 20} MiB resident");
+        context.Require(shell.ExitCode == 0, $"{command} exited with {shell.ExitCode}.");
     }
 }

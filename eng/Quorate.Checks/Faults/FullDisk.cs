@@ -29,6 +29,9 @@ internal sealed class FullDisk(CheckContext context) : ICheck
 
     private ClusterNode Small => _cluster.Nodes[0];
 
+    // This file takes all the free space.
+    private string Filling => Path.Combine(Small.Data, ".filling");
+
     public Task<string?> FindSkipReasonAsync() => Prerequisites.CommandAsync(
         Environment.IsPrivilegedProcess ? ["unshare", "--mount", "true"] : [.. Unshare, "true"],
         "needs Linux, and root or user namespaces, to mount a tmpfs.");
@@ -59,7 +62,7 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         }
         finally
         {
-            await nodes.KillAllAsync();
+            await nodes.DisposeAsync();
             await Checkout.RunAsync("umount", data);
         }
     }
@@ -98,9 +101,14 @@ internal sealed class FullDisk(CheckContext context) : ICheck
             $"lone node: writes resumed {clock.Elapsed.TotalSeconds:F1} s after a delete and a compaction, which freed "
             + $"{(before - node.DataBytes) >> 20} MiB");
 
-        await node.KillAsync();
-        await _lone.StartAllAsync();
-        return await _lone.Client.GetAsync(node.Url, "kept") == value
+        // The history starts only now, because the steps above need an idle node.
+        var restart = new Step("kill the node", async () =>
+        {
+            await node.KillAsync();
+            await _lone.StartAllAsync();
+        });
+        return await context.RunStepsAsync(_lone, [new Registers(_lone)], restart)
+            && await _lone.Client.GetAsync(node.Url, "kept") == value
             && await _lone.Client.GetAsync(node.Url, "unflushed") == value
             && await _lone.Client.GetAsync(node.Url, "new") == value
             && await _lone.Client.GetAsync(node.Url, "old/0") is null;
@@ -111,13 +119,18 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         _cluster.Flags = context.StableLeaderFlags;
         await _cluster.StartAllAsync();
         var writers = new Writers(_cluster, _connections, "write");
-        writers.Start();
-        await GiveLeadershipAsync();
-        var logged = Small.ReadLog().Count;
+        return await context.RunStepsAsync(
+            _cluster, [writers, new Registers(_cluster)],
+            new($"make {Small.Name} {(_isLeader ? "the leader" : "a follower")}", GiveLeadershipAsync),
+            new("fill its disk", FillSmallDiskAsync),
+            new("use all nodes", () => ServeAsync(writers)),
+            new("free the space", FreeSpaceAsync));
+    }
 
-        // One file takes all the free space.
-        var filling = Path.Combine(Small.Data, ".filling");
-        await Fill(filling, leftBytes: 0);
+    private async Task FillSmallDiskAsync()
+    {
+        var logged = Small.ReadLog().Count;
+        await Fill(Filling, leftBytes: 0);
 
         // The WAL still has space in its preallocated segments, so write until those are full too.
         await Cluster.WaitAsync("full log", TimeSpan.FromMinutes(2), async () =>
@@ -128,7 +141,20 @@ internal sealed class FullDisk(CheckContext context) : ICheck
         await Cluster.WaitAsync("report of the full disk", TimeSpan.FromMinutes(2), () => Task.FromResult(
             Small.ReadLog().Skip(logged).Any(static line => line.Contains("No space left", StringComparison.Ordinal))));
         Console.WriteLine($"{Small.Name} is full; it logs: {Small.ReadLog().Skip(logged).First(MentionsSpace)}");
+    }
 
+    private async Task FreeSpaceAsync()
+    {
+        File.Delete(Filling);
+        var clock = Stopwatch.StartNew();
+        var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromSeconds(30));
+        await _cluster.WaitForCaughtUpAsync(Small, leader, TimeSpan.FromMinutes(1));
+        Console.WriteLine($"{Small.Name} has caught up after {clock.Elapsed.TotalSeconds:F1} s");
+    }
+
+    // Waits for a leader with free space, and then runs puts and gets continuously at all three nodes.
+    private async Task ServeAsync(Writers writers)
+    {
         var moment = Stopwatch.GetTimestamp();
         await Cluster.WaitAsync("leader with free space", TimeSpan.FromMinutes(1), async () =>
         {
@@ -139,39 +165,17 @@ internal sealed class FullDisk(CheckContext context) : ICheck
 
             // A leader hands over after its WAL has stalled for an election timeout. It may free some space before
             // that, so keep the disk full.
-            await Fill(filling, leftBytes: 0);
+            await Fill(Filling, leftBytes: 0);
             await PutLargeAsync();
             return false;
         });
-        var isServed = await ServeAsync();
-        Console.WriteLine($"longest gap of writes: {writers.LongestGapSince(moment).TotalMilliseconds:F0} ms");
-
-        File.Delete(filling);
-        var clock = Stopwatch.StartNew();
-        var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromSeconds(30));
-        await _cluster.WaitForCaughtUpAsync(Small, leader, TimeSpan.FromMinutes(1));
-        Console.WriteLine($"space is freed: {Small.Name} has caught up after {clock.Elapsed.TotalSeconds:F1} s");
-
-        await writers.StopAsync();
-        var lost = await Checker.FindLostAsync(_cluster, writers.List);
-        var agree = await _cluster.HashesAgreeAsync(TimeSpan.FromMinutes(1));
-        Console.WriteLine($"{writers.Counts}; {lost.Count:N0} lost; hashes {(agree ? "equal" : "DIFFERENT")}");
-        return isServed && agree && lost.Count == 0;
-    }
-
-    // Runs puts and gets continuously at all three nodes.
-    private async Task<bool> ServeAsync()
-    {
         Console.WriteLine("| asked | puts done | puts not done | gets right | gets not | slowest, ms |");
         Console.WriteLine("|---|---|---|---|---|---|");
         var rows = await Task.WhenAll(
             [.. _cluster.Nodes.Select(AskByHttpAsync), .. _cluster.Nodes.Select(AskByGrpcAsync)]);
-        foreach (var row in rows)
-        {
-            Console.WriteLine(row.Text);
-        }
-
-        return rows.All(static row => row.IsGood);
+        Console.WriteLine(string.Join('\n', rows.Select(static row => row.Text)));
+        Console.WriteLine($"longest gap of writes: {writers.LongestGapSince(moment).TotalMilliseconds:F0} ms");
+        context.Require(rows.All(static row => row.IsGood), "A node did not serve while the disk was full.");
     }
 
     private Task<(string Text, bool IsGood)> AskByHttpAsync(ClusterNode node) => AskAsync(

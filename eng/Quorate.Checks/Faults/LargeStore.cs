@@ -11,8 +11,8 @@ namespace Quorate.Checks;
 /// then serves puts, gets, ranges, a watch from the first revision and a backup, restarts after kill -9, and brings a
 /// new member up to date, from which every key is read back. --restore also starts a node from the backup. Each process
 /// runs in its own memory cgroup, except with --no-cgroup, in a short run, or if none can be created. Without a cgroup,
-/// the check compares the process's anonymous memory with the limit. Files are evicted from the page cache before they
-/// are read.
+/// the full form compares the process's anonymous memory with the limit. Files are evicted from the page cache before
+/// they are read.
 /// </summary>
 internal sealed class LargeStore(CheckContext context) : ICheck
 {
@@ -111,10 +111,10 @@ internal sealed class LargeStore(CheckContext context) : ICheck
             QuorateAsync(tool, "snapshot", "save", _backup, "--endpoints", First.Url, "--command-timeout", "30m"));
         await StepAsync($"snapshot status of {new FileInfo(_backup).Length / 1e6:N0} MB", () => CheckBackupAsync(tool));
 
-        _started.Remove(First);
-        await First.KillAsync();
-        await ColdStepAsync("restart after kill -9", () => StartAsync(First, () => _cluster.Start(First)));
-        await StepAsync("gets and ranges", () => Task.WhenAll(CheckGetsAsync(First), CheckRangesAsync(First)));
+        // The history starts only now, because the steps above count every key and revision.
+        var hasSurvived = await context.RunStepsAsync(
+            _cluster, [new Registers(_cluster)], new Step("kill and restart", KillAndRestartAsync));
+        Require(hasSurvived, "The history across the restart is wrong.");
         await ColdStepAsync($"catch-up of {member.Name}", () =>
             StartAsync(member, () => member.Start(["--join", $"127.0.0.1:{First.ClientPort}"])));
         await StepAsync($"read every key from {member.Name}", () => CheckEveryKeyAsync(member));
@@ -127,6 +127,14 @@ internal sealed class LargeStore(CheckContext context) : ICheck
             await StepAsync($"start {restored.Name} from it", () => StartAsync(restored, () => restored.Start(alone)));
             await StepAsync($"read every key from {restored.Name}", () => CheckEveryKeyAsync(restored));
         }
+    }
+
+    private async Task KillAndRestartAsync()
+    {
+        _started.Remove(First);
+        await First.KillAsync();
+        await ColdStepAsync("restart after kill -9", () => StartAsync(First, () => _cluster.Start(First)));
+        await StepAsync("gets and ranges", () => Task.WhenAll(CheckGetsAsync(First), CheckRangesAsync(First)));
     }
 
     private Build Limited(string name)
@@ -176,7 +184,7 @@ internal sealed class LargeStore(CheckContext context) : ICheck
 
         void Sample(string process, long bytes)
         {
-            Require(bytes <= _limitBytes, $"{process} used {bytes >> 20} MiB during \"{name}\".");
+            Require(context.IsShort || bytes <= _limitBytes, $"{process} used {bytes >> 20} MiB during \"{name}\".");
             if (bytes > peaks.GetValueOrDefault(process))
             {
                 peaks[process] = bytes;

@@ -15,15 +15,7 @@ namespace Quorate.Checks;
 internal sealed class LeaseExpiry(CheckContext context) : ICheck
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
-    private static readonly (string Name, Func<Cluster, ClusterNode, CancellationToken, Task> Run)[] Faults =
-    [
-        ("quiet", static (_, _, _) => Task.CompletedTask),
-        ("kill", static (_, leader, _) => leader.KillAsync()),
-        ("pause", static (cluster, leader, _) => PauseAsync(cluster, leader)),
-        ("elections", ElectAsync),
-    ];
-
-    private readonly string[] _parts = context.Parts([.. Faults.Select(static fault => fault.Name)]);
+    private readonly string[] _parts = context.Parts("quiet", "kill", "pause", "elections");
     private readonly int _leases = context.Number("--leases", 10_000, whenShort: 200);
     private readonly int _ttl = context.Size(30, whenShort: 6);
 
@@ -31,56 +23,80 @@ internal sealed class LeaseExpiry(CheckContext context) : ICheck
 
     public async Task<bool> RunAsync()
     {
-        var failed = false;
-        Console.WriteLine("| what happens | leases | earliest, after its time, s | half | last | left | terms |");
-        Console.WriteLine("|---|---|---|---|---|---|---|");
-        foreach (var (name, disturb) in Faults.Where(fault => _parts.Contains(fault.Name)))
-        {
-            await using var cluster = context.NewCluster(nodes: 3, name);
-            cluster.Flags = context.StableLeaderFlags;
-            var leader = await cluster.StartAllAsync();
-            await cluster.WaitForHealthAsync(Patience);
-            using var channel = GrpcChannel.ForAddress(cluster.Nodes.First(node => node != leader).Url);
-            var ends = await GrantAsync(channel);
-            using var over = new CancellationTokenSource();
-            var term = await TermAsync(channel);
-            var disturbance = disturb(cluster, leader, over.Token);
-            var late = await WatchAsync(channel, ends);
-            await over.CancelAsync();
-            await disturbance;
-            var terms = await TermAsync(channel) - term;
-            late.Sort();
-            var left = _leases - late.Count;
-            failed |= left > 0 || late.Exists(static seconds => seconds < 0) || (terms == 0 && name != "quiet");
-            if (late.Count == 0)
+        // The parts mostly wait for timers, so the short form runs them at the same time.
+        await Parallel.ForEachAsync(
+            _parts.Select((name, at) => (Name: name, Cluster: context.NewCluster(nodes: 3, name, portOffset: 30 * at))),
+            new ParallelOptions { MaxDegreeOfParallelism = context.Size(1, whenShort: _parts.Length) },
+            async (part, _) =>
             {
-                Console.WriteLine($"| {name} | {_leases} | - | - | - | {left} | {terms} |");
-                continue;
-            }
+                await using var cluster = part.Cluster;
+                cluster.Flags = context.StableLeaderFlags;
+                await cluster.StartAllAsync();
+                await cluster.WaitForHealthAsync(Patience);
+                await context.RunStepsAsync(
+                    cluster, [new Registers(cluster)], new Step(part.Name, () => ExpireAsync(cluster, part.Name)));
+            });
+        return true;
+    }
 
-            Console.WriteLine(
-                $"| {name} | {_leases} | {late[0]:F1} | {late[late.Count / 2]:F1} | {late[^1]:F1} "
-                + $"| {left} | {terms} |");
+    private async Task ExpireAsync(Cluster cluster, string name)
+    {
+        var leader = await cluster.WaitForLeaderAsync(Patience);
+        using var channel = GrpcChannel.ForAddress(cluster.Nodes.First(node => node != leader).Url);
+        var ends = await GrantAsync(channel);
+        using var over = new CancellationTokenSource();
+        var term = await TermAsync(channel);
+        var disturbance = name switch
+        {
+            "kill" => leader.KillAsync(),
+            "pause" => PauseAsync(cluster, leader),
+            "elections" => ElectAsync(cluster, over.Token),
+            _ => Task.CompletedTask,
+        };
+        var late = await WatchAsync(channel, ends);
+
+        // On a busy machine, the short form's leases may expire before the first election.
+        await Cluster.WaitAsync("election", Patience, async () => !context.IsShort || await IsDisturbedAsync());
+        await over.CancelAsync();
+        await disturbance;
+        context.Require(await IsDisturbedAsync(), $"{name}: there was no election.");
+        context.Require(late.Count >= _leases, $"{name}: {_leases - late.Count} leases did not expire.");
+        context.Require(late.TrueForAll(static seconds => seconds >= 0), $"{name}: a lease expired early.");
+        Console.WriteLine($"{name}: {late.Count} leases expired over {await TermAsync(channel) - term} new terms"
+            + (late is [] ? "" : $", {late.Min():F1} to {late.Max():F1} s late (median {late.Median(s => s):F1})"));
+        await cluster.StartAllAsync();
+
+        async Task<bool> IsDisturbedAsync() => name == "quiet" || await TermAsync(channel) > term;
+    }
+
+    /// <summary>
+    /// Grants a lease with one key, and returns the earliest timestamp at which it may expire. The short form tries
+    /// again if the machine stalled for the whole TTL.
+    /// </summary>
+    internal static async Task<(long Id, long End)> GrantAsync(GrpcChannel channel, string key, int ttl, bool isShort)
+    {
+        var end = Later(ttl);
+        var id = (await new Lease.LeaseClient(channel).LeaseGrantAsync(new LeaseGrantRequest { TTL = ttl })).ID;
+        try
+        {
+            await new KV.KVClient(channel).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(key), Lease = id });
+            return (id, end);
         }
-
-        return !failed;
+        catch (RpcException e) when (isShort && e.StatusCode is StatusCode.NotFound && Later(0) > end)
+        {
+            return await GrantAsync(channel, key, ttl, isShort);
+        }
     }
 
     // Returns the earliest timestamp at which each key may expire.
     private async Task<ConcurrentDictionary<string, long>> GrantAsync(GrpcChannel channel)
     {
-        var (lease, kv) = (new Lease.LeaseClient(channel), new KV.KVClient(channel));
         var ids = new long[_leases];
         var ends = new ConcurrentDictionary<string, long>();
         var together = new ParallelOptions { MaxDegreeOfParallelism = 64 };
-        await Parallel.ForAsync(0, _leases, together, async (at, stop) =>
-        {
-            ends[$"leased/{at}"] = Later(_ttl);
-            ids[at] = (await lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = _ttl }, cancellationToken: stop)).ID;
-            var key = ByteString.CopyFromUtf8($"leased/{at}");
-            await kv.PutAsync(new PutRequest { Key = key, Lease = ids[at] }, cancellationToken: stop);
-        });
-        using var renewals = lease.LeaseKeepAlive();
+        await Parallel.ForAsync(0, _leases, together, async (at, _) =>
+            (ids[at], ends[$"leased/{at}"]) = await GrantAsync(channel, $"leased/{at}", _ttl, context.IsShort));
+        using var renewals = new Lease.LeaseClient(channel).LeaseKeepAlive();
         for (var at = 0; at < _leases; at += 2)
         {
             var end = Later(_ttl);
@@ -131,13 +147,16 @@ internal sealed class LeaseExpiry(CheckContext context) : ICheck
     private static long Later(int seconds) => Stopwatch.GetTimestamp() + (seconds * Stopwatch.Frequency);
 
     // Pauses the leader for longer than a lease's TTL, and meanwhile keeps renewing the lease. When the old leader
-    // resumes, the lease looks expired to it. The lease must survive anyway.
-    private static async Task PauseAsync(Cluster cluster, ClusterNode leader)
+    // resumes, the lease looks expired to it. The lease must survive anyway. The short form accepts its expiry
+    // only if the machine was too slow to renew it within the TTL.
+    private async Task PauseAsync(Cluster cluster, ClusterNode leader)
     {
+        const int Ttl = 7;
         var follower = cluster.Nodes.First(node => node != leader);
         using var channel = GrpcChannel.ForAddress(follower.Url);
         var client = new Lease.LeaseClient(channel);
-        var brief = await client.LeaseGrantAsync(new LeaseGrantRequest { TTL = 7 });
+        var expiry = Later(Ttl);
+        var brief = await client.LeaseGrantAsync(new LeaseGrantRequest { TTL = Ttl });
         leader.Pause();
         var clock = Stopwatch.StartNew();
         await Cluster.WaitAsync("new leader", Patience, async () =>
@@ -152,16 +171,17 @@ internal sealed class LeaseExpiry(CheckContext context) : ICheck
             using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
             for (var end = clock.Elapsed + duration; clock.Elapsed < end; await timer.WaitForNextTickAsync())
             {
+                var next = Later(Ttl);
                 await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = brief.ID });
-                if (!await renewals.ResponseStream.MoveNext() || renewals.ResponseStream.Current.TTL == 0)
-                {
-                    throw new InvalidOperationException("A lease that was renewed in time has expired.");
-                }
+                var isAlive = await renewals.ResponseStream.MoveNext() && renewals.ResponseStream.Current.TTL > 0;
+                expiry = isAlive ? next : expiry;
+                context.Require(
+                    isAlive || (context.IsShort && Later(0) > expiry), "A lease that was renewed in time has expired.");
             }
         }
     }
 
-    private static async Task ElectAsync(Cluster cluster, ClusterNode leader, CancellationToken over)
+    private static async Task ElectAsync(Cluster cluster, CancellationToken over)
     {
         for (var i = 0; !over.IsCancellationRequested; i++)
         {

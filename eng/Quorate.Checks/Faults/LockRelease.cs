@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Net.Client;
@@ -22,74 +23,56 @@ internal sealed class LockRelease(CheckContext context) : ICheck
     // The time allowed for releasing a lock. The short version of this check allows 30 s, which proves only that the
     // lock was released before its 60 s lease expired.
     private readonly TimeSpan _releaseMax = TimeSpan.FromSeconds(context.Size(3, whenShort: 30));
-    private int _releases;
+    private readonly ConcurrentQueue<TimeSpan> _releases = [];
 
     public Task<string?> FindSkipReasonAsync() => Prerequisites.UnixAsync();
 
     public async Task<bool> RunAsync()
     {
+        _cluster.Flags = context.StableLeaderFlags;
         await _cluster.StartAllAsync();
         await _cluster.WaitForHealthAsync(TimeSpan.FromMinutes(1));
-        var passed = true;
-        if (_parts.Contains("pause"))
-        {
-            passed &= await PauseAsync("queued before the pause", isSentBeforePause: true);
-            passed &= await PauseAsync("sent during the pause", isSentBeforePause: false);
-        }
-
-        if (_parts.Contains("kills"))
-        {
-            passed &= await KillLeadersAsync();
-        }
-
-        return passed;
+        return (!_parts.Contains("pause") || await RunPausesAsync())
+            & (!_parts.Contains("kills") || await RunKillsAsync());
     }
 
-    private async Task<bool> KillLeadersAsync()
+    private Task<bool> RunPausesAsync() => context.RunStepsAsync(
+        _cluster, [new Registers(_cluster)],
+        new("abandon a call that was queued before a pause", () => PauseAsync("queued", isSentBeforePause: true)),
+        new("abandon a call that was sent during a pause", () => PauseAsync("sent", isSentBeforePause: false)));
+
+    private async Task<bool> RunKillsAsync()
     {
-        using var done = new CancellationTokenSource();
-        var loops = Task.WhenAll(Enumerable.Range(0, Clients).Select(number => LockInLoopAsync(number, done.Token)));
-        for (var kill = 0; kill < _kills && !loops.IsCompleted; kill++)
-        {
-            var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromMinutes(1));
-            var wanted = _releases + Random.Shared.Next(20, 200);
-            await Cluster.WaitAsync(
-                "releases", TimeSpan.FromMinutes(3), () => _releases >= wanted || loops.IsCompleted);
-            await leader.KillAsync();
-            await _cluster.StartAllAsync();
-            await _cluster.WaitForHealthAsync(TimeSpan.FromMinutes(1));
-        }
-
-        await done.CancelAsync();
-        var times = (await loops).SelectMany(static some => some).Order().ToList();
-        var late = times.Count(time => time > _releaseMax);
-        Console.WriteLine(
-            $"{_kills} leader kills, {times.Count} releases: the slowest took {times[^1].TotalSeconds:F2} s, "
-            + $"and {late} "
-            + $"took more than {_releaseMax.TotalSeconds} s");
-        return late == 0;
+        var clients = Enumerable.Range(0, Clients).Select(_ => new QuorateClient(_cluster.Urls)).ToList();
+        var locks = new RepeatedCalls("releases", Clients, (number, _) => LockAsync(clients[number], $"job{number}"));
+        var passed = await context.RunStepsAsync(
+            _cluster, [locks, new Registers(_cluster)], Step.Times(_kills, "kill the leader", async _ =>
+            {
+                var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromMinutes(1));
+                await locks.WaitForMoreAsync(Random.Shared.Next(20, 200), TimeSpan.FromMinutes(3));
+                await leader.KillAsync();
+                await _cluster.StartAllAsync();
+                await _cluster.WaitForHealthAsync(TimeSpan.FromMinutes(1));
+            }));
+        await Task.WhenAll(clients.Select(static client => client.DisposeAsync().AsTask()));
+        Console.WriteLine($"the slowest release took {_releases.Max().TotalSeconds:F2} s; "
+            + $"{_releases.Count(time => time > _releaseMax)} took more than {_releaseMax.TotalSeconds} s");
+        return passed && _releases.Max() <= _releaseMax;
     }
 
-    // Returns the time from the start of each release until a linearizable read showed that the key was gone.
-    private async Task<List<TimeSpan>> LockInLoopAsync(int number, CancellationToken done)
+    // Records the time from the start of the release until a linearizable read shows that the key is gone.
+    private async Task<bool> LockAsync(QuorateClient client, string name)
     {
-        await using var client = new QuorateClient([.. _cluster.Nodes.Select(static node => node.Url)]);
-        List<TimeSpan> times = [];
-        while (!done.IsCancellationRequested)
-        {
-            var held = await client.Lock.AcquireAsync($"job{number}", cancellationToken: CancellationToken.None);
-            var clock = Stopwatch.StartNew();
-            await held.DisposeAsync();
-            await Cluster.WaitAsync("release", TimeSpan.FromMinutes(3), async () =>
-                (await client.Kv.GetAsync(held.Key, cancellationToken: CancellationToken.None)).First is null);
-            times.Add(clock.Elapsed);
-            Interlocked.Increment(ref _releases);
-        }
-
-        return times;
+        var held = await client.Lock.AcquireAsync(name);
+        var clock = Stopwatch.StartNew();
+        await held.DisposeAsync();
+        await Cluster.WaitAsync("release", TimeSpan.FromMinutes(3), async () =>
+            (await client.Kv.GetAsync(held.Key)).First is null);
+        _releases.Enqueue(clock.Elapsed);
+        return true;
     }
 
-    private async Task<bool> PauseAsync(string name, bool isSentBeforePause)
+    private async Task PauseAsync(string name, bool isSentBeforePause)
     {
         var leader = await _cluster.WaitForLeaderAsync(TimeSpan.FromMinutes(1));
         var follower = _cluster.Nodes.First(node => node != leader);
@@ -122,9 +105,7 @@ internal sealed class LockRelease(CheckContext context) : ICheck
 
         // Give the resumed follower time to clean up the abandoned Lock call, which must not delete the lock's key.
         await Task.Delay(2000);
-        var isHeld = await HasKeyAsync();
-        Console.WriteLine($"abandoned call, {name}: the retry {(isHeld ? "still holds" : "HAS LOST")} the lock");
-        return isHeld;
+        context.Require(await HasKeyAsync(), "The retry has lost the lock.");
 
         async Task<bool> HasKeyAsync() => (await kv.RangeAsync(own)).Count == 1;
 

@@ -64,7 +64,7 @@ internal sealed class MemoryBudget(CheckContext context) : ICheck
             Console.WriteLine(
                 $"| {name} | {peak >> 20} | {used >> 20} | {await UsedAsync(node.Url) >> 20} "
                 + $"| {verdict} | {load.Outcomes} |");
-            await node.KillAsync();
+            await cluster.DisposeAsync();
             Directory.Delete(node.Data, recursive: true);
         }
 

@@ -8,7 +8,7 @@ internal static class PreviousRelease
     /// <summary>The highest feature level that it supports.</summary>
     public const int FeatureLevel = 8;
 
-    private const string Commit = "0bcffdf6a0c779580fd0c1fa2f887319ea07b72a";
+    private const string Commit = "03e9629b6a0482d837b8dcd15ded6159c987320a";
     private static readonly string Folder = Path.Combine(Checkout.Root, "artifacts", "releases", Commit[..8]);
 
     public static Build Build { get; } = new(["dotnet", Path.Combine(Folder, "quorate.dll"), "serve"]);

@@ -43,10 +43,8 @@ internal sealed class Rot(CheckContext context) : ICheck
 
     public Task<string?> FindSkipReasonAsync() => Prerequisites.UnixAsync();
 
-    public async Task<bool> RunAsync()
-    {
-        return (_skipsCluster || await RunClusterAsync()) & (_skipsLone || await RunLoneAsync());
-    }
+    public async Task<bool> RunAsync() =>
+        (_skipsCluster || await RunClusterAsync()) & (_skipsLone || await RunLoneAsync());
 
     private static List<(Kind Kind, bool IsRunning)> SelectCases(string only) =>
         Array.FindAll(Kinds, kind => kind.Name.Contains(only, StringComparison.Ordinal)) is { Length: > 0 } kinds
@@ -59,25 +57,17 @@ internal sealed class Rot(CheckContext context) : ICheck
         cluster.Flags = ["--snapshot-count", $"{_snapshotCount}", "--scrub-interval", "10s"];
         await cluster.StartAllAsync();
         var writers = new Writers(cluster, _connections, "write");
-        writers.Start();
-        await writers.WaitForMoreAsync(5 * _snapshotCount);
-
-        var areBack = true;
-        Console.WriteLine("| file | member was | damaged files | its log | caught up after, s | gap of writes, ms |");
-        Console.WriteLine("|---|---|---|---|---|---|");
-        foreach (var (kind, isRunning) in _cases)
-        {
-            areBack &= await DamageMemberAsync(cluster, writers, kind, isRunning);
-        }
-
-        await writers.StopAsync();
-        var lost = await Checker.FindLostAsync(cluster, writers.List);
-        var agree = await cluster.HashesAgreeAsync(Patience);
-        Console.WriteLine($"\n{writers.Counts}; {lost.Count:N0} lost; hashes {(agree ? "equal" : "DIFFERENT")}\n");
-        return areBack && agree && lost.Count == 0;
+        return await context.RunStepsAsync(
+            cluster, [writers, new Registers(cluster)],
+            [
+                new("write several snapshots", () => writers.WaitForMoreAsync(5 * _snapshotCount)),
+                .. _cases.Select(one => new Step(
+                    $"{one.Kind.Name}, on a {(one.IsRunning ? "running" : "stopped")} member",
+                    () => DamageMemberAsync(cluster, writers, one.Kind, one.IsRunning))),
+            ]);
     }
 
-    private async Task<bool> DamageMemberAsync(Cluster cluster, Writers writers, Kind kind, bool isRunning)
+    private async Task DamageMemberAsync(Cluster cluster, Writers writers, Kind kind, bool isRunning)
     {
         var leader = await cluster.WaitForLeaderAsync(Patience);
         var hurt = cluster.Nodes.First(node => node != leader);
@@ -107,17 +97,15 @@ internal sealed class Rot(CheckContext context) : ICheck
 
         var clock = Stopwatch.StartNew();
         cluster.Start(hurt);
-        var isBack = await EndsInTimeAsync(cluster.WaitForCaughtUpAsync(hurt, leader, Patience))
-            && await EndsInTimeAsync(Cluster.WaitAsync("repair", Patience, () => ReadAsync(cluster, hurt, value)));
+        await cluster.WaitForCaughtUpAsync(hurt, leader, Patience);
+        await Cluster.WaitAsync("repair", Patience, () => ReadAsync(cluster, hurt, value));
         var after = clock.Elapsed;
         await writers.WaitForMoreAsync(_snapshotCount / 2);
         var status = await cluster.Client.StatusAsync(hurt.Url);
-        Console.WriteLine(
-            $"| {kind.Name} | {(isRunning ? "running" : "stopped")} | {status?.Damaged} "
-            + $"| {FindReport(hurt, logged) ?? "nothing"} | {(isBack ? $"{after.TotalSeconds:F1}" : "NEVER")} "
-            + $"| {writers.LongestGapSince(moment).TotalMilliseconds:F0} |");
+        Console.WriteLine($"{status?.Damaged} damaged files; caught up in {after.TotalSeconds:F1} s; "
+            + $"gap of {writers.LongestGapSince(moment).TotalMilliseconds:F0} ms; "
+            + $"logged {FindReport(hurt, logged) ?? "nothing"}");
         writers.ForgetTimes();
-        return isBack;
     }
 
     // Runs the single-node cases, each on its own copy of a data directory with several segments. The cases run in

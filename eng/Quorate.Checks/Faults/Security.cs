@@ -2,12 +2,10 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Quorate.TestKit;
 using Quorate.Protocol;
 
 namespace Quorate.Checks;
@@ -26,7 +24,6 @@ internal sealed class Security(CheckContext context) : ICheck
     private readonly int _seconds = Math.Max(1, context.Number("--seconds", 20, whenShort: 4));
     private readonly Certificates _live = new(context.Build, Path.Combine(context.Folder, "live"));
     private readonly Certificates _nextCa = new(context.Build, Path.Combine(context.Folder, "next-ca"));
-    private readonly ConcurrentQueue<string> _failures = [];
     private Metadata _root = [], _user = [];
     private int _requests;
 
@@ -58,24 +55,12 @@ internal sealed class Security(CheckContext context) : ICheck
         // Wait until every node has applied the new users and tokens. The health check ensures this, because it does a
         // linearizable read.
         await Cluster.WaitForHealthAsync(Patience);
-        try
+        foreach (var part in _parts)
         {
-            foreach (var part in _parts)
-            {
-                await (part == "rotation" ? RotateAsync() : StormAsync());
-            }
-        }
-        catch (Exception e) when (e is TimeoutException or RpcException or IOException or AuthenticationException)
-        {
-            _failures.Enqueue(e.Message);
+            await (part == "rotation" ? RotateAsync() : StormAsync());
         }
 
-        foreach (var (failure, count) in _failures.CountBy(static failure => failure))
-        {
-            Console.WriteLine($"FAILED{(count > 1 ? $" {count} times" : "")}: {failure}");
-        }
-
-        return _failures.IsEmpty;
+        return true;
     }
 
     private async Task RotateAsync()
@@ -101,7 +86,7 @@ internal sealed class Security(CheckContext context) : ICheck
         {
             var old = Certificates.Stems.Select(Thumbprint).ToList();
             await replace();
-            Require(!old.Intersect(Certificates.Stems.Select(Thumbprint)).Any(), $"{name} kept a certificate");
+            context.Require(!Certificates.Stems.Select(Thumbprint).Any(old.Contains), $"{name} kept a certificate");
             var clock = Stopwatch.StartNew();
             foreach (var node in Cluster.Nodes)
             {
@@ -118,9 +103,8 @@ internal sealed class Security(CheckContext context) : ICheck
         await stop.CancelAsync();
         Console.WriteLine();
         Console.WriteLine($"{(await steady).Length:N0} requests on open connections, "
-            + $"{(await reconnecting).Sum():N0} new "
-            + $"connections, {_failures.Count} failures.");
-        Require(await LeadershipAsync() == before, "the leader or the term changed during the rotations");
+            + $"{(await reconnecting).Sum():N0} new connections.");
+        context.Require(await LeadershipAsync() == before, "the leader or the term changed during the rotations");
 
         // Existing peer connections outlive a certificate rotation. Restart a follower to check that new peer
         // connections use the new certificates.
@@ -214,9 +198,11 @@ internal sealed class Security(CheckContext context) : ICheck
     {
         var before = await LeadershipAsync();
         var length = TimeSpan.FromSeconds(_seconds);
+
+        // The short form compares no latencies, so one quiet sample is enough.
         await MeasureAsync(TimeSpan.FromSeconds(context.Size(3, whenShort: 0)));
-        var quiet = await MeasureAsync(length / 2);
-        var quietLogins = await TimeLoginsAsync(Accounts.User, TimeSpan.FromSeconds(2));
+        var quiet = await MeasureAsync(context.IsShort ? TimeSpan.Zero : length / 2);
+        var quietLogins = await TimeLoginsAsync(Accounts.User, TimeSpan.FromSeconds(context.Size(2, whenShort: 0)));
 
         var storm = new Storm(Cluster);
         using var stop = new CancellationTokenSource();
@@ -247,9 +233,9 @@ internal sealed class Security(CheckContext context) : ICheck
             + $"Stalled handshakes: {storm.HandshakesOpened:N0}, of which the nodes "
             + $"closed {storm.HandshakesClosedByNodes:N0}. The nodes used {cores:F1} cores.");
         Console.WriteLine($"The p99 is {slowdown:F1}x of quiet. Leader and term: {before} before, {after} after.");
-        Require(after == before, "the leader or the term changed during the storm");
-        Require(context.IsShort || slowdown <= SlowdownMax, $"the p99 is more than {SlowdownMax}x of quiet");
-        Require(!storm.Logins.ContainsKey(StatusCode.OK), "a bad login succeeded");
+        context.Require(after == before, "the leader or the term changed during the storm");
+        context.Require(context.IsShort || slowdown <= SlowdownMax, $"the p99 is more than {SlowdownMax}x of quiet");
+        context.Require(!storm.Logins.ContainsKey(StatusCode.OK), "a bad login succeeded");
     }
 
     private static void PrintRow(
@@ -272,7 +258,7 @@ internal sealed class Security(CheckContext context) : ICheck
     private async Task<List<(double Connect, double Login, int Rejected)>> TimeLoginsAsync(string name, TimeSpan length)
     {
         List<(double, double, int)> times = [];
-        for (var all = Stopwatch.StartNew(); all.Elapsed < length; await Task.Delay(TimeSpan.FromMilliseconds(500)))
+        for (var all = Stopwatch.StartNew(); all.Elapsed < length || times.Count == 0; await Task.Delay(500))
         {
             var clock = Stopwatch.StartNew();
             using var channel = Cluster.OpenChannel(Cluster.Nodes[times.Count % Cluster.Nodes.Count]);
@@ -340,7 +326,7 @@ internal sealed class Security(CheckContext context) : ICheck
         }
         catch (RpcException e)
         {
-            _failures.Enqueue($"a request to {channel.Target} ended with {e.StatusCode}: {e.Status.Detail}");
+            context.Require(false, $"a request to {channel.Target} ended with {e.StatusCode}: {e.Status.Detail}");
         }
     }
 
@@ -357,13 +343,5 @@ internal sealed class Security(CheckContext context) : ICheck
         }
 
         return (leader, term);
-    }
-
-    private void Require(bool holds, string failure)
-    {
-        if (!holds)
-        {
-            _failures.Enqueue(failure);
-        }
     }
 }

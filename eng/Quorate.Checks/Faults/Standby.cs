@@ -19,7 +19,7 @@ internal sealed class Standby(CheckContext context) : ICheck
     private readonly Cluster _source = context.NewCluster(nodes: 3, "source");
     private readonly Cluster _destination = context.NewCluster(nodes: 3, "destination", portOffset: 50);
     private readonly List<ChildProcess> _mirrors = [];
-    private long _writes;
+    private RepeatedCalls _writes = null!;
 
     public async Task<bool> RunAsync()
     {
@@ -28,27 +28,24 @@ internal sealed class Standby(CheckContext context) : ICheck
         await Task.WhenAll(_source.StartAllAsync(), _destination.StartAllAsync());
         await using var source = new QuorateClient(_source.Urls);
         await using var destination = new QuorateClient(_destination.Urls);
-        using var stop = new CancellationTokenSource();
         var random = new Random(_seed);
-        var writing = WriteAsync(source, new Random(random.Next()), stop.Token);
+        var (choices, lease) = (new Random(random.Next()), await source.Lease.GrantAsync(TimeSpan.FromDays(1)));
+        _writes = new("writes to mirror", workers: 1, (_, count) => WriteAsync(source, choices, lease.Id, count));
         try
         {
-            StartMirror().AwaitLine(Following);
-            for (var round = 0; round < _rounds; round++)
-            {
-                await RunRoundAsync(source, destination, random);
-            }
-
-            await stop.CancelAsync();
-            await writing;
+            var passed = await context.RunStepsAsync(
+                _source, [_writes, new Registers(_source), new Registers(_destination)],
+                [
+                    new("start the mirror", () => Task.Run(() => StartMirror().AwaitLine(Following))),
+                    .. Enumerable.Range(0, _rounds).SelectMany(_ => NextRound(source, destination, random)),
+                ]);
             await AwaitMirroredAsync(source, destination);
             var (wanted, found) = (await ReadAsync(source), await ReadAsync(destination));
-            Console.WriteLine($"seed {_seed}: {_writes} writes; {wanted.Count} keys, and {found.Count} in the standby");
-            return wanted.SequenceEqual(found);
+            Console.WriteLine($"seed {_seed}: {wanted.Count} keys, and {found.Count} in the standby");
+            return passed && wanted.SequenceEqual(found);
         }
         finally
         {
-            await stop.CancelAsync();
             _mirrors.ForEach(static mirror => Console.WriteLine($"mirror {mirror.Pid}:\n{mirror.Output}"));
             _mirrors.ForEach(static mirror => mirror.Dispose());
         }
@@ -68,28 +65,25 @@ internal sealed class Standby(CheckContext context) : ICheck
         await Cluster.WaitAsync("mirrored key", Limit, async () => await destination.Kv.GetAsync(key) is { Count: 1 });
     }
 
-    private async Task RunRoundAsync(QuorateClient source, QuorateClient destination, Random random)
+    private IEnumerable<Step> NextRound(QuorateClient source, QuorateClient destination, Random random)
     {
-        (string Name, Func<Task> Run)[] faults =
+        Step[] faults =
         [
-            ("kill the mirror", () => RestartMirrorAsync(AwaitWritesAsync, "Resuming")),
-            ("kill the source's leader", () => KillLeaderAsync(_source)),
-            ("kill the destination's leader", () => KillLeaderAsync(_destination)),
-            ("start a second mirror", TakeOverAsync),
-            ("compact during an outage", () => RestartMirrorAsync(() => CompactAsync(source), "has compacted")),
+            new("kill the mirror", () => RestartMirrorAsync(AwaitWritesAsync, "Resuming")),
+            new("kill the source's leader", () => KillLeaderAsync(_source)),
+            new("kill the destination's leader", () => KillLeaderAsync(_destination)),
+            new("start a second mirror", TakeOverAsync),
+            new("compact during an outage", () => RestartMirrorAsync(() => CompactAsync(source), "has compacted")),
         ];
         random.Shuffle(faults);
-        foreach (var (name, run) in faults)
+        return faults.Select(fault => new Step(fault.Name, async () =>
         {
-            Console.WriteLine(name);
-            await run();
+            await fault.Run();
             await AwaitMirroredAsync(source, destination);
             using var verify = new ChildProcess(CommandLine("--verify"));
-            if (await verify.AwaitExitAsync(2 * Limit) != 0)
-            {
-                throw new InvalidOperationException($"--verify failed with --seed {_seed}:\n{verify.Output}");
-            }
-        }
+            var exitCode = await verify.AwaitExitAsync(2 * Limit);
+            context.Require(exitCode == 0, $"--verify failed with --seed {_seed}:\n{verify.Output}");
+        }));
     }
 
     private async Task RestartMirrorAsync(Func<Task> outage, string expected)
@@ -124,11 +118,7 @@ internal sealed class Standby(CheckContext context) : ICheck
         return _mirrors[^2].AwaitExitAsync();
     }
 
-    private Task AwaitWritesAsync()
-    {
-        var target = Interlocked.Read(ref _writes) + 50;
-        return Cluster.WaitAsync("writes", Limit, () => Interlocked.Read(ref _writes) >= target);
-    }
+    private Task AwaitWritesAsync() => _writes.WaitForMoreAsync(50, Limit);
 
     private string[] CommandLine(string mode) => context.Build.CommandLine(
         "make-mirror", _destination.Urls, "--endpoints", _source.Urls, "--prefix", Prefix, mode);
@@ -139,30 +129,26 @@ internal sealed class Standby(CheckContext context) : ICheck
         return _mirrors[^1];
     }
 
-    private async Task WriteAsync(QuorateClient source, Random random, CancellationToken stop)
+    private static async Task<bool> WriteAsync(QuorateClient source, Random random, LeaseId lease, long count)
     {
-        var lease = await source.Lease.GrantAsync(TimeSpan.FromDays(1), cancellationToken: stop);
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (await pace.WaitForNextTickAsync(CancellationToken.None) && !stop.IsCancellationRequested)
+        var (first, value) = (random.Next(Keys), $"{count}".PadRight(random.Next(1000)));
+        Op[] operations = random.Next(50) switch
         {
-            var (first, value) = (random.Next(Keys), $"{_writes}".PadRight(random.Next(1000)));
-            Op[] operations = random.Next(50) switch
-            {
-                0 => [new Op.Delete(KeyRange.Between(KeyOf(first), KeyOf(first + random.Next(1, 600))))],
-                < 5 => [.. Enumerable.Range(first, 128).Select(i => new Op.Put(KeyOf(i), value))],
-                < 15 => [new Op.Put(KeyOf(first), value, new() { Lease = lease.Id })],
-                < 25 => [new Op.Delete(KeyOf(first % 5))],
-                _ => [new Op.Put(KeyOf(first % 5), value)],
-            };
-            try
-            {
-                await source.Kv.TxnAsync(new Txn { Then = operations }, CancellationToken.None);
-                Interlocked.Increment(ref _writes);
-            }
-            catch (QuorateException e)
-            {
-                Console.WriteLine($"a write failed: {e.Message}");
-            }
+            0 => [new Op.Delete(KeyRange.Between(KeyOf(first), KeyOf(first + random.Next(1, 600))))],
+            < 5 => [.. Enumerable.Range(first, 128).Select(i => new Op.Put(KeyOf(i), value))],
+            < 15 => [new Op.Put(KeyOf(first), value, new() { Lease = lease })],
+            < 25 => [new Op.Delete(KeyOf(first % 5))],
+            _ => [new Op.Put(KeyOf(first % 5), value)],
+        };
+        try
+        {
+            await Task.WhenAll(source.Kv.TxnAsync(new Txn { Then = operations }), Task.Delay(5));
+            return true;
+        }
+        catch (QuorateException e)
+        {
+            Console.WriteLine($"a write failed: {e.Message}");
+            return false;
         }
 
         static string KeyOf(int number) => $"{Prefix}{number:D4}";

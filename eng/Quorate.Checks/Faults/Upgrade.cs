@@ -17,14 +17,9 @@ internal sealed class Upgrade(CheckContext context) : ICheck
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private readonly Build? _old = context.Text("--old", "") is { Length: > 0 } path ? Build.At(path) : null;
     private readonly Cluster _cluster = context.NewCluster(nodes: 3);
-    private readonly Gate _gate = new();
-    private readonly ConcurrentQueue<string> _faults = [];
     private readonly ConcurrentDictionary<string, string> _expected = [];
     private readonly ConcurrentDictionary<long, bool> _leased = [];
     private GrpcChannel[] _channels = [];
-    private Task _load = Task.CompletedTask;
-    private long _transactions, _leases;
-    private volatile bool _stopped;
 
     private enum Release
     {
@@ -35,58 +30,45 @@ internal sealed class Upgrade(CheckContext context) : ICheck
 
     private Writers Puts => field ??= new(_cluster, connections: 6, "put");
 
+    private RepeatedCalls Transactions => field ??= Repeat("transactions", TransactAsync);
+
+    private RepeatedCalls Leases => field ??= Repeat("leases", LeaseAsync);
+
+    private ClusterLoad[] Loads => field ??= [Puts, Transactions, Leases, new Registers(_cluster)];
+
     public async Task<string?> FindSkipReasonAsync() =>
         await Prerequisites.UnixAsync() ?? (_old is null ? await PreviousRelease.FindSkipReasonAsync() : null);
 
     public async Task<bool> RunAsync()
     {
         await StartOldAsync();
-        Puts.Start();
-        _load = Task.WhenAll(Enumerable.Range(0, 3).SelectMany(number =>
-            new[] { RepeatAsync(number, TransactAsync), RepeatAsync(number, LeaseAsync) }));
+        var (first, second, third) = (_cluster.Nodes[0], _cluster.Nodes[1], _cluster.Nodes[2]);
+        var passed = await context.RunStepsAsync(
+            _cluster, Loads,
+            Lead("before the upgrade", third),
+            SendSnapshot(from: third, to: first, Release.Held),
+            Restart(second, Release.Held),
+            Lead("during the upgrade", third),
+            Restart(third, Release.Held),
+            Lead("with the level held", first),
+            ExpectLevel("held"),
+            SendSnapshot(from: first, to: second, Release.Old),
 
-        Console.WriteLine("| step | upgraded | leader | puts | transactions | leases | state hashes |");
-        Console.WriteLine("|---|---|---|---|---|---|---|");
-        await RunStepsAsync(_cluster.Nodes[0], _cluster.Nodes[1], _cluster.Nodes[2]);
-
-        _stopped = true;
-        await Task.WhenAll(_load, Puts.StopAsync());
+            // The old release must also recover a WAL that the new one did not close.
+            new($"kill {third.Name}", third.KillAsync),
+            Restart(third, Release.Old),
+            Lead("during the rollback", first),
+            Restart(first, Release.Old),
+            Lead("after the rollback", first),
+            Restart(second, Release.Held),
+            Restart(third, Release.New),
+            Restart(first, Release.New),
+            ExpectLevel("held"),
+            Restart(second, Release.New),
+            ExpectLevel("finalized"),
+            Lead("after finalizing", third));
         await CheckContentAsync();
-        Console.WriteLine($"\nputs: {Puts.Counts}; {_faults.Count} faults");
-        foreach (var fault in _faults.Take(20))
-        {
-            Console.WriteLine(fault);
-        }
-
-        return _faults.IsEmpty;
-    }
-
-    private async Task RunStepsAsync(ClusterNode first, ClusterNode second, ClusterNode third)
-    {
-        await RunStepAsync("before", third);
-        await SendSnapshotAsync(from: third, to: first, Release.Held);
-        await RestartAsync(second, Release.Held);
-        await RunStepAsync("upgrading", third);
-        await RestartAsync(third, Release.Held);
-        await RunStepAsync("held", first);
-        await ExpectLevelAsync("held");
-
-        await SendSnapshotAsync(from: first, to: second, Release.Old);
-
-        // The old release must also recover a WAL that the new one did not close.
-        await third.KillAsync();
-        await RestartAsync(third, Release.Old);
-        await RunStepAsync("rolling back", first);
-        await RestartAsync(first, Release.Old);
-        await RunStepAsync("rolled back", first);
-
-        await RestartAsync(second, Release.Held);
-        await RestartAsync(third, Release.New);
-        await RestartAsync(first, Release.New);
-        await ExpectLevelAsync("held");
-        await RestartAsync(second, Release.New);
-        await ExpectLevelAsync("finalized");
-        await RunStepAsync("finalized", third);
+        return passed;
     }
 
     private void Start(ClusterNode node, Release release)
@@ -97,35 +79,19 @@ internal sealed class Upgrade(CheckContext context) : ICheck
         _cluster.Start(node);
     }
 
-    private async Task RestartAsync(ClusterNode node, Release release)
+    private Step Restart(ClusterNode node, Release release) => new($"restart {node.Name} as {release}", async () =>
     {
-        Check(await node.StopAsync(), $"{node.Name} did not stop cleanly");
+        context.Require(await node.StopAsync(), $"{node.Name} did not stop cleanly");
         await UnderLoadAsync();
 
         // The short form leaves the processors to the starting node, which takes most of its time.
-        if (context.IsShort)
-        {
-            PauseLoad();
-        }
-
+        Array.ForEach(context.IsShort ? Loads : [], static load => load.Pause());
         Start(node, release);
         await _cluster.WaitForHealthAsync(Patience);
-        ResumeLoad();
-    }
+        Array.ForEach(Loads, static load => load.Resume());
+    });
 
-    private void PauseLoad()
-    {
-        Puts.Pause();
-        _gate.Close();
-    }
-
-    private void ResumeLoad()
-    {
-        _gate.Open();
-        Puts.Resume();
-    }
-
-    private async Task ExpectLevelAsync(string state)
+    private Step ExpectLevel(string state) => new($"expect a {state} feature level", async () =>
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         foreach (var node in _cluster.Nodes)
@@ -139,7 +105,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
                     && level.GetProperty("current").GetInt32() == wanted;
             });
         }
-    }
+    });
 
     private async Task StartOldAsync()
     {
@@ -171,16 +137,8 @@ internal sealed class Upgrade(CheckContext context) : ICheck
 
     private static CallOptions Soon() => new(deadline: DateTime.UtcNow.AddSeconds(15));
 
-    private void Check(bool condition, string fault)
-    {
-        if (!condition)
-        {
-            _faults.Enqueue(fault);
-        }
-    }
-
     // Makes the given node the leader and runs the load. Starts over if the node is no longer the leader afterwards.
-    private async Task RunStepAsync(string name, ClusterNode leader)
+    private Step Lead(string when, ClusterNode leader) => new($"{leader.Name} leads {when}", async () =>
     {
         await Cluster.WaitAsync($"load led by {leader.Name}", 3 * Patience, async () =>
         {
@@ -194,25 +152,22 @@ internal sealed class Upgrade(CheckContext context) : ICheck
             await UnderLoadAsync();
             return await LeadsAsync();
         });
-        PauseLoad();
-        var agree = await _cluster.HashesAgreeAsync(Patience) && await KeyHashesAgreeAsync();
-        ResumeLoad();
-        Check(agree, $"the state hashes differ under {leader.Name}");
-        var upgraded = _cluster.Nodes.Count(IsNew);
-        Console.WriteLine(
-            $"| {name} | {upgraded} of 3 | {leader.Name} ({(IsNew(leader) ? "new" : "old")}) | {Puts.Acknowledged} "
-            + $"| {_transactions} | {_leases} | {(agree ? "equal" : "DIFFERENT")} |");
+        Array.ForEach(Loads, static load => load.Pause());
+        await context.RequireEqualHashesAsync(_cluster);
+        context.Require(await KeyHashesAgreeAsync(), $"the hashes of the keys differ under {leader.Name}");
+        Array.ForEach(Loads, static load => load.Resume());
 
         async Task<bool> LeadsAsync() => await _cluster.Client.StatusAsync(leader.Url) is { IsLeader: true };
+    });
 
-        bool IsNew(ClusterNode node) => ReferenceEquals(node.Build, context.Build);
-    }
+    private Step SendSnapshot(ClusterNode from, ClusterNode to, Release release) =>
+        new($"{from.Name} sends a snapshot to {to.Name} as {release}", () => SendSnapshotAsync(from, to, release));
 
     // Stops a follower until it needs a snapshot from the leader to catch up. The leader compacts meanwhile, so that
     // the snapshot holds writes from both before and after a compaction.
     private async Task SendSnapshotAsync(ClusterNode from, ClusterNode to, Release release)
     {
-        Check(await to.StopAsync(), $"{to.Name} did not stop cleanly");
+        context.Require(await to.StopAsync(), $"{to.Name} did not stop cleanly");
         var logged = to.ReadLog().Count;
         await UnderLoadAsync();
         await _cluster.Client.CompactAsync(from.Url);
@@ -221,7 +176,7 @@ internal sealed class Upgrade(CheckContext context) : ICheck
         await _cluster.WaitForCaughtUpAsync(to, from, Patience);
         await Cluster.WaitAsync($"snapshot in the log of {to.Name}", Patience, () =>
             to.ReadLog().Skip(logged).Any(line => line.Contains("Received a snapshot", StringComparison.Ordinal)));
-        Check(
+        context.Require(
             (await _cluster.WaitForStatusAsync(from)).IsLeader,
             $"{to.Name} did not receive a snapshot from {from.Name}");
     }
@@ -229,29 +184,24 @@ internal sealed class Upgrade(CheckContext context) : ICheck
     private Task UnderLoadAsync()
     {
         var step = context.Size(50, whenShort: 10);
-        var wanted = (Puts: Puts.Acknowledged + (20 * step), Txns: _transactions + (4 * step), Leases: _leases + step);
-        return Cluster.WaitAsync("progress of the load", Patience, () =>
-            _load.IsCompleted
-            || (Puts.Acknowledged >= wanted.Puts && _transactions >= wanted.Txns && _leases >= wanted.Leases));
+        return Task.WhenAll(
+            Puts.WaitForMoreAsync(20 * step), Transactions.WaitForMoreAsync(4 * step), Leases.WaitForMoreAsync(step));
     }
 
-    // Repeats an operation until the load stops, each time with a unique id and at the next node. Failed calls are
-    // ignored.
-    private async Task RepeatAsync(int worker, Func<GrpcChannel, long, Task> round)
-    {
-        for (var count = 1L; !_stopped; count++)
+    // Repeats an operation, each time with a unique id and at the next node. Failed calls are ignored.
+    private RepeatedCalls Repeat(string name, Func<GrpcChannel, long, Task> run) =>
+        new(name, workers: 3, async (worker, count) =>
         {
-            await _gate.PassAsync();
             try
             {
-                await round(_channels[(worker + count) % _channels.Length], (count * 10) + worker);
+                await run(_channels[(worker + count) % _channels.Length], (count * 10) + worker);
+                return true;
             }
             catch (RpcException)
             {
-                await Task.Delay(10);
+                return false;
             }
-        }
-    }
+        });
 
     // The reads inside a transaction must see the writes before them, and not those after them.
     private async Task TransactAsync(GrpcChannel channel, long id)
@@ -264,12 +214,11 @@ internal sealed class Upgrade(CheckContext context) : ICheck
             Success = { Get(inner), Put(outer, inner), new RequestOp { RequestTxn = nested }, Get(inner) },
         };
         var response = await new KV.KVClient(channel).TxnAsync(request, Soon());
-        Check(
+        context.Require(
             response.Responses is [var before, _, { ResponseTxn.Responses: [var within, _] }, var after]
             && (ValueOf(before), ValueOf(within), ValueOf(after)) == (null, inner, outer),
             $"transaction {id} returned {response}");
         (_expected[outer], _expected[inner]) = (inner, outer);
-        Interlocked.Increment(ref _transactions);
 
         static string? ValueOf(ResponseOp read) => read.ResponseRange.Kvs.SingleOrDefault()?.Value.ToStringUtf8();
     }
@@ -291,24 +240,19 @@ internal sealed class Upgrade(CheckContext context) : ICheck
             using var renewals = client.LeaseKeepAlive(Soon());
             await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = id });
             var renewed = await renewals.ResponseStream.MoveNext(default);
-            Check(!renewed || renewals.ResponseStream.Current.TTL == 3600, $"lease {id} could not be renewed");
+            context.Require(
+                !renewed || renewals.ResponseStream.Current.TTL == 3600, $"lease {id} could not be renewed");
         }
-
-        Interlocked.Increment(ref _leases);
     }
 
     private async Task CheckContentAsync()
     {
-        foreach (var key in await Checker.FindLostAsync(_cluster, Puts.List.Concat(_expected)))
-        {
-            _faults.Enqueue($"{key} is lost");
-        }
-
-        Check(await _cluster.HashesAgreeAsync(Patience), "the state hashes differ at the end");
-        Check(await KeyHashesAgreeAsync(), "the hashes of the keys differ");
+        var lost = await Checker.FindLostAsync(_cluster, _expected);
+        context.Require(lost.Count == 0, $"{lost.Count} nested writes are lost: {string.Join(' ', lost.Take(10))}");
+        context.Require(await KeyHashesAgreeAsync(), "the hashes of the keys differ");
         foreach (var line in _cluster.Nodes.SelectMany(node => node.ReadLog()))
         {
-            Check(!line.Contains("corrupt", StringComparison.OrdinalIgnoreCase), line);
+            context.Require(!line.Contains("corrupt", StringComparison.OrdinalIgnoreCase), line);
         }
 
         foreach (var channel in _channels)
@@ -319,12 +263,12 @@ internal sealed class Upgrade(CheckContext context) : ICheck
             var live = listed.Leases.Select(lease => lease.ID).ToHashSet();
             foreach (var (id, exists) in _leased)
             {
-                Check(
+                context.Require(
                     keys.Contains(id) == exists && live.Contains(id) == exists, $"lease {id} is lost or has come back");
             }
 
             var maintenance = new Maintenance.MaintenanceClient(channel);
-            Check((await maintenance.AlarmAsync(new AlarmRequest())).Alarms.Count == 0, "an alarm is raised");
+            context.Require((await maintenance.AlarmAsync(new AlarmRequest())).Alarms.Count == 0, "an alarm is raised");
         }
     }
 

@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Quorate.TestKit;
 using Quorate.Protocol;
 
 namespace Quorate.Checks;

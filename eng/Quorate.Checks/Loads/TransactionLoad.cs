@@ -9,8 +9,11 @@ using static Google.Protobuf.ByteString;
 
 namespace Quorate.Checks;
 
-/// <summary>Runs transactions over gRPC, and keeps what their clients saw.</summary>
-internal sealed class TransactionLoad(Cluster cluster)
+/// <summary>
+/// Runs transactions over gRPC, and verifies that what their clients saw is strictly serializable. Only commits count
+/// as acknowledged. <see cref="Registers"/> is the only other load that may write meanwhile.
+/// </summary>
+internal sealed class TransactionLoad(Cluster cluster, int clients) : ClusterLoad(clients)
 {
     private readonly Transactions.TransactionsClient[] _nodes =
     [
@@ -18,26 +21,60 @@ internal sealed class TransactionLoad(Cluster cluster)
             GrpcChannel.ForAddress(node.Url, new() { MaxReconnectBackoff = TimeSpan.FromSeconds(1) }))),
     ];
 
+    private readonly ConcurrentQueue<TxnRecord> _history = new();
+    private long _firstRevision;
     private int _replayed;
 
-    public ConcurrentQueue<TxnRecord> History { get; } = new();
+    public int Conflicts => _history.Count(static txn => txn.End == TxnEnd.Conflict);
 
-    public int Replayed => _replayed;
+    public double ConflictShare => (double)Conflicts / (Acknowledged + Conflicts);
 
     private Transactions.TransactionsClient Any => _nodes[Random.Shared.Next(_nodes.Length)];
 
-    public int Count(TxnEnd end) => History.Count(txn => txn.End == end);
+    /// <summary>Reads the initial state. Call it before any load starts.</summary>
+    public async Task PrepareAsync() => _firstRevision = (await RunAsync(TxnProgram.Audit).WaitAsync(Patience)).Base;
 
-    public async Task RunAsync(CancellationToken stop)
+    protected override async Task RunAsync(int worker)
     {
-        while (!stop.IsCancellationRequested)
+        while (await ShouldContinueAsync())
         {
-            await RunAsync(TxnProgram.Draw(Random.Shared.Next));
+            if ((await RunAsync(TxnProgram.Draw(Random.Shared.Next))).End == TxnEnd.Committed)
+            {
+                OnAcknowledged();
+            }
         }
     }
 
-    /// <summary>Reads all keys and returns the revision.</summary>
-    public async Task<long> AuditAsync(TimeSpan limit) => (await RunAsync(TxnProgram.Audit).WaitAsync(limit)).Base;
+    protected override async Task<(bool Passed, string Summary)> CheckAsync()
+    {
+        await RunAsync(TxnProgram.Audit).WaitAsync(Patience);
+        var anomaly = SerializabilityChecker.FindAnomaly(
+            [.. _history, .. await ReadRegisterWritesAsync().WaitAsync(Patience)], _firstRevision);
+        return (anomaly is null, $"{Acknowledged:N0} committed ({_replayed:N0} answered by request id), "
+            + $"{Conflicts:N0} conflicts ({ConflictShare:P1}): {anomaly ?? "strictly serializable"}");
+    }
+
+    // The checker must account for every revision, so each write to a register becomes an empty commit.
+    private async Task<List<TxnRecord>> ReadRegisterWritesAsync()
+    {
+        await using var client = new Quorate.Client.QuorateClient(cluster.Urls);
+        var registers = Quorate.Client.KeyRange.Prefix(Registers.Prefix);
+        var last = (await client.Kv.GetAsync(registers)).KeyValues.Max(static pair => pair.ModRevision);
+        List<TxnRecord> writes = [];
+        await foreach (var response in client.Watch.WatchAsync(registers, new() { StartRevision = _firstRevision + 1 }))
+        {
+            writes.AddRange(response.Events.Select(static change => new TxnRecord
+            {
+                Label = "register", End = TxnEnd.Committed, Revision = change.Revision, Returned = long.MaxValue,
+            }));
+            if (writes is [.., var newest] && newest.Revision >= last)
+            {
+                break;
+            }
+        }
+
+        return writes;
+    }
 
     private static KeySpan ToSpan(TxnSpan span) =>
         new() { Key = CopyFromUtf8(span.Low), RangeEnd = CopyFromUtf8(span.High) };
@@ -79,7 +116,7 @@ internal sealed class TransactionLoad(Cluster cluster)
         }
 
         txn.Returned = Stopwatch.GetTimestamp();
-        History.Enqueue(txn);
+        _history.Enqueue(txn);
         return txn;
     }
 
