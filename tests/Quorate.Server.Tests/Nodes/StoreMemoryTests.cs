@@ -65,6 +65,21 @@ public sealed class StoreMemoryTests
         Assert.Contains("\nquorate_store_unflushed_bytes 0\n", metrics, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Value_cache_metric_grows_when_a_value_is_read_from_a_segment_file()
+    {
+        await using var node = new RunningNode { SnapshotCount = 1 };
+        await node.StartAsync();
+        await node.Server.Ready;
+        await node.PostAsync("/key", $$"""{"k":"{{new string('v', 5000)}}"}""");
+        await Eventually.HoldsAsync(async () =>
+            (await node.GetAsync("/metrics")).Text.Contains("\nquorate_store_segments 1\n", StringComparison.Ordinal));
+
+        await node.GetAsync("/key/k");
+
+        Assert.Matches(@"\nquorate_store_value_cache_bytes 5\d{3}\n", (await node.GetAsync("/metrics")).Text);
+    }
+
     // .NET limits the GC heap to 75% of a container's memory limit. Without such a limit, the heap may use all physical
     // memory.
     [Fact]
