@@ -37,12 +37,17 @@ need_build() {
   fi
 }
 
-# The build stage runs the analyzers, so the release builds skip them.
+# Runs a release build without the analyzers, which the build stage has run. Its version names the last commit that
+# changed the product, so that other commits cause no compilation.
+release() {
+  RunAnalyzers=false SourceRevisionId=$(git log -1 --format=%H -- "${product[@]}") dotnet "$@"
+}
+
 publish() {
   install_missing from_debian gcc objcopy:binutils
   [ -e /usr/include/stdio.h ] || from_debian libc6-dev
   rm -rf artifacts/package/linux
-  RunAnalyzers=false dotnet run eng/package.cs -- aot server deb linux-x64
+  release run eng/package.cs -- aot server deb linux-x64
   mkdir artifacts/package/linux
   mv artifacts/package/{*-linux-x64.tar.gz,*_amd64.deb} artifacts/package/linux
 }
@@ -56,7 +61,7 @@ need_native() {
 pack() {
   local build=$PWD/artifacts/package/work/build
   rm -rf "$feed" "$build/package"
-  RunAnalyzers=false dotnet pack -c Release -o "$feed" -warnaserror --artifacts-path "$build" -v quiet
+  release pack -c Release -o "$feed" -warnaserror --artifacts-path "$build" -v quiet
   for project in {tests,bench}/*/*.csproj; do
     [ ! -e "$build/bin/$(basename "$project" .csproj)" ] || fail "dotnet pack built $project"
   done
