@@ -63,7 +63,7 @@ public sealed class AdminClientTests(OneNode node) : IClassFixture<OneNode>
         await admin.StepDownAsync();
 
         Assert.Equal("not_leader", fault.Details?.Code);
-        await Eventually.HoldsAsync(() => first.Raft.Leader.Value == second.Id);
+        await Wait.UntilAsync(() => first.Raft.Leader.Value == second.Id);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class AdminClientTests(OneNode node) : IClassFixture<OneNode>
         var change = await first.Client.Admin.ReplaceMemberAsync("n2", new NewMember { PeerUrls = [url] });
 
         Assert.Equal("n3", change.Member?.Name);
-        await Eventually.HoldsAsync(() =>
+        await Wait.UntilAsync(() =>
             first.Raft is { IsChanging: false, Config.Voters.Length: 2 } raft && !raft.Config.IsVoter(new(second.Id)));
     }
 }

@@ -24,7 +24,7 @@ public sealed class AdministrationTests
             cluster.PromoteMemberAsync(added.Id));
 
         var second = await nodes.StartAsync("n2", url);
-        await Eventually.HoldsAsync(() => second.Raft.Config.IsLearner(new(added.Id)));
+        await Wait.UntilAsync(() => second.Raft.Config.IsLearner(new(added.Id)));
         Assert.True((await second.Client.Maintenance.GetStatusAsync(second.Endpoint)).IsLearner);
         Assert.Equal(32, (await second.Client.Maintenance.SaveSnapshotAsync(second.Endpoint, Stream.Null)).Bytes % 512);
         await RefusedAsync(FailedPrecondition, "rpc not supported for learner", second.Client.Kv.PutAsync("a", "1"));
@@ -65,7 +65,7 @@ public sealed class AdministrationTests
         var (cluster, gone) = (first.Client.Cluster, third.Id);
 
         await third.Server.StopAsync();
-        await Eventually.HoldsAsync(() => first.Server.Member.Status().Away.Count == 1);
+        await Wait.UntilAsync(() => first.Server.Member.Status().Away.Count == 1);
 
         await RefusedAsync(Unavailable, "unhealthy cluster", cluster.AddMemberAsync([CalmNodes.NewPeerUrl()]));
         await RefusedAsync(Unavailable, "unhealthy cluster", cluster.RemoveMemberAsync(second.Id));

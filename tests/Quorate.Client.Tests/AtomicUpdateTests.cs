@@ -143,7 +143,7 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>, ID
             TimeSpan.FromSeconds(3));
 
         var error = await Assert.ThrowsAsync<QuorateException>(
-            () => client.Kv.UpdateStringAsync(_key, static _ => "mine").WaitAsync(Eventually.Limit / 4));
+            () => client.Kv.UpdateStringAsync(_key, static _ => "mine").WaitAsync(Wait.Limit / 4));
 
         // The outcome is unknown only if this machine stalls during the last write.
         Assert.True(error.Reason is QuorateErrorReason.Timeout or QuorateErrorReason.OutcomeUnknown, error.Message);
@@ -159,7 +159,7 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>, ID
             method => method == "Txn" && ++rivals > 0 ? _kv.IncrementAsync(_key) : Task.CompletedTask,
             TimeSpan.FromSeconds(20));
 
-        var number = await distant.Kv.IncrementAsync(_key, 1000).WaitAsync(Eventually.Limit / 4);
+        var number = await distant.Kv.IncrementAsync(_key, 1000).WaitAsync(Wait.Limit / 4);
 
         var stored = (await _kv.GetAsync(_key)).First!;
         Assert.Equal((1000 + rivals, $"{number}"), (number, $"{stored.Value}"));
@@ -200,7 +200,7 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>, ID
             calls.Enqueue(method);
             return beforeCall?.Invoke(method) ?? Task.CompletedTask;
         });
-        _clients.Add(new(node.Server.CallInvoker.Intercept(hook), new() { CallTimeout = timeout ?? Eventually.Limit }));
+        _clients.Add(new(node.Server.CallInvoker.Intercept(hook), new() { CallTimeout = timeout ?? Wait.Limit }));
         return (_clients[^1], calls);
     }
 

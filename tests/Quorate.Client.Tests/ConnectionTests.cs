@@ -54,15 +54,15 @@ public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDis
         client.ConnectionStateChanged += (_, change) => states.Enqueue(change.State);
 
         _proxy.Reconnect(Ports.TakeAddress());
-        await Eventually.HoldsAsync(() => states.Count == 1);
+        await Wait.UntilAsync(() => states.Count == 1);
         var put = client.Kv.PutAsync("fast", "1");
         Assert.Equal(QuorateErrorReason.Unreachable, (put.Exception?.InnerException as QuorateException)?.Reason);
         _proxy.Reconnect(_good);
-        await Eventually.HoldsAsync(() => states.Count == 2);
+        await Wait.UntilAsync(() => states.Count == 2);
         await client.Kv.PutAsync("fast", "2");
         await client.DisposeAsync();
 
-        await Eventually.HoldsAsync(() => states.Count == 3);
+        await Wait.UntilAsync(() => states.Count == 3);
         Assert.Equal([Disconnected, Connected, Closed], states);
     }
 
@@ -84,7 +84,7 @@ public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDis
 
         foreach (var call in calls)
         {
-            var error = await Assert.ThrowsAsync<QuorateException>(() => call.WaitAsync(Eventually.Limit / 2));
+            var error = await Assert.ThrowsAsync<QuorateException>(() => call.WaitAsync(Wait.Limit / 2));
             Assert.Equal(QuorateErrorReason.Timeout, error.Reason);
         }
     }
@@ -94,12 +94,12 @@ public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDis
     {
         var client = new QuorateClient(Patient);
         await client.Lock.AcquireAsync("held", new() { TimeToLive = TimeSpan.FromHours(1) });
-        var transaction = client.BeginTransaction(new() { PinTime = Eventually.Limit, TimeLimit = Eventually.Limit });
+        var transaction = client.BeginTransaction(new() { PinTime = Wait.Limit, TimeLimit = Wait.Limit });
         await transaction.OpenAsync();
         _proxy.IsCut = true;
 
         await Task.WhenAll(transaction.DisposeAsync().AsTask(), client.DisposeAsync().AsTask())
-            .WaitAsync(Eventually.Limit / 2);
+            .WaitAsync(Wait.Limit / 2);
 
         Assert.Equal(Closed, client.ConnectionState);
     }

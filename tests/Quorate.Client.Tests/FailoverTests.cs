@@ -11,7 +11,7 @@ public sealed class FailoverTests() : ClusterFixture(3)
     {
         await using var client = Cluster.CreateClient();
         var leader = await Cluster.WaitForLeaderAsync();
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             leader = await Cluster.WaitForLeaderAsync();
             return (await client.Kv.GetAsync("k")).Header.Endpoint == leader.Endpoint;
@@ -25,7 +25,7 @@ public sealed class FailoverTests() : ClusterFixture(3)
         Assert.Equal("before", read.First!.Value.ToString());
         Assert.True(after.Header.Revision > before.Header.Revision);
         Assert.NotEqual(before.Header.Endpoint, after.Header.Endpoint);
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             await Cluster.WaitForLeaderAsync() is var next
             && (await client.Kv.GetAsync("k")).Header.Endpoint == next.Endpoint);
     }
@@ -80,7 +80,7 @@ public sealed class FailoverTests() : ClusterFixture(3)
         while (watch.Current.Header.Revision < now)
         {
             var told = watch.MoveNextAsync().AsTask();
-            await Eventually.HoldsAsync(async () =>
+            await Wait.UntilAsync(async () =>
             {
                 await reader.Watch.RequestProgressAsync();
                 return told.IsCompleted;
@@ -107,7 +107,7 @@ public sealed class FailoverTests() : ClusterFixture(3)
     {
         var clients = Enumerable.Range(0, 20).Select(_ => Cluster.CreateClient()).ToArray();
         var turns = clients.Select(TakeTurnAsync).ToArray();
-        await Eventually.HoldsAsync(async () => (await TurnsAsync(clients[0])).Count >= 5);
+        await Wait.UntilAsync(async () => (await TurnsAsync(clients[0])).Count >= 5);
         await (await Cluster.WaitForLeaderAsync()).StopAsync();
         await Task.WhenAll(turns);
 
@@ -146,7 +146,7 @@ public sealed class FailoverTests() : ClusterFixture(3)
         var members = await client.Cluster.GetMembersAsync();
 
         var revision = (await client.Kv.GetAsync("same")).Header.Revision;
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             var all = await Task.WhenAll(client.Endpoints.Select(at => client.Maintenance.GetStatusAsync(at)));
             return all.All(status => status.Header.Revision >= revision);

@@ -58,7 +58,7 @@ public abstract class LeaseTests(QuorateClient client)
         var other = await _leases.GrantAsync(lease.TimeToLive);
 
         // The other lease is never renewed, so its expiry shows that a full TTL has passed.
-        await Eventually.HoldsAsync(async () => !(await _leases.ListAsync()).Ids.Contains(other.Id));
+        await Wait.UntilAsync(async () => !(await _leases.ListAsync()).Ids.Contains(other.Id));
 
         Assert.False(lease.Lost.IsCancellationRequested);
         Assert.NotNull((await client.Kv.GetAsync("alive")).First);

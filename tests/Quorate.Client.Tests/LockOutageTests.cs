@@ -30,7 +30,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
         _outage.Method = "Txn";
         await second.DisposeAsync();
         _outage.Method = null;
-        await Eventually.HoldsAsync(async () => (await client.Kv.GetAsync(second.Key)).First is null);
+        await Wait.UntilAsync(async () => (await client.Kv.GetAsync(second.Key)).First is null);
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
         await held.DisposeAsync();
         _outage.Method = null;
 
-        await Eventually.HoldsAsync(async () => (await client.Kv.GetAsync(held.Key)).First is null);
+        await Wait.UntilAsync(async () => (await client.Kv.GetAsync(held.Key)).First is null);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
             await client.Election.CampaignAsync("closing/election", "a"),
         ];
         var waiting = client.Lock.AcquireAsync("closing/queue");
-        await Eventually.HoldsAsync(async () => (await observer.Kv.GetAsync(KeyRange.Prefix("closing/"))).Count == 5);
+        await Wait.UntilAsync(async () => (await observer.Kv.GetAsync(KeyRange.Prefix("closing/"))).Count == 5);
 
         await client.DisposeAsync();
 
@@ -95,11 +95,11 @@ public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
         // Start failing reads only once the waiter is queued, because joining the queue may need a read too.
         var queued = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var waiting = client.Lock.AcquireAsync("line", new HoldOptions { OnWaiting = _ => queued.TrySetResult() });
-        await queued.Task.WaitAsync(Eventually.Limit);
+        await queued.Task.WaitAsync(Wait.Limit);
 
         _outage.Method = "Range";
         await first.DisposeAsync();
-        await Eventually.HoldsAsync(() => _outage.Refused > 1);
+        await Wait.UntilAsync(() => _outage.Refused > 1);
         _outage.Method = null;
 
         await using var second = await waiting;

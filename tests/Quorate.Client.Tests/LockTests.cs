@@ -114,6 +114,6 @@ public abstract class LockTests(QuorateClient client)
         Assert.Equal(["a", "a2", "b"], words);
     }
 
-    private Task HasWaitersAsync(string name, int count) => Eventually.HoldsAsync(async () =>
+    private Task HasWaitersAsync(string name, int count) => Wait.UntilAsync(async () =>
         (await client.Kv.GetAsync(KeyRange.Prefix($"{name}/"), new GetOptions { CountOnly = true })).Count == count);
 }

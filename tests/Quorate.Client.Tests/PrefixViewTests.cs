@@ -12,7 +12,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
 {
     private readonly IKvClient _kv = node.InProcess.Kv;
     private readonly FaultyLink _proxy = new(node.Client.Endpoints[0]);
-    private readonly CancellationTokenSource _limit = new(Eventually.Limit);
+    private readonly CancellationTokenSource _limit = new(Wait.Limit);
 
     public void Dispose()
     {
@@ -77,7 +77,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
         await _kv.CompactAsync((await _kv.PutAsync("other", "1")).Header.Revision);
 
         _proxy.Reconnect(node.Client.Endpoints[0]);
-        await Eventually.HoldsAsync(() => view.Current.ContainsKey("gap/missed"));
+        await Wait.UntilAsync(() => view.Current.ContainsKey("gap/missed"));
         var later = await _kv.PutAsync("gap/later", "1");
 
         var snapshot = await view.WaitForRevisionAsync(later.Header.Revision, _limit.Token);
@@ -99,7 +99,7 @@ public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDis
 
         _proxy.Reconnect(restored.Endpoint);
 
-        await Eventually.HoldsAsync(() => view.Current.ContainsKey("back/restored"));
+        await Wait.UntilAsync(() => view.Current.ContainsKey("back/restored"));
         Assert.Single(view.Current);
     }
 

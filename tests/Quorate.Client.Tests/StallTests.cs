@@ -29,10 +29,10 @@ public sealed class StallTests(OneNode node, SecureNode secure)
         var read = await client.Kv.GetAsync("moves");
 
         Assert.Equal(_good, read.Header.Endpoint);
-        Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(Eventually.Limit));
+        Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(Wait.Limit));
         Assert.Equal("1", Assert.Single(changes.Current.Events).Value);
         await changes.DisposeAsync();
-        await Eventually.HoldsAsync(() => _log.Records.Any(one => one.Level == LogLevel.Warning
+        await Wait.UntilAsync(() => _log.Records.Any(one => one.Level == LogLevel.Warning
             && one.Message == $"{_frozen.Endpoint} stopped responding; failing over to {_good}."));
     }
 
@@ -94,7 +94,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
                 tx.Put("committed", "1");
                 _frozen.IsCut = true;
             },
-            new TransactionOptions { TimeLimit = Eventually.Limit });
+            new TransactionOptions { TimeLimit = Wait.Limit });
 
         Assert.Equal(_good, commit.Header.Endpoint);
         Assert.Equal(1, (await client.Kv.GetAsync("committed")).First!.Version);
@@ -108,7 +108,7 @@ public sealed class StallTests(OneNode node, SecureNode secure)
         _frozen.IsCut = true;
 
         var put = client.Kv.PutAsync("patient", "1");
-        await Eventually.HoldsAsync(() => breaking.Broken >= 3 || put.IsCompleted);
+        await Wait.UntilAsync(() => breaking.Broken >= 3 || put.IsCompleted);
         _frozen.IsCut = false;
 
         Assert.Equal(_frozen.Endpoint, (await put).Header.Endpoint);

@@ -32,7 +32,7 @@ public sealed partial class TypedValueTests(OneNode node) : IClassFixture<OneNod
         await _kv.PutAsync("extended", "2", TimeSpan.FromHours(1));
         await _kv.PutAsync("expires", "1", TimeSpan.FromMilliseconds(1));
 
-        await Eventually.HoldsAsync(async () => await _kv.GetStringAsync("expires") is null);
+        await Wait.UntilAsync(async () => await _kv.GetStringAsync("expires") is null);
 
         var extended = (await _kv.GetAsync("extended")).First!;
         Assert.Equal(TimeSpan.FromHours(1), (await node.Client.Lease.GetAsync(extended.Lease)).Granted);

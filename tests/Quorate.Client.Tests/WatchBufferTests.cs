@@ -34,7 +34,7 @@ public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task Paused_watch_that_detects_rollbacks_fails_after_a_reconnect()
     {
-        using var limit = new CancellationTokenSource(Eventually.Limit);
+        using var limit = new CancellationTokenSource(Wait.Limit);
         using var proxy = new FaultyLink(node.Client.Endpoints[0]);
         await using var client = new QuorateClient(SecureNode.Patient(proxy.Endpoint));
         var options = new WatchOptions { CreatedNotify = true };

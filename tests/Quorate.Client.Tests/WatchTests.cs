@@ -58,7 +58,7 @@ public abstract class WatchTests(QuorateClient client)
 
         // Repeat the request, because a member ignores it until all watches on the stream have caught up.
         var next = watch.MoveNextAsync().AsTask();
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             await client.Watch.RequestProgressAsync();
             return next.IsCompleted;
@@ -130,7 +130,7 @@ public abstract class WatchTests(QuorateClient client)
 
     private static async Task<List<WatchEvent>> TakeAsync(IAsyncEnumerable<WatchAnswer> answers, int count)
     {
-        using var limit = new CancellationTokenSource(Eventually.Limit);
+        using var limit = new CancellationTokenSource(Wait.Limit);
         var events = new List<WatchEvent>();
         await foreach (var answer in answers.WithCancellation(limit.Token))
         {

@@ -106,11 +106,11 @@ public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
         var clusters = 0UL;
         _proxy.OnDescribe = response => response.Header.ClusterId = ++clusters;
         var failure = FailureOfPutAsync(new());
-        await Eventually.HoldsAsync(() => clusters >= 3 || failure.IsCompleted);
+        await Wait.UntilAsync(() => clusters >= 3 || failure.IsCompleted);
 
         await _client.DisposeAsync();
 
-        Assert.Equal(QuorateErrorReason.OutcomeUnknown, await failure.WaitAsync(Eventually.Limit / 2));
+        Assert.Equal(QuorateErrorReason.OutcomeUnknown, await failure.WaitAsync(Wait.Limit / 2));
         Assert.Equal(1, _proxy.Writes);
     }
 

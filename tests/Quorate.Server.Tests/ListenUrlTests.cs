@@ -66,7 +66,7 @@ public sealed class ListenUrlTests
     [FactNeeding(Needs.Unix)]
     public void A_stale_socket_file_is_replaced_but_a_live_one_or_a_regular_file_is_not()
     {
-        using var directory = new TempDirectory();
+        using var directory = new TempFolder();
         var (socket, file) = (Path.Join(directory.Path, "s"), Path.Join(directory.Path, "f"));
         File.WriteAllText(file, "");
 

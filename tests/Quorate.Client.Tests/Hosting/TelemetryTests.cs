@@ -43,7 +43,7 @@ public sealed class TelemetryTests(OneNode node) : IClassFixture<OneNode>
         Assert.All(own, span => Assert.Equal((request.SpanId, ActivityKind.Client), (span.ParentSpanId, span.Kind)));
         Assert.DoesNotContain("secret", string.Concat(own.Select(
             static span => string.Concat(span.TagObjects) + span.StatusDescription)));
-        await Eventually.HoldsAsync(() => spans.Count(static span => span.Kind == ActivityKind.Server) >= 3);
+        await Wait.UntilAsync(() => spans.Count(static span => span.Kind == ActivityKind.Server) >= 3);
         Assert.All(own, parent => Assert.Contains(spans, span => span.ParentSpanId == parent.SpanId));
     }
 

@@ -28,7 +28,7 @@ public sealed class BackgroundFailureTests(OneNode node) : IClassFixture<OneNode
 
         var lease = await client.Lease.KeepNewAsync(TimeToLive);
         await client.Watch.WatchAsync("k", new() { TellCreated = true }).FirstAsync().AsTask()
-            .WaitAsync(Eventually.Limit);
+            .WaitAsync(Wait.Limit);
         await Eventually.IsRenewedAsync(lease);
 
         var health = await new ConfigurationHealthCheck([client], []).CheckHealthAsync(new HealthCheckContext());
@@ -53,7 +53,7 @@ public sealed class BackgroundFailureTests(OneNode node) : IClassFixture<OneNode
     [Fact]
     public async Task Prefix_view_and_lock_monitor_restart_after_an_unexpected_exception()
     {
-        using var limit = new CancellationTokenSource(Eventually.Limit);
+        using var limit = new CancellationTokenSource(Wait.Limit);
         var isFailing = false;
         await using var client = new QuorateClient(
             node.Server.CallInvoker
@@ -70,7 +70,7 @@ public sealed class BackgroundFailureTests(OneNode node) : IClassFixture<OneNode
         // A broken watch stream makes both read their keys again, which throws.
         isFailing = true;
         await client.Watch.RequestProgressAsync();
-        await Eventually.HoldsAsync(() => HasFailed("prefix view") && HasFailed("lock monitor"));
+        await Wait.UntilAsync(() => HasFailed("prefix view") && HasFailed("lock monitor"));
         isFailing = false;
 
         var put = await client.Kv.PutAsync("view/k", "1");

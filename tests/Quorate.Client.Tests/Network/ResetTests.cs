@@ -44,7 +44,7 @@ public sealed class ResetTests(SecureNode node) : IClassFixture<SecureNode>, IAs
     public Task Transaction_commits_once() => AtEachStepAsync(async (client, key) =>
     {
         await client.Transactions.RunAsync(
-            async tx => tx.Put(key, $"{await tx.GetAsync(key)}"), new() { TimeLimit = Eventually.Limit });
+            async tx => tx.Put(key, $"{await tx.GetAsync(key)}"), new() { TimeLimit = Wait.Limit });
         Assert.Equal(1, (await _direct.Kv.GetAsync(key)).First!.Version);
     });
 
@@ -169,7 +169,7 @@ public sealed class ResetTests(SecureNode node) : IClassFixture<SecureNode>, IAs
         {
             using var relay = new FaultyLink(usesTls ? node.Secure : node.Plain) { ResetAt = step };
             await using var client = new QuorateClient(OptionsFor(relay.Endpoint) with { Tls = tls });
-            await scenario(client, $"{Guid.NewGuid()}").WaitAsync(Eventually.Limit);
+            await scenario(client, $"{Guid.NewGuid()}").WaitAsync(Wait.Limit);
             Assert.Empty(LeaseClient.SupervisorOf(client.Lease).Failures);
             return relay.HasReset;
         }

@@ -32,7 +32,7 @@ public sealed class SlowNetworkTests(SecureNode node) : IClassFixture<SecureNode
             client.ResolveEndpointsAsync(),
         ];
 
-        await Eventually.HoldsAsync(() => log.Lines.Count > 10 || calls.Any(static call => call.IsCompleted));
+        await Wait.UntilAsync(() => log.Lines.Count > 10 || calls.Any(static call => call.IsCompleted));
 
         Assert.DoesNotContain(calls, static call => call.IsCompleted);
         lookup.SetResult([IPAddress.Loopback]);
@@ -95,7 +95,7 @@ public sealed class SlowNetworkTests(SecureNode node) : IClassFixture<SecureNode
         await using var client = new QuorateClient(
             SecureNode.Patient(_relay.Endpoint) with { ConnectTimeout = Far * 0.75, FailFast = true });
 
-        await Eventually.HoldsAsync(() => client.ConnectionState == QuorateConnectionState.Connected);
+        await Wait.UntilAsync(() => client.ConnectionState == QuorateConnectionState.Connected);
     }
 
     // Returns the time from the grant to the first renewal, in renewal intervals.

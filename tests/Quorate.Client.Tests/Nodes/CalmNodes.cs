@@ -50,7 +50,7 @@ internal sealed class CalmNodes : IAsyncDisposable
         var url = NewPeerUrl();
         var node = await StartAsync(name, url);
         var added = await asked.Client.Cluster.AddMemberAsync([url]);
-        await Eventually.HoldsAsync(() => new[] { asked, node }.All(one =>
+        await Wait.UntilAsync(() => new[] { asked, node }.All(one =>
             one.Raft is { IsChanging: false } raft && raft.Config.IsVoter(new(added.Member.Id))));
         return node;
     }

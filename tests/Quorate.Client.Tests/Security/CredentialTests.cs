@@ -106,7 +106,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
         current = null;
         await _root.Auth.ChangePasswordAsync(_user, "second");
         proxy.Reconnect(node.Plain);
-        await Eventually.HoldsAsync(() => held.Lost.IsCancellationRequested
+        await Wait.UntilAsync(() => held.Lost.IsCancellationRequested
             || log.Lines.Count(static line => line.EndsWith("vault is down", StringComparison.Ordinal)) > 1);
         current = ClientCredentials.FromPassword(_user, "second");
         await client.Kv.PutAsync(_user, "1");
@@ -119,7 +119,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     public async Task Permission_error_names_the_key_that_is_denied()
     {
         var txn = new Txn { Then = [new Op.Put(_user, ""), new Op.Delete("other")] };
-        await using var transaction = _client.BeginTransaction(new() { TimeLimit = Eventually.Limit });
+        await using var transaction = _client.BeginTransaction(new() { TimeLimit = Wait.Limit });
         transaction.Put("other", "");
 
         Assert.EndsWith(@"writing key a\x0ab", await MessageAsync(_client.Kv.PutAsync("a\nb", "")));
@@ -166,7 +166,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
             await InvalidateTokensAsync();
         }
 
-        await using var tx = client.BeginTransaction(new() { TimeLimit = Eventually.Limit });
+        await using var tx = client.BeginTransaction(new() { TimeLimit = Wait.Limit });
         Assert.Null(await tx.GetAsync(_user));
         tx.Put(_user, "1");
         await InvalidateTokensAsync();
@@ -258,7 +258,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
         _calls.SpoilsFirstKeepAlive = true;
 
         await using var lease = await _client.Lease.KeepNewAsync(TimeSpan.FromSeconds(600));
-        await Eventually.HoldsAsync(() => _calls.KeepAlives.Count > 1);
+        await Wait.UntilAsync(() => _calls.KeepAlives.Count > 1);
 
         Assert.Equal(2, _calls.Logins);
         Assert.False(lease.Lost.IsCancellationRequested);
@@ -285,14 +285,14 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
         Assert.Equal("1", (await ReadUntilAsync(watch, "1"))[..1]);
 
         await cluster.Nodes[1].StopAsync();
-        await Eventually.HoldsAsync(() => cluster.Nodes[0].Server.Member.Raft.Leader == Raft.NodeId.None);
+        await Wait.UntilAsync(() => cluster.Nodes[0].Server.Member.Raft.Leader == Raft.NodeId.None);
         await using var late = new QuorateClient(options);
 
         Assert.NotNull((await late.Kv.GetAsync("k", new() { IsStaleAllowed = true })).First);
         Assert.Equal(0UL, (await late.Maintenance.GetStatusAsync(cluster.Endpoints[0])).Leader);
         Assert.NotEqual("leader", (await late.Admin.GetStatusAsync()).Role);
 
-        static Task EnsureAsync(Func<Task> write) => Eventually.HoldsAsync(async () =>
+        static Task EnsureAsync(Func<Task> write) => Wait.UntilAsync(async () =>
             await Record.ExceptionAsync(write) is null or QuorateException
             {
                 Reason: QuorateErrorReason.UserExists or QuorateErrorReason.RoleExists,
@@ -316,7 +316,7 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     // Returns once a member has created the watch.
     private static async Task<IAsyncEnumerator<WatchAnswer>> WatchAsync(QuorateClient client, string key)
     {
-        var limit = new CancellationTokenSource(Eventually.Limit).Token;
+        var limit = new CancellationTokenSource(Wait.Limit).Token;
         var watch = client.Watch.WatchAsync(key, new() { TellCreated = true }, limit).GetAsyncEnumerator(limit);
         await watch.MoveNextAsync();
         return watch;

@@ -23,9 +23,9 @@ public sealed class SecureNode : ClusterFixture
     public static QuorateClientOptions Patient(params string[] endpoints) => new()
     {
         Endpoints = endpoints,
-        CallTimeout = Eventually.Limit,
-        ConnectTimeout = Eventually.Limit,
-        LeaderTimeout = Eventually.Limit,
+        CallTimeout = Wait.Limit,
+        ConnectTimeout = Wait.Limit,
+        LeaderTimeout = Wait.Limit,
     };
 
     public ClientTlsOptions TlsOf(string user)

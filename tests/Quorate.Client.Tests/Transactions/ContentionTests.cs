@@ -70,7 +70,7 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
 
         var writing = AddAsync(2, "watched");
 
-        Assert.Equal(KeyWatchReason.Changed, await watch.WaitAsync(Eventually.Limit));
+        Assert.Equal(KeyWatchReason.Changed, await watch.WaitAsync(Wait.Limit));
         foreach (var level in Enum.GetValues<Isolation>())
         {
             var options = Stubborn with { Isolation = level };
@@ -97,7 +97,7 @@ public sealed class ContentionTests(ContentionTests.ThreeNodes nodes) : IClassFi
 
         public override Task InitializeAsync()
         {
-            var options = Patient.Client with { LeaderTimeout = Eventually.Limit };
+            var options = Patient.Client with { LeaderTimeout = Wait.Limit };
             _clients = [.. Cluster.Nodes.Select(node => node.CreateClient(options))];
             return base.InitializeAsync();
         }

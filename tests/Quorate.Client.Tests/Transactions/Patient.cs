@@ -13,8 +13,8 @@ internal static class Patient
 
     public static QuorateClientOptions Client { get; } = new()
     {
-        CallTimeout = Eventually.Limit,
-        ConnectTimeout = Eventually.Limit,
+        CallTimeout = Wait.Limit,
+        ConnectTimeout = Wait.Limit,
     };
 
     /// <summary>Asserts that a call fails for this reason.</summary>

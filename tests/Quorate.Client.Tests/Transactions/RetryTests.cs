@@ -73,7 +73,7 @@ public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
             {
                 await tx.GetAsync(_key);
                 await _client.Kv.PutAsync(_key, $"{++_runs}");
-                await Task.Delay(Eventually.Limit, tx.Lost);
+                await Task.Delay(Wait.Limit, tx.Lost);
             },
             Options with { EarlyConflict = EarlyConflict.Fail }));
 

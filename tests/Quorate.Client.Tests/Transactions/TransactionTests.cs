@@ -262,10 +262,10 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
 
         tx.Put("b", "2");
         await tx.CommitAsync();
-        Assert.Equal(KeyWatchReason.Changed, await watch.WaitAsync(Eventually.Limit));
+        Assert.Equal(KeyWatchReason.Changed, await watch.WaitAsync(Wait.Limit));
 
         await _client.Kv.CompactAsync((await _client.Kv.PutAsync("other", "1")).Header.Revision);
-        Assert.Equal(KeyWatchReason.HistoryLost, await old.WatchKeyAsync("d").WaitAsync(Eventually.Limit));
+        Assert.Equal(KeyWatchReason.HistoryLost, await old.WatchKeyAsync("d").WaitAsync(Wait.Limit));
     }
 
     [Theory]
@@ -282,7 +282,7 @@ public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAs
 
         var (oldest, _) = (tx.WatchKeyAsync("b"), tx.WatchKeyAsync("d"));
 
-        Assert.Equal(expected, await oldest.WaitAsync(Eventually.Limit));
+        Assert.Equal(expected, await oldest.WaitAsync(Wait.Limit));
     }
 
     private static async Task<KeyValue?> ReadAsync(ITransaction tx, string read) => read switch

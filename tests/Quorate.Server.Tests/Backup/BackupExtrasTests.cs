@@ -10,7 +10,7 @@ namespace Quorate.Server.Tests.Backup;
 /// <summary>Backups include each revision's time and author, the policies, and the history they retain.</summary>
 public sealed class BackupExtrasTests : IDisposable
 {
-    private readonly TempDirectory _temp = new();
+    private readonly TempFolder _temp = new();
     private readonly RealFileSystem _files = new();
 
     private string Data => Path.Join(_temp.Path, "data");

@@ -29,7 +29,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
         await _node.StartAsync();
         await _node.PostAsync("/key?wait=1m", """{"a":"1"}""");
         var seen = new HashSet<string>();
-        await Eventually.HoldsAsync(() =>
+        await Wait.UntilAsync(() =>
         {
             seen.UnionWith(Directory.GetFiles(Backups, "*-r2.db"));
             return seen.Count >= 3;
@@ -49,7 +49,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
 
         _node.Backup = _node.Backup with { Interval = TimeSpan.FromDays(1) };
         await _node.StartAsync();
-        await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_size_bytes") != "0");
+        await Wait.UntilAsync(async () => await MetricAsync("quorate_backup_size_bytes") != "0");
         Assert.Equal($"{new FileInfo(kept[^1]).Length}", await MetricAsync("quorate_backup_size_bytes"));
         Assert.Equal(kept, Files);
     }
@@ -59,15 +59,15 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     {
         await _node.StartAsync();
         Directory.Move(Backups, Backups + ".away");
-        await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_failures_total") != "0");
+        await Wait.UntilAsync(async () => await MetricAsync("quorate_backup_failures_total") != "0");
         await _node.PostAsync("/key?wait=1m", """{"a":"1"}""");
         Assert.Equal("1", await MetricAsync("quorate_backup_failing"));
         Assert.Contains("Scheduled backups are failing", await _node.Client.GetStringAsync("/status"));
 
         Directory.CreateDirectory(Backups);
 
-        await Eventually.HoldsAsync(() => Directory.GetFiles(Backups, "*-r2.db").Length > 0);
-        await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_failing") == "0");
+        await Wait.UntilAsync(() => Directory.GetFiles(Backups, "*-r2.db").Length > 0);
+        await Wait.UntilAsync(async () => await MetricAsync("quorate_backup_failing") == "0");
     }
 
     [Theory]
@@ -95,7 +95,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     {
         _node.Backup = _node.Backup with { Interval = TimeSpan.FromDays(1), Keep = 1, Gzip = true };
         await _node.StartAsync();
-        await Eventually.HoldsAsync(async () => await MetricAsync("quorate_backup_size_bytes") != "0");
+        await Wait.UntilAsync(async () => await MetricAsync("quorate_backup_size_bytes") != "0");
         await _node.StopAsync();
         var name = BackupName.Parse(Path.GetFileName(Assert.Single(Files)))!;
         var lost = Path.Combine(Backups, $"{name with { Revision = 900, TakenAt = name.TakenAt.AddHours(-1) }}");
@@ -103,7 +103,7 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
         await File.WriteAllTextAsync(Path.Combine(Backups, $".{name}.partial"), "");
 
         await _node.StartAsync();
-        await Eventually.HoldsAsync(() => Directory.GetFiles(Backups, "*-r1.db.gz").Length > 0);
+        await Wait.UntilAsync(() => Directory.GetFiles(Backups, "*-r1.db.gz").Length > 0);
         await _node.StopAsync();
 
         Assert.Equal((2, lost), (Files.Length, Files[0]));

@@ -48,7 +48,7 @@ public abstract class ColdCluster : IAsyncLifetime
             await Kv.TxnAsync(new() { Success = { puts.Select(static put => new RequestOp { RequestPut = put }) } });
         }
 
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             // Appends log entries that change nothing, until they trigger a checkpoint.
             await Kv.DeleteRangeAsync(new() { Key = Bytes("absent") });

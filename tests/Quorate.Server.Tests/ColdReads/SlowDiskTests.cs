@@ -31,7 +31,7 @@ public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<C
     public async Task Read_that_waits_for_the_disk_does_not_block_other_requests(string api)
     {
         var reading = ValueReaders.ReadAsync(cluster, api);
-        await Eventually.HoldsAsync(() => Task.FromResult(cluster.Disk.Blocked > 0 || reading.IsCompleted));
+        await Wait.UntilAsync(() => Task.FromResult(cluster.Disk.Blocked > 0 || reading.IsCompleted));
 
         Assert.Empty(cluster.Disk.Violations);
         await AssertOthersAreServedAsync();
@@ -50,7 +50,7 @@ public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<C
         var get = new RangeRequest { Key = Bytes("cold") };
         var gets = Enumerable.Range(0, 2 * ThreadScheduler.LookupThreads)
             .Select(_ => cluster.Kv.RangeAsync(get).ResponseAsync).ToList();
-        await Eventually.HoldsAsync(() => Task.FromResult(cluster.Disk.Blocked >= ThreadScheduler.LookupThreads));
+        await Wait.UntilAsync(() => Task.FromResult(cluster.Disk.Blocked >= ThreadScheduler.LookupThreads));
 
         await AssertOthersAreServedAsync();
         using var gone = new CancellationTokenSource();
@@ -75,7 +75,7 @@ public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<C
         var search = await cluster.Node.GetAsync("/ui/api/keys/search?text=absent");
         using var locking = client.LockAsync(new() { Name = locks, Lease = _lease }, deadline: deadline);
         var queue = new RangeRequest { Key = locks, RangeEnd = Bytes("lock0"), CountOnly = true };
-        await Eventually.HoldsAsync(async () => (await cluster.Kv.RangeAsync(queue)).Count > 1);
+        await Wait.UntilAsync(async () => (await cluster.Kv.RangeAsync(queue)).Count > 1);
         await client.UnlockAsync(new() { Key = Bytes("lock/1") }, deadline: deadline);
 
         Assert.Equal((ColdCluster.PageKeys, HttpStatusCode.OK), (keys.Kvs.Count, search.Status));
@@ -86,7 +86,7 @@ public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<C
     {
         cluster.Disk.Release();
         _other.Dispose();
-        await Eventually.HoldsAsync(() => Task.FromResult(cluster.Disk.Blocked == 0));
+        await Wait.UntilAsync(() => Task.FromResult(cluster.Disk.Blocked == 0));
     }
 
     private async Task AssertOthersAreServedAsync()

@@ -71,7 +71,7 @@ internal sealed class EmbeddedHost(WebApplication app, TestLog log) : IAsyncDisp
     public async Task<string?> WaitForHealthAsync(HealthStatus status)
     {
         var entry = default(HealthReportEntry);
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             var report = await app.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
             entry = report.Entries["quorate-server"];
@@ -85,7 +85,7 @@ internal sealed class EmbeddedHost(WebApplication app, TestLog log) : IAsyncDisp
     {
         await WaitForHealthAsync(HealthStatus.Healthy);
         IReadOnlyList<ClusterMember> members = [];
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             members = (await Client.Cluster.GetMembersAsync()).Members;
             return members.All(static member => member.ClientUrls.Count > 0);

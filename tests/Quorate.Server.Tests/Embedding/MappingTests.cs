@@ -46,7 +46,7 @@ public sealed class MappingTests
     [Fact]
     public async Task Authorization_required_by_the_host_application_applies_to_every_route()
     {
-        using var keys = new TempDirectory();
+        using var keys = new TempFolder();
         await using var host = await EmbeddedHost.StartAsync(
             static app =>
             {
@@ -115,7 +115,7 @@ public sealed class MappingTests
         var (expected, actual) = ("", "");
 
         // Retry until a request is redirected, because on a busy machine the follower may become the leader.
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             var (leader, follower) = a.Node.Running!.Services.Cluster.LeadsHere ? (a, b) : (b, a);
             using var response = await follower.Http.PutAsync($"{follower.Url}/q{Target}", new StringContent("1"));

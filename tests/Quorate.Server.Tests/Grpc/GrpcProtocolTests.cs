@@ -88,7 +88,7 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
 
     [Fact]
     public Task Shutdown_sends_two_goaway_frames_and_serves_requests_that_arrive_between_them() =>
-        Eventually.HoldsAsync(TryRequestDuringShutdownAsync);
+        Wait.UntilAsync(TryRequestDuringShutdownAsync);
 
     [Theory]
     [InlineData(false)]

@@ -84,7 +84,7 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         var index = await AppliedIndexAsync();
 
         abandoned.Dispose();
-        await Eventually.HoldsAsync(async () => await AppliedIndexAsync() > index);
+        await Wait.UntilAsync(async () => await AppliedIndexAsync() > index);
         await node.Lock.UnlockAsync(new UnlockRequest { Key = held.Key });
 
         var own = await node.Kv.RangeAsync(new RangeRequest { Key = (await retry).Key });
@@ -197,7 +197,7 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     {
         var range = new RangeRequest { Key = Bytes($"{request.Name.ToStringUtf8()}/{request.Lease:x}") };
         KeyValue? own = null;
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (own = (await node.Kv.RangeAsync(range)).Kvs.SingleOrDefault())?.Version == version);
         return own!;
     }
@@ -205,6 +205,6 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     private async Task WaitForKeysAsync(string prefix, long count)
     {
         var range = new RangeRequest { Key = Bytes(prefix), RangeEnd = Bytes(prefix[..^1] + "0"), CountOnly = true };
-        await Eventually.HoldsAsync(async () => (await node.Kv.RangeAsync(range)).Count == count);
+        await Wait.UntilAsync(async () => (await node.Kv.RangeAsync(range)).Count == count);
     }
 }

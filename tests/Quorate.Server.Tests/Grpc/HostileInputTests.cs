@@ -202,7 +202,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
         try
         {
             var (headers, body) = RequestOf(way, await slow.PutAsync("unread", new string('x', 1 << 20)));
-            await Eventually.HoldsAsync(async () =>
+            await Wait.UntilAsync(async () =>
             {
                 await slow.Kv.DeleteRangeAsync(new() { Key = Bytes("absent") });
                 using var view = slow.Node.Server.Member.OpenView();
@@ -215,7 +215,7 @@ public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 
             // The two delays give a node without backpressure time to fail the test. It would start every disk read
             // during the first delay, and finish them all during the second.
-            await Eventually.HoldsAsync(() => disk.Blocked > 0);
+            await Wait.UntilAsync(() => disk.Blocked > 0);
             await Task.Delay(TimeSpan.FromSeconds(1));
             disk.Release();
             await Task.Delay(TimeSpan.FromSeconds(4));

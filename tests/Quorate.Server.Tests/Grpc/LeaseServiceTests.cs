@@ -51,7 +51,7 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         using var renewals = own.Lease.LeaseKeepAlive();
 
         // Renew until the longer lease has expired. The steps are small, because a node counts a jump as an outage.
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease.ID });
             Assert.True(await renewals.ResponseStream.MoveNext(CancellationToken.None));

@@ -236,7 +236,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         // Each waiter has a key under the lock's prefix.
         var inLine = new RangeRequest { Key = Bytes("chair/"), RangeEnd = Bytes("chair0"), CountOnly = true };
-        await Eventually.HoldsAsync(async () => (await own.Kv.RangeAsync(inLine)).Count == 2);
+        await Wait.UntilAsync(async () => (await own.Kv.RangeAsync(inLine)).Count == 2);
         await own.Node.StopAsync();
 
         foreach (var one in waiting)

@@ -142,7 +142,7 @@ public sealed class HistoryServiceTests(SecuredNode node) : IClassFixture<Secure
         return await Answer.ReadAsync(response);
     }
 
-    private Task AssertAuditedAsync(string target, int times) => Eventually.HoldsAsync(async () =>
+    private Task AssertAuditedAsync(string target, int times) => Wait.UntilAsync(async () =>
     {
         using var log = new StreamReader(
             node.Node.AuditLogFile!, new FileStreamOptions { Share = FileShare.ReadWrite });

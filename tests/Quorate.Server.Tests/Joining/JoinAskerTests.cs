@@ -128,7 +128,7 @@ public sealed class JoinAskerTests : IDisposable
         using var target = new JoinTarget(int.MaxValue, 409, "{\"message\":\"name taken\"}", () => { });
         var asking = AskAsync([target.Address], ["me:12000"]);
 
-        await Eventually.HoldsAsync(() => target.Bodies.Count > 2);
+        await Wait.UntilAsync(() => target.Bodies.Count > 2);
         Assert.Contains("name taken", Assert.Single(_log.Lines));
         await _stop.CancelAsync();
 

@@ -12,7 +12,7 @@ public sealed class ClusterLoadTests
         var nodes = RunningNode.Cluster("n1", "n2", "n3");
         await using RunningNode one = nodes[0], two = nodes[1], three = nodes[2];
         await RunningNode.StartWithStableLeaderAsync(nodes);
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await one.PostAsync("/policies", """{"user":"127.0.0.1","maxLeases":1}""")).Status == HttpStatusCode.OK);
 
         Assert.Equal(HttpStatusCode.OK, (await GrantAsync(one, 1)).Status);
@@ -23,7 +23,7 @@ public sealed class ClusterLoadTests
 
         await three.StopAsync();
         var round = 0;
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             var prefix = $"round{round++}/";
             await Task.WhenAll(nodes[..2].Select(node => node.GetAsync($"/key/{prefix}k?level=stale")));
@@ -42,7 +42,7 @@ public sealed class ClusterLoadTests
     {
         await using var node = new RunningNode();
         await node.StartAsync();
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await node.PostAsync("/policies", """{"prefixBase64":"+wo=","maxBytes":9}""")).Status
                 == HttpStatusCode.OK);
         await node.PostAsync("/v3/kv/put", """{"key":"+wo=","value":"YWJj"}""");

@@ -100,7 +100,7 @@ public sealed class TenantSpaceTests : IAsyncLifetime
 
         await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => PutAsync("unlimited", _node.Root)));
 
-        await Eventually.HoldsAsync(() => _node.Node.Server.Member.Status().StateBytes < Quota / 8);
+        await Wait.UntilAsync(() => _node.Node.Server.Member.Status().StateBytes < Quota / 8);
     }
 
     [Fact]

@@ -106,7 +106,7 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
         await AwaitWatchersAsync(0);
 
         Task AwaitWatchersAsync(int count) =>
-            Eventually.HoldsAsync(async () => (await UsageAsync("eyes")).UsedWatchers == count);
+            Wait.UntilAsync(async () => (await UsageAsync("eyes")).UsedWatchers == count);
 
         Task<string> CreateAsync(long id) =>
             SendAsync(new() { CreateRequest = new() { Key = Bytes("eyes/k"), WatchId = id } });
@@ -127,7 +127,7 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
         await node.Lease.LeaseGrantAsync(new() { TTL = 1 }, user);
         await _policies.SetAsync(new() { User = new() { User = "tenant", MaxLeases = 3 } }, node.Root);
         Assert.Contains("already exists", await GrantAsync(SecuredNode.SecretLease));
-        await Eventually.HoldsAsync(async () => (await UsageAsync("tenant")).UsedLeases == 1);
+        await Wait.UntilAsync(async () => (await UsageAsync("tenant")).UsedLeases == 1);
 
         var errors = await ErrorsOfBurstAsync(() => GrantAsync(0));
 
@@ -151,7 +151,7 @@ public sealed class UserLimitTests(SecuredNode node) : IClassFixture<SecuredNode
             node.Kv.RangeAsync(new() { Key = Bytes("big/a/k") }, user).ResponseAsync,
             HttpAsync("GET", "/range?prefix=big/b/", user));
 
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             using var response = await node.SendAsync("GET", "/top?by=bytes&limit=1", node.Root);
             var top = (await Answer.ReadAsync(response)).Json;

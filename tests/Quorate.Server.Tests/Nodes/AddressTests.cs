@@ -36,7 +36,7 @@ public sealed class AddressTests
     [InlineData("http://127.0.0.1:0", "http://no-such-host.invalid:1")]
     public async Task An_unresolvable_name_is_rejected_and_leaves_no_files(string clients, string peers)
     {
-        using var directory = new TempDirectory();
+        using var directory = new TempFolder();
 
         var fault = await Assert.ThrowsAsync<IOException>(() => StartAsync(clients, peers, directory.Path));
 

@@ -97,7 +97,7 @@ public sealed class AvailabilityTests
 
     // Retries the request, because an election or a membership change may be in progress.
     private static Task SucceedsAsync(RunningNode node, HttpMethod method, string target, string body) =>
-        Eventually.HoldsAsync(async () =>
+        Wait.UntilAsync(async () =>
         {
             var response = await node.SendAsync(method, target, System.Text.Encoding.UTF8.GetBytes(body));
             Assert.True((int)response.Status is < 300 or 409 or 503 or 504, response.Text);

@@ -59,7 +59,7 @@ public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
         foreach (var follower in followers)
         {
             // The leader's client URL comes through the log, so a follower may learn of it a little later.
-            await Eventually.HoldsAsync(async () =>
+            await Wait.UntilAsync(async () =>
                 (await follower.GetAsync(Target)).Status == HttpStatusCode.TemporaryRedirect);
             var answer = await follower.GetAsync(Target);
             Assert.Equal(leader.ClientUrl + Target, answer.Header("Location"));
@@ -75,7 +75,7 @@ public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
 
         foreach (var node in cluster.Nodes)
         {
-            await Eventually.HoldsAsync(async () =>
+            await Wait.UntilAsync(async () =>
                 (await node.GetAsync("/key/stale?level=stale")).Status == HttpStatusCode.OK);
             var answer = await node.GetAsync("/key/stale?level=stale");
             Assert.True(Number(answer, "Quorate-Index") > 0);
@@ -90,7 +90,7 @@ public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
         await cluster.RolesAsync();
 
         // The applied index can advance between two requests, so wait until the indexes are equal.
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             var all = await Task.WhenAll(cluster.Nodes.Select(node => node.GetAsync("/status")));
             var indices = all.Select(status => status.Json.GetProperty("hashIndex").GetInt64()).Distinct();
@@ -110,7 +110,7 @@ public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
     {
         foreach (var node in cluster.Nodes)
         {
-            await Eventually.HoldsAsync(async () => (await node.GetAsync("/readyz")).Status == HttpStatusCode.OK);
+            await Wait.UntilAsync(async () => (await node.GetAsync("/readyz")).Status == HttpStatusCode.OK);
             Assert.Equal("ok\n", (await node.GetAsync("/livez")).Text);
             var version = (await node.GetAsync("/version")).Json;
             Assert.NotEqual("not_decided", version.GetProperty("etcdcluster").GetString());

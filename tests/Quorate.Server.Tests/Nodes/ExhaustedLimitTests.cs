@@ -50,7 +50,7 @@ public sealed class ExhaustedLimitTests : IAsyncLifetime
             _wires.Add(await ConnectAsync(_node.ClientUrl));
         }
 
-        await Eventually.HoldsAsync(() => connections.Rejections >= 1100);
+        await Wait.UntilAsync(() => connections.Rejections >= 1100);
 
         Assert.Equal(HttpStatusCode.OK, await GetAsync("/livez", HttpVersion.Version11));
     }

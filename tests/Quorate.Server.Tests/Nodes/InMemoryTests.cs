@@ -38,7 +38,7 @@ public sealed class InMemoryTests
         await third.StopAsync();
         await second.StartAsync();
         await third.StartAsync();
-        await Eventually.HoldsAsync(() => second.Server.Member.Status().WaitingFor is ["n1"]);
+        await Wait.UntilAsync(() => second.Server.Member.Status().WaitingFor is ["n1"]);
 
         Assert.NotEqual(HttpStatusCode.OK, (await first.PostAsync("/key?timeout=1s", "{\"b\":\"2\"}")).Status);
         Assert.Contains("\"a\"", (await first.GetAsync("/key/a?level=stale")).Text, StringComparison.Ordinal);

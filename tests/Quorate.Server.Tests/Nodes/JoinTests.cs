@@ -69,7 +69,7 @@ public sealed class JoinTests : IAsyncLifetime
 
     // Polls the status over HTTP, because the server's Member object is unavailable while the node switches clusters.
     private static Task BecomesMemberAsync(RunningNode node) =>
-        Eventually.HoldsAsync(async () =>
+        Wait.UntilAsync(async () =>
         {
             var status = (await node.GetAsync("/status")).Json;
             return status.GetProperty("nodeState").GetString() == "member"
@@ -82,7 +82,7 @@ public sealed class JoinTests : IAsyncLifetime
         while (true)
         {
             var connection = await target.AcceptTcpClientAsync(limit);
-            await Eventually.HoldsAsync(() => connection.Client.Poll(0, SelectMode.SelectRead));
+            await Wait.UntilAsync(() => connection.Client.Poll(0, SelectMode.SelectRead));
             if (connection.Available > 0)
             {
                 return connection;

@@ -57,11 +57,11 @@ public sealed class LargeRangeTests(MemoryLimitTests.SmallNode node) : IClassFix
     public async Task Cancelled_response_releases_its_memory()
     {
         var call = await StartWithoutReadingAsync();
-        await Eventually.HoldsAsync(() => node.Node.Server.Services.Memory.Used > 256 << 10);
+        await Wait.UntilAsync(() => node.Node.Server.Services.Memory.Used > 256 << 10);
 
         call.Dispose();
 
-        await Eventually.HoldsAsync(() => node.Node.Server.Services.Memory.Used < 256 << 10);
+        await Wait.UntilAsync(() => node.Node.Server.Services.Memory.Used < 256 << 10);
     }
 
     [Fact]

@@ -70,8 +70,8 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
 
         // A large range releases its first reservation when it switches to pieces, so usage rises and falls until the
         // last ones have been rejected.
-        await Eventually.HoldsAsync(() => kind != "large Range" || Budget.Rejections > rejections);
-        await Eventually.HoldsAsync(() => Budget.Used >= Budget.Limit / 4);
+        await Wait.UntilAsync(() => kind != "large Range" || Budget.Rejections > rejections);
+        await Wait.UntilAsync(() => Budget.Used >= Budget.Limit / 4);
         await AssertOthersAreServedAsync();
         Assert.InRange(Budget.Used, Budget.Limit / 4, Budget.Limit);
         Assert.True(streams < 600 || Budget.Rejections > rejections);
@@ -92,7 +92,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
             await socket.GetStream().WriteAsync("GET /range?prefix=large/ HTTP/1.1\r\nHost: h\r\n\r\n"u8.ToArray());
         }
 
-        await Eventually.HoldsAsync(() => Budget.Waiting > 0);
+        await Wait.UntilAsync(() => Budget.Waiting > 0);
         await AssertOthersAreServedAsync();
         Assert.InRange(Budget.Used, Budget.Limit / 2, Budget.Limit);
 
@@ -128,7 +128,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
         var range = node.Kv.RangeAsync(One).ResponseAsync;
         var (key, list) = (node.Node.GetAsync("/key/large/00"), node.Node.GetAsync("/range?prefix=large/00"));
 
-        await Eventually.HoldsAsync(() => Budget.Waiting == 5 || range.IsCompleted);
+        await Wait.UntilAsync(() => Budget.Waiting == 5 || range.IsCompleted);
         other.Dispose();
 
         Assert.Equal(1 << 20, Assert.Single((await range).Kvs).Value.Length);
@@ -249,7 +249,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
         Assert.Contains("quorate_client_connections 1\n", (await full.GetAsync("/metrics")).Text);
 
         only.Dispose();
-        await Eventually.HoldsAsync(async () => (await full.GetAsync("/key/a")).Status == HttpStatusCode.NotFound);
+        await Wait.UntilAsync(async () => (await full.GetAsync("/key/a")).Status == HttpStatusCode.NotFound);
     }
 
     // Uses new connections, like a client that arrives during the overload.
@@ -289,7 +289,7 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
         /// <summary>
         /// Waits until less than 1 MiB of the budget is in use, which allows for a few open connections.
         /// </summary>
-        public Task WaitUntilIdleAsync() => Eventually.HoldsAsync(
+        public Task WaitUntilIdleAsync() => Wait.UntilAsync(
             () => Node.Server.Services.Memory is { Used: >= 0 and < 1 << 20, Waiting: 0 });
     }
 }

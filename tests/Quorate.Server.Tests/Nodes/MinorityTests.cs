@@ -13,7 +13,7 @@ public sealed class MinorityTests
         await cluster.InitializeAsync();
         var (leader, followers) = await cluster.RolesAsync();
         await leader.PostAsync("/key?wait=1m", "{\"kept\":\"1\"}");
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await leader.GetAsync("/key/kept?level=stale")).Status == HttpStatusCode.OK);
 
         await Task.WhenAll(followers.Select(follower => follower.StopAsync()));
@@ -21,7 +21,7 @@ public sealed class MinorityTests
         await AssertReadsStaleAsync(leader);
 
         await followers[0].StartAsync();
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await followers[0].PostAsync("/key?wait=1m", "{\"after\":\"1\"}")).Status == HttpStatusCode.OK);
         Assert.Equal("{\"kept\":\"1\"}", (await followers[0].GetAsync("/key/kept?wait=1m")).Text);
     }
@@ -69,16 +69,16 @@ public sealed class MinorityTests
         }
 
         // The survivor steps down after an election timeout without a quorum, and then fails requests immediately.
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await survivor.PostAsync("/key?timeout=2s", "{\"lost\":\"1\"}")).Code == "no_leader");
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await survivor.GetAsync("/key/kept")).Message is { } said && said.Contains("quorum is lost")
             && missing.All(node => said.Contains($"\"{node.Name}\"")));
     }
 
     private static async Task AssertReadsStaleAsync(RunningNode survivor)
     {
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             var stale = await survivor.GetAsync("/key/kept?level=stale");
             Assert.Equal("{\"kept\":\"1\"}", stale.Text);

@@ -76,7 +76,7 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
         }
 
         await node.Lease.LeaseRevokeAsync(new LeaseRevokeRequest { ID = revoked.ID });
-        await Eventually.HoldsAsync(
+        await Wait.UntilAsync(
             async () => (await node.Lease.LeaseTimeToLiveAsync(new() { ID = expired.ID })).TTL < 0);
 
         var page = await ScrapeAsync();
@@ -98,13 +98,13 @@ public sealed class MonitoringTests(GrpcNode node) : IClassFixture<GrpcNode>
 
             // Wait for the pending events metric to reach 0. The client may receive the event before the node has
             // updated that metric.
-            await Eventually.HoldsAsync(async () => (await WatchFiguresAsync()).Last() == 0);
+            await Wait.UntilAsync(async () => (await WatchFiguresAsync()).Last() == 0);
             Assert.Equal([1, 1, 1, 0], await WatchFiguresAsync());
         }
 
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await ScrapeAsync())["grpc_server_handled_total{grpc_code=\"Canceled\"," + Watch] > 0);
-        await Eventually.HoldsAsync(async () => (await WatchFiguresAsync()).Take(2).Sum() == 0);
+        await Wait.UntilAsync(async () => (await WatchFiguresAsync()).Take(2).Sum() == 0);
         Assert.Equal([0, 0, 1, 0], await WatchFiguresAsync());
     }
 

@@ -13,7 +13,7 @@ internal class RunningNode : IAsyncDisposable
     /// <summary>Long enough that neither a stalled thread nor a slow fsync changes the leader.</summary>
     public static readonly TimeSpan StableElectionTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly TempDirectory _directory = new();
+    private readonly TempFolder _directory = new();
     private volatile QuorateServer? _server;
     private bool _hastensFirstElection = true;
 
@@ -135,7 +135,7 @@ internal class RunningNode : IAsyncDisposable
         }
 
         await Task.WhenAll(nodes.Select(static node => node.StartAsync()));
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             // Retry the election, because peers that are still bootstrapping drop pre-vote requests. Do not retry while
             // the node is a candidate: a new election would discard the votes that are waiting for an fsync.

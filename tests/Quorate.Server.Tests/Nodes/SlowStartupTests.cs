@@ -42,7 +42,7 @@ public sealed class SlowStartupTests : IAsyncLifetime
         _loaded.SetResult();
         await starting;
         await Task.WhenAll(waiting);
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             using var ready = await http.GetAsync($"{Metrics}/readyz");
             return ready.IsSuccessStatusCode;

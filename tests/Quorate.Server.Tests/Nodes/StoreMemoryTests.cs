@@ -16,7 +16,7 @@ public sealed class StoreMemoryTests
         await node.StartAsync();
 
         Answer? put = null;
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (put = await node.PostAsync("/key", """{"k":"v"}""")).Status == HttpStatusCode.InsufficientStorage);
 
         using var json = JsonDocument.Parse((await node.GetAsync("/status")).Text);
@@ -36,7 +36,7 @@ public sealed class StoreMemoryTests
         await using var node = new RunningNode();
         node.MemoryLimitBytes = 6 * 1024;
         await node.StartAsync();
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await node.PostAsync("/key", """{"k":"v"}""")).Status == HttpStatusCode.InsufficientStorage);
 
         var put = await node.PostAsync("/key", """{"k":"rejected early"}""");
@@ -58,7 +58,7 @@ public sealed class StoreMemoryTests
         await node.PostAsync("/key", $$"""{"k":"{{new string('v', 5000)}}"}""");
 
         var metrics = "";
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (metrics = (await node.GetAsync("/metrics")).Text).Contains(
                 "\nquorate_store_segments 1\n", StringComparison.Ordinal));
         Assert.Matches(@"\nquorate_store_segment_bytes \d{4,}\n", metrics);
@@ -72,7 +72,7 @@ public sealed class StoreMemoryTests
         await node.StartAsync();
         await node.Server.Ready;
         await node.PostAsync("/key", $$"""{"k":"{{new string('v', 5000)}}"}""");
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await node.GetAsync("/metrics")).Text.Contains("\nquorate_store_segments 1\n", StringComparison.Ordinal));
 
         await node.GetAsync("/key/k");

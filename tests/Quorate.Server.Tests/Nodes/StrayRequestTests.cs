@@ -183,7 +183,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
         await Task.WhenAll(nodes.Select(node => node.StartAsync()));
         foreach (var node in nodes)
         {
-            await Eventually.HoldsAsync(async () => (await node.GetAsync("/readyz")).Status == HttpStatusCode.OK);
+            await Wait.UntilAsync(async () => (await node.GetAsync("/readyz")).Status == HttpStatusCode.OK);
         }
 
         return nodes;
@@ -197,12 +197,12 @@ public sealed class StrayRequestTests : IAsyncLifetime
         {
             var body = $$"""{"id":"{{node.Name}}","addr":"{{node.PeerAddress}}"}""";
             Assert.Equal(HttpStatusCode.OK, (await nodes[0].PostAsync("/join", body)).Status);
-            await Eventually.HoldsAsync(async () => (await VotersAsync(nodes[0])).Contains(node.Name));
+            await Wait.UntilAsync(async () => (await VotersAsync(nodes[0])).Contains(node.Name));
         }
 
         foreach (var node in nodes)
         {
-            await Eventually.HoldsAsync(async () => (await node.GetAsync("/readyz")).Status == HttpStatusCode.OK);
+            await Wait.UntilAsync(async () => (await node.GetAsync("/readyz")).Status == HttpStatusCode.OK);
         }
 
         return (nodes[0], nodes[1], nodes[2]);
@@ -231,7 +231,7 @@ public sealed class StrayRequestTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, (await node.PostAsync("/key?wait=1m", """{"serves":"1"}""")).Status);
 
     private static Task IsAsync(RunningNode node, string state) =>
-        Eventually.HoldsAsync(async () => await StateAsync(node) == state);
+        Wait.UntilAsync(async () => await StateAsync(node) == state);
 
     private static async Task<string?> StateAsync(RunningNode node) =>
         (await node.GetAsync("/status")).Json.GetProperty("nodeState").GetString();

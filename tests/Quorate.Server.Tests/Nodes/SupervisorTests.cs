@@ -43,7 +43,7 @@ public sealed class SupervisorTests
         await using (supervisor.TimersFor("check").CreateTimer(
             static _ => throw new FormatException(), null, TimeSpan.Zero, TimeSpan.FromMilliseconds(10)))
         {
-            await Eventually.HoldsAsync(() => supervisor.Failures >= 3);
+            await Wait.UntilAsync(() => supervisor.Failures >= 3);
         }
 
         Assert.Single(_log.Lines);

@@ -15,7 +15,7 @@ public sealed class ThreeNodes : IAsyncLifetime
             : Task.WhenAll(Nodes.Select(node => node.StartAsync())));
         foreach (var node in Nodes)
         {
-            await Eventually.HoldsAsync(async () => (await node.GetAsync("/health")).Text.Contains("\"true\""));
+            await Wait.UntilAsync(async () => (await node.GetAsync("/health")).Text.Contains("\"true\""));
         }
     }
 
@@ -25,7 +25,7 @@ public sealed class ThreeNodes : IAsyncLifetime
     internal async Task<(RunningNode Leader, RunningNode[] Followers)> RolesAsync()
     {
         RunningNode[] leaders = [];
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             var names = await Task.WhenAll(Nodes.Select(LeaderOfAsync));
             leaders = [.. Nodes.Where(node => names.All(name => name == node.Name))];

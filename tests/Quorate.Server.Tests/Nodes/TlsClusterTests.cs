@@ -46,7 +46,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
 
             (member.PeerUrls, member.ExtraPeerUrls) = ([url], []);
             await RestartAsync(member);
-            await Eventually.HoldsAsync(() =>
+            await Wait.UntilAsync(() =>
                 _members.All(other => other.Status.FindName(member.Name)!.PeerUrls.SequenceEqual([url])));
         }
 
@@ -70,7 +70,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
         await StartAsync([one, two], "https", "https");
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
 
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             using var response = await http.GetAsync(new Uri($"{one.ClientUrls[0]}/status"));
             var follower = (await Answer.ReadAsync(response)).Json.GetProperty("followers")[0];
@@ -117,7 +117,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
     private static async Task<T> RetryAsync<T>(Func<AsyncUnaryCall<T>> call)
     {
         T? response = default;
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             try
             {
@@ -137,7 +137,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
     {
         await member.StopAsync();
         var before = _written.Count;
-        await Eventually.HoldsAsync(() => _written.Count >= before + 2);
+        await Wait.UntilAsync(() => _written.Count >= before + 2);
         await member.StartAsync();
     }
 

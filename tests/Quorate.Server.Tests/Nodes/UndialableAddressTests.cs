@@ -198,7 +198,7 @@ public sealed class UndialableAddressTests
     {
         var node = new RunningNode();
         await node.StartAsync();
-        await Eventually.HoldsAsync(() => node.Server.Member.Status().NodeState == NodeState.Alone);
+        await Wait.UntilAsync(() => node.Server.Member.Status().NodeState == NodeState.Alone);
         return node;
     }
 }

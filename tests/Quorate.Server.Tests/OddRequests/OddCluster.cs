@@ -36,7 +36,7 @@ internal sealed class OddCluster : IAsyncDisposable
     /// <summary>
     /// Retries a normal, unfuzzed call until it succeeds, because an election or a short timeout may make it fail.
     /// </summary>
-    public Task RetryAsync(Func<Task> call) => Eventually.HoldsAsync(async () =>
+    public Task RetryAsync(Func<Task> call) => Wait.UntilAsync(async () =>
     {
         AssertNoFault();
         try
@@ -71,7 +71,7 @@ internal sealed class OddCluster : IAsyncDisposable
     public async Task AssertEqualStatesAsync()
     {
         (StateImage Live, StateImage Rebuilt)?[] images = [];
-        await Eventually.HoldsAsync(() =>
+        await Wait.UntilAsync(() =>
         {
             AssertNoFault();
             var isQuiet = Nodes.DistinctBy(static node => node.Running.Server.Member.Machine.Applied).Count() == 1;

@@ -48,7 +48,7 @@ public sealed class OddRequestTests(ITestOutputHelper output)
         await FuzzAndRestartAsync(cluster, targets, seed);
 
         // On a slow machine a valid write can time out, so continue until each write path has accepted one.
-        await Nodes.Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             if (MustAccept.Any(name => cluster.Accepted[name] == 0))
             {
@@ -167,7 +167,7 @@ public sealed class OddRequestTests(ITestOutputHelper output)
     private static async Task SnapshotAsync(OddCluster cluster)
     {
         var index = cluster.Status.Raft.Applied.Value;
-        await Nodes.Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             await cluster.RetryAsync(
                 () => Task.WhenAll(Enumerable.Range(0, 20).Select(_ => PutAsync(cluster, lease: 0))));

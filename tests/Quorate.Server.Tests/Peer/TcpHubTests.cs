@@ -19,9 +19,9 @@ public sealed class TcpHubTests
 
         Assert.True(two.Link.SendNow(new Message.CommitNews(
             new NodeId(2), new NodeId(1), new Term(3), new LogIndex(4))));
-        await Eventually.HoldsAsync(() => !one.Messages.IsEmpty);
+        await Wait.UntilAsync(() => !one.Messages.IsEmpty);
         await two.DisposeAsync();
-        await Eventually.HoldsAsync(() => one.News.Count == 3);
+        await Wait.UntilAsync(() => one.News.Count == 3);
 
         Assert.Equal(["n2 up", "n2 down", "n2 refused"], one.News);
     }
@@ -38,7 +38,7 @@ public sealed class TcpHubTests
         Assert.True(Append(one, payloadBytes: ClientLimits.RequestBytesUpperLimit));
         one.Link.FlushTurn();
 
-        await Eventually.HoldsAsync(() => two.Messages.Count == 2);
+        await Wait.UntilAsync(() => two.Messages.Count == 2);
         Assert.Equal(1536 * 1024, EntryPayload(two.Messages.First()));
         Assert.Equal(1, one.Metrics.DropsOut);
     }
@@ -53,7 +53,7 @@ public sealed class TcpHubTests
         await using var two = new TcpHub(2, (UInt128)cluster, protocol);
 
         two.Link.SetPeers([one.Info]);
-        await Eventually.HoldsAsync(() => one.Metrics.Refusals(because) >= 3 && two.Metrics.Refusals(because) >= 3);
+        await Wait.UntilAsync(() => one.Metrics.Refusals(because) >= 3 && two.Metrics.Refusals(because) >= 3);
 
         Assert.Empty(one.News);
         Assert.Empty(two.News);
@@ -67,7 +67,7 @@ public sealed class TcpHubTests
         await using var one = new TcpHub(1, Cluster);
 
         one.Link.SetPeers([new MemberInfo(new NodeId(2), "n2", one.Info.PeerUrls)]);
-        await Eventually.HoldsAsync(() => one.Metrics.Refusals(RefusedBecause.SelfSent) >= 2);
+        await Wait.UntilAsync(() => one.Metrics.Refusals(RefusedBecause.SelfSent) >= 2);
 
         Assert.Empty(one.News);
     }
@@ -91,7 +91,7 @@ public sealed class TcpHubTests
 
         Assert.True(one.Link.SendNow(new Message.CommitNews(
             new NodeId(1), new NodeId(2), new Term(3), new LogIndex(4))));
-        await Eventually.HoldsAsync(() => !two.Messages.IsEmpty);
+        await Wait.UntilAsync(() => !two.Messages.IsEmpty);
 
         Assert.Equal(20, one.Metrics.Garbage);
         Assert.Contains(one.Log.Records, static record => record.Id == 1205 && record.Message.Contains("127.0.0.1"));
@@ -113,7 +113,7 @@ public sealed class TcpHubTests
     {
         one.Link.SetPeers([one.Info, two.Info]);
         two.Link.SetPeers([one.Info, two.Info]);
-        await Eventually.HoldsAsync(() => one.Hub.IsUp(new NodeId(2)) && two.Hub.IsUp(new NodeId(1)));
+        await Wait.UntilAsync(() => one.Hub.IsUp(new NodeId(2)) && two.Hub.IsUp(new NodeId(1)));
     }
 
     private static bool Append(TcpHub from, int payloadBytes)

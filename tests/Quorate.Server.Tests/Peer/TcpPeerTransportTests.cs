@@ -64,7 +64,7 @@ public sealed class TcpPeerTransportTests
 
         transport.Dial(url, first);
         var closed = first.WhenClosed;
-        await Nodes.Eventually.HoldsAsync(() => Volatile.Read(ref lookups) == 1);
+        await Wait.UntilAsync(() => Volatile.Read(ref lookups) == 1);
         clock.Advance(options.DialTimeout);
         await RunClockUntilAsync(() => closed.IsCompleted);
         Assert.Equal((false, "DNS lookup of peer.invalid timed out"), await closed);
@@ -77,7 +77,7 @@ public sealed class TcpPeerTransportTests
         }
 
         // A dial creates its timers on another thread, so a single Advance could come too early.
-        Task RunClockUntilAsync(Func<bool> condition) => Nodes.Eventually.HoldsAsync(() =>
+        Task RunClockUntilAsync(Func<bool> condition) => Wait.UntilAsync(() =>
         {
             clock.Advance(TimeSpan.FromMilliseconds(20));
             return condition();

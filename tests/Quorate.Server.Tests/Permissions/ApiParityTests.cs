@@ -153,7 +153,7 @@ public sealed class ApiParityTests(SecuredNode node) : IClassFixture<SecuredNode
         {
             property.SetValue(Services, log);
             result = await call();
-            await Eventually.HoldsAsync(() => result != Denied || new FileInfo(path).Length > 0);
+            await Wait.UntilAsync(() => result != Denied || new FileInfo(path).Length > 0);
             property.SetValue(Services, usual);
         }
 

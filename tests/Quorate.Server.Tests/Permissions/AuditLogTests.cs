@@ -8,7 +8,7 @@ namespace Quorate.Server.Tests.Permissions;
 public sealed class AuditLogTests : IDisposable
 {
     private static readonly AuditEvent Denial = new(default, User: null, "denial", IsDenied: true);
-    private readonly TempDirectory _directory = new();
+    private readonly TempFolder _directory = new();
 
     private string LogFile => Path.Combine(_directory.Path, "audit.log");
 

@@ -110,7 +110,7 @@ public sealed class AuditedDenialTests(SecuredNode node) : IClassFixture<Secured
     private async Task<JsonElement> FindDenialAsync(string action, string target)
     {
         JsonElement[] found = [];
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             using var reader = new StreamReader(
                 node.Node.AuditLogFile!, new FileStreamOptions { Share = FileShare.ReadWrite });

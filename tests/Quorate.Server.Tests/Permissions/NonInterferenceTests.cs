@@ -262,7 +262,7 @@ public sealed class NonInterferenceTests : IAsyncLifetime
 
         // Waits until the member's status shows the store's current revision. Some response headers take their revision
         // from that status, which can lag behind a completed write.
-        private Task WaitForStatusAsync() => Eventually.HoldsAsync(() =>
+        private Task WaitForStatusAsync() => Wait.UntilAsync(() =>
         {
             using var view = Secured.Node.Server.Member.OpenView();
             return Secured.Node.Server.Services.Cluster.Status.Revision == view.Revision;

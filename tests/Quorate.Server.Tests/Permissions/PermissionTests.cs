@@ -114,12 +114,12 @@ public sealed class PermissionTests(SecuredNode node) : IClassFixture<SecuredNod
         var queue = new RangeRequest { Key = Bytes("waiter/"), RangeEnd = Bytes("waiter0") };
         await locks.LockAsync(new() { Name = Bytes("waiter") }, node.Root);
         var waiting = locks.LockAsync(new() { Name = Bytes("waiter") }, user);
-        await Eventually.HoldsAsync(async () => (await node.Kv.RangeAsync(queue, node.Root)).Count == 2);
+        await Wait.UntilAsync(async () => (await node.Kv.RangeAsync(queue, node.Root)).Count == 2);
 
         await node.RevokeAsync("waiter");
 
         await AssertDeniedAsync(waiting);
-        await Eventually.HoldsAsync(async () => (await node.Kv.RangeAsync(queue, node.Root)).Count == 1);
+        await Wait.UntilAsync(async () => (await node.Kv.RangeAsync(queue, node.Root)).Count == 1);
     }
 
     [Theory]
@@ -195,7 +195,7 @@ public sealed class PermissionTests(SecuredNode node) : IClassFixture<SecuredNod
         ];
 
         var text = "";
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (text = await File.ReadAllTextAsync(node.Node.AuditLogFile!)).Contains("GET /set") && text.EndsWith('\n'));
 
         string[] fields = ["user", "source", "action", "target", "result"];

@@ -61,7 +61,7 @@ public sealed class PolicyApiTests(SecuredNode node) : IClassFixture<SecuredNode
         Assert.DoesNotContain("quorate_prefix_", metrics);
         Assert.Equal("True", Fields(await SendAsync("DELETE", "/policies?prefixBase64=+wo="), "existed"));
         Assert.False((await _policies.DeleteAsync(new() { Prefix = prefix }, node.Root)).Existed);
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             using var log = new StreamReader(
                 node.Node.AuditLogFile!, new FileStreamOptions { Share = FileShare.ReadWrite });

@@ -34,7 +34,7 @@ public sealed class AuthorTests
         await node.PostAsync("/v3/lease/grant", """{"ID":255,"TTL":3}""");
         await node.PostAsync("/v3/kv/put", """{"key":"aw==","lease":255}""");
         clock.IsPaused = false;
-        await Eventually.HoldsAsync(() => Stamps().Count == 6);
+        await Wait.UntilAsync(() => Stamps().Count == 6);
 
         Assert.Equal(
             [.. Enumerable.Repeat("Address 127.0.0.1", 5), "Lease 00000000000000ff"],

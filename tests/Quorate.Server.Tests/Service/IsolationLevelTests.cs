@@ -74,7 +74,7 @@ public sealed class IsolationLevelTests : IAsyncLifetime
         Assert.Equal(IsolationLevel.Linearizable, first.Value.Level);
         Assert.Equal(IsolationLevel.BoundedStaleness, second.Value.Level);
         Assert.NotNull((await BeginAsync(IsolationLevel.Linearizable)).Rejected);
-        await Nodes.Eventually.HoldsAsync(
+        await Wait.UntilAsync(
             async () => (await BeginAsync(IsolationLevel.BoundedStaleness, ageMs: 1)).Rejected is not null);
         Assert.Empty(_api.Member.Proposed);
     }

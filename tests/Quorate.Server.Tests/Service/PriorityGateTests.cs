@@ -28,7 +28,7 @@ public sealed class PriorityGateTests
 
         // The gate reads the clock twice before it pauses. Each poll is a read too.
         var polls = 0;
-        await Eventually.HoldsAsync(() => ReadClock() - polls++ >= 2);
+        await Wait.UntilAsync(() => ReadClock() - polls++ >= 2);
 
         gate.Exit();
         Assert.False(pause.IsCompleted);

@@ -58,7 +58,7 @@ public sealed class LongCallTests
 
         var calls = expected.Keys.ToDictionary(name => name, name => client.Begin(name, Grant(api)));
         await Task.WhenAll(calls.Values.Select(static call => call.Started));
-        await Nodes.Eventually.HoldsAsync(() => CountKeys(api, "lock/") == 7);
+        await Wait.UntilAsync(() => CountKeys(api, "lock/") == 7);
 
         Enter(api, state);
         Elapse(api);

@@ -27,7 +27,7 @@ public sealed class RealNodeStreamTests
         var calls = await BeginAllAsync(followers[0], client);
 
         var target = $"/members/{followers[0].Name}";
-        await Eventually.HoldsAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (int)(await leader.SendAsync(HttpMethod.Delete, target)).Status is < 300 or 404);
 
         string[] expected = [Stopped, Stopped, Stopped, NoLeader, NoLeader, "unconfigured"];
@@ -63,7 +63,7 @@ public sealed class RealNodeStreamTests
         var calls = Names.Select(name => client.Begin(name, lease: 0)).ToArray();
         await Task.WhenAll(calls.Select(static call => call.Started));
         var queue = new RangeRequest { Key = Bytes("lock/"), RangeEnd = Bytes("lock0"), CountOnly = true };
-        await Eventually.HoldsAsync(async () => (await kv.RangeAsync(queue)).Count == 3);
+        await Wait.UntilAsync(async () => (await kv.RangeAsync(queue)).Count == 3);
         return calls;
     }
 }

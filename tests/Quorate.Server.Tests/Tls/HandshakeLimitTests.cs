@@ -27,7 +27,7 @@ public sealed class HandshakeLimitTests : IDisposable
         {
             var accepting = context.AcceptAsync(server, remote: null, default);
             await client.WriteAsync(PartialHello);
-            await Nodes.Eventually.HoldsAsync(() => context.StartedHandshakes == 1);
+            await Wait.UntilAsync(() => context.StartedHandshakes == 1);
 
             clock.Advance(context.Limits.Timeout);
 
@@ -65,7 +65,7 @@ public sealed class HandshakeLimitTests : IDisposable
         {
             var stalled = end.Context.AcceptAsync(server, remote: null, default);
             await client.WriteAsync(PartialHello);
-            await Nodes.Eventually.HoldsAsync(() => end.Context.StartedHandshakes == 1);
+            await Wait.UntilAsync(() => end.Context.StartedHandshakes == 1);
 
             Assert.Equal((null, null), await end.AcceptAsync(new TlsEnd(TlsEnd.Options(null, _ca))));
             Assert.Equal(TlsFailure.Overload, (await TlsEnd.FailureOfAsync(stalled, server))?.Reason);

@@ -22,7 +22,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
         using var listener = await ListenAsync("https");
         using var wire = await OpenAsync(listener);
 
-        await Eventually.HoldsAsync(() => Memory.Used == 40 << 10);
+        await Wait.UntilAsync(() => Memory.Used == 40 << 10);
         Assert.Equal(0, _budget.Used);
     }
 
@@ -37,7 +37,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
 
         for (var round = 0; round < 2; round++)
         {
-            await Eventually.HoldsAsync(async () =>
+            await Wait.UntilAsync(async () =>
             {
                 for (var pings = 0; pings < 50; pings++)
                 {
@@ -46,7 +46,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
 
                 return Memory.Used >= idle + (scheme == "https" ? 40 << 10 : 8 << 10);
             });
-            await Eventually.HoldsAsync(() => Memory.Used == idle);
+            await Wait.UntilAsync(() => Memory.Used == idle);
         }
     }
 
@@ -66,7 +66,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
         var before = await MeasureIdleAsync();
 
         await StallAsync(kept);
-        await Eventually.HoldsAsync(() => Memory.Used >= before + (kibibytes << 10));
+        await Wait.UntilAsync(() => Memory.Used >= before + (kibibytes << 10));
         Assert.Empty(_log.Lines);
         Memory.AddState(0, 2 * Memory.Limit);
         await StallAsync(closed);
@@ -103,7 +103,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
 
         Assert.Equal(new string('x', ResponseBytes), await http.GetStringAsync(url));
 
-        await Eventually.HoldsAsync(() => Memory.Used - before == (hasSpare ? 40 << 10 : 0));
+        await Wait.UntilAsync(() => Memory.Used - before == (hasSpare ? 40 << 10 : 0));
     }
 
     [Fact]
@@ -144,7 +144,7 @@ public sealed class IdleConnectionTests(TlsListenerTests.Node node) : IClassFixt
     private async Task<long> MeasureIdleAsync()
     {
         var used = 0L;
-        await Eventually.HoldsAsync(() =>
+        await Wait.UntilAsync(() =>
         {
             used = Memory.Used;
             return Memory.CanSpare(Memory.Limit / 4) && Memory.Used == used;

@@ -12,7 +12,7 @@ public sealed class JwtTests : IDisposable
     private static readonly RSA Rsa = RSA.Create(2048);
     private static readonly string Secret = new('s', 64);
 
-    private readonly TempDirectory _directory = new();
+    private readonly TempFolder _directory = new();
     private readonly ECDsa _ec = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
     public void Dispose()

@@ -24,7 +24,7 @@ public sealed class TokenRenewalTests : IAsyncLifetime
         Assert.True(await stream.ResponseStream.MoveNext(default));
         var lastRequestAt = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
-        await Eventually.HoldsAsync(() =>
+        await Wait.UntilAsync(() =>
             _node.Node.Server.Services.Authorizer.Table.Tokens.All[0].IssuedAt > lastRequestAt);
     }
 }

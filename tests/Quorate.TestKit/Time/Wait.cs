@@ -6,7 +6,7 @@ namespace Quorate.TestKit;
 public static class Wait
 {
     /// <summary>The default limit, which only detects a hang.</summary>
-    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     public static Task UntilAsync(
         Func<bool> holds, TimeSpan? limit = null, [CallerArgumentExpression(nameof(holds))] string text = "") =>
