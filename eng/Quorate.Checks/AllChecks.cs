@@ -5,7 +5,8 @@ namespace Quorate.Checks;
 /// <summary>Runs every fault check in its own process, so that a failed one leaves no load behind.</summary>
 internal sealed class AllChecks(CheckContext context) : ICheck
 {
-    private const int PortsEach = 200;
+    // Each night's soak has other settings.
+    private static readonly int Day = DateOnly.FromDateTime(DateTime.UtcNow).DayNumber;
 
     // Short runs of the checks mostly wait for timers, so they run in parallel by default. Full runs enforce latency
     // limits, so each needs the whole machine.
@@ -23,12 +24,12 @@ internal sealed class AllChecks(CheckContext context) : ICheck
                    select (Command: command, Options: options);
 
         // The soak check keeps the default timeouts in its short form too, so it runs alone.
-        foreach (var group in runs.Index().GroupBy(run => run.Item.Command.Name == "soak" ? 1 : _parallel))
+        foreach (var group in runs.GroupBy(run => run.Command.Name == "soak" ? 1 : _parallel))
         {
             await Parallel.ForEachAsync(
                 group,
                 new ParallelOptions { MaxDegreeOfParallelism = group.Key },
-                async (run, _) => Console.WriteLine(await RunAsync(run.Item.Command, run.Item.Options, run.Index)));
+                async (run, _) => Console.WriteLine(await RunAsync(run.Command, run.Options)));
         }
 
         Console.WriteLine($"{_passed} passed, {_failed} failed, {_skipped} skipped");
@@ -40,7 +41,8 @@ internal sealed class AllChecks(CheckContext context) : ICheck
         "upgrade" when _old.Length > 0 => [["--old", _old]],
         "rot" => [["--lone"], ["--cluster"]],
         "full-disk" => [[], ["--leader"]],
-        "soak" when !context.IsShort => [[], ["--nodes", "5", "--round-trip-ms", "160"]],
+        "soak" when !context.IsShort =>
+            [["--seed", $"{Day}"], ["--seed", $"{2 * Day}", "--nodes", "5", "--round-trip-ms", "160"]],
 
         // Without their time limits, these two add nothing to the leader kills and restarts of the soak check.
         "kill-leader" when context.IsShort && _names.Contains("soak") => [],
@@ -50,13 +52,12 @@ internal sealed class AllChecks(CheckContext context) : ICheck
         _ => [[]],
     };
 
-    private async Task<string> RunAsync(Command command, string[] options, int number)
+    private async Task<string> RunAsync(Command command, string[] options)
     {
         var name = string.Join(' ', [command.Name, .. options]);
         string[] words =
         [
             .. options, "--build", context.Build.Executable, .. context.IsShort ? ["--short"] : Array.Empty<string>(),
-            "--port-base", $"{context.PortBase + (PortsEach * number)}",
         ];
         if (await command.Create(new CheckContext(command, words)).FindSkipReasonAsync() is { } reason)
         {

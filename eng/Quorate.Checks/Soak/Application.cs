@@ -24,7 +24,7 @@ internal sealed class Application : IAsyncDisposable
     private readonly Timeline _timeline;
     private readonly Random _random;
     private readonly QuorateClient _client;
-    private readonly ClientLogger _logger;
+    private readonly TestLog _logger;
     private IHost? _host;
     private IKeptLease[] _leases = [];
     private byte[]? _large;
@@ -33,7 +33,7 @@ internal sealed class Application : IAsyncDisposable
     public Application(int number, Tenant tenant, Deployment deployment, Timeline timeline, int seed)
     {
         (_name, _tenant, _timeline, _random) = ($"app{number}", tenant, timeline, new Random(seed));
-        _logger = new ClientLogger(_name, deployment.PathOf($"{_name}.log"), timeline);
+        _logger = timeline.NewClientLog(_name, deployment.PathOf($"{_name}.log"));
         var endpoints = deployment.Endpoints;
         _random.Shuffle(endpoints);
         _client = new QuorateClient(new QuorateClientOptions

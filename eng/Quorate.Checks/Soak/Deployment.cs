@@ -35,6 +35,8 @@ internal sealed class Deployment : IAsyncDisposable
     /// <summary>The nodes. Its own client bypasses the slow links, and has the root role.</summary>
     public Cluster Cluster { get; private set; } = null!;
 
+    public SoakSettings Settings { get; private set; } = SoakSettings.Initial;
+
     public Certificates Certificates { get; }
 
     public SlowNetwork Network { get; }
@@ -79,14 +81,7 @@ internal sealed class Deployment : IAsyncDisposable
         await Network.StartAsync();
         await Task.WhenAll(StartS3Async(), Traces.StartAsync(), IssueCertificatesAsync());
         Cluster = _context.NewCluster(NodeHosts.Length, certificates: Certificates);
-        Cluster.Flags =
-        [
-            "--peer-cert-allowed-cn", "quorate-node", "--auto-compaction-retention", "2m",
-            "--quota-backend-bytes", $"{QuotaBytes}", "--scrub-interval", "10s",
-            "--backup-dir", BackupUrl, "--backup-interval", $"{BackupInterval.TotalSeconds}s", "--backup-keep", "3",
-            "--enable-distributed-tracing", "--distributed-tracing-address", $"{TraceHost}:{Traces.Port}",
-            "--distributed-tracing-sampling-rate", "100000",
-        ];
+        Configure(SoakSettings.Initial);
         foreach (var node in Cluster.Nodes)
         {
             Place(node, () => new FaultyLink(roundTrip * (1 + random.NextDouble()) / 2, random.Next()));
@@ -94,6 +89,23 @@ internal sealed class Deployment : IAsyncDisposable
 
         await Cluster.StartAllAsync();
         await Cluster.WaitForHealthAsync(RecoveryLimit);
+    }
+
+    /// <summary>Changes the settings with which nodes start from now on.</summary>
+    public void Configure(SoakSettings settings)
+    {
+        Settings = settings;
+        Cluster.Flags =
+        [
+            "--peer-cert-allowed-cn", "quorate-node", "--quota-backend-bytes", $"{QuotaBytes}",
+            "--backup-dir", BackupUrl, "--backup-interval", $"{BackupInterval.TotalSeconds}s", "--backup-keep", "3",
+            "--enable-distributed-tracing", "--distributed-tracing-address", $"{TraceHost}:{Traces.Port}",
+            "--distributed-tracing-sampling-rate", "100000", .. settings.Flags,
+        ];
+        if (settings.PreferredNode is { } index)
+        {
+            Cluster.Nodes[index].Build = new Build([.. Cluster.Nodes[index].Build.Command, "--leader-priority", "10"]);
+        }
     }
 
     public Task IssueCertificatesAsync(params string[] flags) => Certificates.IssueAsync(["--client", "app", .. flags]);
@@ -130,8 +142,10 @@ internal sealed class Deployment : IAsyncDisposable
         await Cluster.WaitAsync("new traces", RecoveryLimit, () => Traces.Exports > exports);
     }
 
-    public int CountBackups() => Cluster.Nodes.Sum(node =>
-        node.ReadLog().Count(line => line.Contains("Saved the backup", StringComparison.Ordinal)));
+    public int CountBackups() => FindLogLines("Saved the backup").Count();
+
+    public IEnumerable<string> FindLogLines(string text) =>
+        Cluster.Nodes.SelectMany(node => node.ReadLog()).Where(line => line.Contains(text, StringComparison.Ordinal));
 
     public async ValueTask DisposeAsync()
     {

@@ -22,7 +22,10 @@ internal static class GreedyTenant
         await admin.Policies.SetPrefixAsync(Prefix, new() { MaxBytes = 1 << 20 });
     }
 
-    /// <summary>Writes until the tenant is rejected, and then deletes its keys. Its history stays.</summary>
+    /// <summary>
+    /// Tries to write the whole quota, and then deletes the tenant's keys. With the default retention, early
+    /// compactions must make space for every write. With any other, the tenant must be rejected.
+    /// </summary>
     public static async Task FloodAsync(Deployment deployment)
     {
         await using var client = new QuorateClient(new QuorateClientOptions
@@ -32,18 +35,23 @@ internal static class GreedyTenant
             Credentials = ClientCredentials.FromPassword(Name, Password),
             CallTimeout = Deployment.RecoveryLimit,
         });
+        var (compactsEarly, isRejected) = (deployment.Settings.CompactsEarly, false);
         try
         {
             for (var written = 0L; written < Deployment.QuotaBytes; written += ValueBytes)
             {
                 await client.Kv.PutAsync($"{Prefix}page", new byte[ValueBytes]);
             }
-
-            throw new InvalidOperationException("The greedy tenant has written the whole quota.");
         }
-        catch (QuorateException error) when (error.Reason == QuorateErrorReason.LimitExceeded)
+        catch (QuorateException error) when (error.Reason == QuorateErrorReason.LimitExceeded && !compactsEarly)
         {
-            await client.Kv.DeleteAsync(KeyRange.Prefix(Prefix));
+            isRejected = true;
+        }
+
+        await client.Kv.DeleteAsync(KeyRange.Prefix(Prefix));
+        if (!compactsEarly && !isRejected)
+        {
+            throw new InvalidOperationException("The greedy tenant has written the whole quota.");
         }
     }
 }

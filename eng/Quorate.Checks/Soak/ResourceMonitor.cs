@@ -9,13 +9,16 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
     public static readonly (string Name, Func<Timeline.Usage, double> Of, double Slack)[] Resources =
     [
         // Garbage can triple a leader's memory for a minute, depending on when full collections happen to run.
-        ("Memory without garbage, MiB", usage => Math.Max(0, usage.MemoryMiB - usage.GarbageMiB), 64),
+        ("Memory without garbage and value cache, MiB", RetainedMiB, 64),
         ("Threads", usage => usage.Threads, 16),
         ("File descriptors", usage => usage.Descriptors, 48),
     ];
 
     private const string Clients = "clients";
     private const double MiB = 1 << 20;
+
+    private const int WarmUpMinutes = 5, TrendMinutesMin = 20;
+    private const double GrowthMiBMax = 1;
 
     // Half of the default election timeout.
     private const double StallSeconds = 0.5;
@@ -31,9 +34,9 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
                 .MaxBy(collection => collection.Index);
             Sample(Clients, Environment.ProcessId, GC.GetGCMemoryInfo().TotalCommittedBytes - full.PromotedBytes);
             var nodes = deployment.Cluster.Nodes;
-            foreach (var (node, garbageBytes) in nodes.Zip(await Task.WhenAll(nodes.Select(ReadGarbageBytesAsync))))
+            foreach (var (node, transientBytes) in nodes.Zip(await Task.WhenAll(nodes.Select(ReadTransientAsync))))
             {
-                Sample(node.Name, node.Pid, garbageBytes);
+                Sample(node.Name, node.Pid, transientBytes);
             }
         }
     }
@@ -55,14 +58,21 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
         }
     }
 
-    /// <summary>Checks the memory limit, and compares the last two thirds of each long-lived process's life.</summary>
-    public void Verify()
+    public void VerifyMemoryLimit()
     {
         var peak = timeline.Usages.Where(usage => usage.Name != Clients).MaxBy(usage => usage.MemoryMiB)!;
         timeline.Require(peak.MemoryMiB < Deployment.MemoryLimitBytes >> 20, $"{peak.Name} exceeded its memory limit.");
-        foreach (var pid in (int[])[Environment.ProcessId, deployment.Cluster.Nodes[0].Pid])
+    }
+
+    /// <summary>
+    /// Compares the last two thirds of each long-lived process's life, which finds a jump. A long run also limits the
+    /// steady growth of the node's memory. Returns a summary.
+    /// </summary>
+    public string VerifyTrends()
+    {
+        var node = deployment.Cluster.Nodes[0];
+        foreach (var life in (Timeline.Usage[][])[LifeOf(Environment.ProcessId), LifeOf(node.Pid)])
         {
-            var life = timeline.Usages.Where(usage => usage.Pid == pid).ToArray();
             var third = life.Length / 3;
             foreach (var (name, of, slack) in Resources)
             {
@@ -71,17 +81,39 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
                     after <= (1.25 * before) + slack, $"{name}: {life[0].Name} grew from {before:F0} to {after:F0}.");
             }
         }
+
+        // The median slope between all pairs of minutes (the Theil-Sen estimator) ignores the peaks of single steps.
+        var minutes = LifeOf(node.Pid).Where(usage => usage.Time > 60 * WarmUpMinutes)
+            .GroupBy(usage => (int)usage.Time / 60, (minute, samples) => (At: minute, MiB: samples.Median(RetainedMiB)))
+            .ToList();
+        if (minutes.Count < TrendMinutesMin)
+        {
+            return $"The run was too short to measure the growth of {node.Name}'s memory.";
+        }
+
+        var growth = (from first in minutes
+                      from second in minutes
+                      where second.At > first.At
+                      select (second.MiB - first.MiB) / (second.At - first.At)).Median(slope => slope);
+        var summary = $"The memory of {node.Name} grew by {growth:F2} MiB a minute; the limit is {GrowthMiBMax}.";
+        timeline.Require(growth <= GrowthMiBMax, summary);
+        return summary;
     }
 
+    private static double RetainedMiB(Timeline.Usage usage) => Math.Max(0, usage.MemoryMiB - usage.TransientMiB);
+
+    private Timeline.Usage[] LifeOf(int pid) => [.. timeline.Usages.Where(usage => usage.Pid == pid)];
+
     // Returns 0 if the node does not respond or is too old to have these metrics, so that all of its memory counts.
-    private async Task<double> ReadGarbageBytesAsync(ClusterNode node)
+    private async Task<double> ReadTransientAsync(ClusterNode node)
     {
         try
         {
             using var limit = new CancellationTokenSource(ScrapeTimeout);
             var metrics = await deployment.Cluster.Client.ReadMetricsAsync(node.Url, limit.Token);
             return metrics.GetValueOrDefault("dotnet_gc_committed_bytes")
-                - metrics.GetValueOrDefault("dotnet_gc_live_bytes");
+                - metrics.GetValueOrDefault("dotnet_gc_live_bytes")
+                + metrics.GetValueOrDefault("quorate_store_value_cache_bytes");
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException)
         {
@@ -89,7 +121,7 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
         }
     }
 
-    private void Sample(string name, int pid, double garbageBytes)
+    private void Sample(string name, int pid, double transientBytes)
     {
         try
         {
@@ -97,7 +129,7 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
             if (MemoryLimit.AnonymousBytes(process) is > 0 and var bytes)
             {
                 timeline.Usages.Enqueue(
-                    new(name, pid, timeline.Now, bytes / MiB, garbageBytes / MiB, Count("task"), Count("fd")));
+                    new(name, pid, timeline.Now, bytes / MiB, transientBytes / MiB, Count("task"), Count("fd")));
             }
         }
         catch (Exception e) when (e is ArgumentException or IOException or UnauthorizedAccessException)

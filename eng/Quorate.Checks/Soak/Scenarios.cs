@@ -3,11 +3,12 @@ using Quorate.Client;
 namespace Quorate.Checks;
 
 /// <summary>
-/// The steps of a soak run. After the first rolling restart, the first node is never restarted, so that leaks show.
+/// The steps of a soak run. The first rolling restart applies the seed's settings. After it, the first node is never
+/// restarted, so that leaks show.
 /// </summary>
 internal sealed class Scenarios(
     Deployment deployment, IQuorateClient admin, Tenant[] tenants, ServiceFleet fleet, Workloads workloads,
-    Random random)
+    Registers registers, SoakSettings settings, Random random)
 {
     private const int ImportedKeys = 500;
 
@@ -27,6 +28,7 @@ internal sealed class Scenarios(
             _ => new("greedy tenant", Impact.None, FloodAsync),
             _ => new("import and revert", Impact.None, ImportAndRevertAsync, IsFault: false),
             _ => new("edit around locks", Impact.None, EditAroundLocksAsync, IsFault: false),
+            _ => new("idle", Impact.None, IdleAsync, IsFault: false),
             _ => new("compact", Impact.None, CompactAsync, IsFault: false),
             _ => new("renew certificates", Impact.None, RenewCertificatesAsync, IsFault: false),
             leader => On(Pick(Cluster.Nodes.Skip(1)), leader, "replace", ReplaceAsync) with { IsFault = false },
@@ -44,9 +46,9 @@ internal sealed class Scenarios(
             _ => new("stop S3 and traces", Impact.None, StopServicesAsync),
         ];
 
-        // The first flood fills the caches. Later in the run, that growth would look like a leak.
+        // The greedy tenant meets both the initial settings and the seed's, which the first restart applies.
         random.Shuffle(round.AsSpan(isFirst ? 2 : 0));
-        return round;
+        return isFirst ? [round[1], .. round] : round;
     }
 
     private static Scenario On(ClusterNode node, ClusterNode leader, string verb, Func<ClusterNode, Task> run) =>
@@ -61,9 +63,14 @@ internal sealed class Scenarios(
     // A fault outlasts the longest election timeout.
     private Task HoldFaultAsync() => Task.Delay(random.Next(2500, 6000));
 
-    private async Task RestartInTurnAsync(bool includesFirst)
+    private async Task RestartInTurnAsync(bool isFirst)
     {
-        foreach (var node in Cluster.Nodes.Skip(includesFirst ? 0 : 1))
+        if (isFirst)
+        {
+            deployment.Configure(settings);
+        }
+
+        foreach (var node in Cluster.Nodes.Skip(isFirst ? 0 : 1))
         {
             if (!await node.StopAsync())
             {
@@ -73,6 +80,16 @@ internal sealed class Scenarios(
             Cluster.Start(node);
             await Cluster.WaitForHealthAsync(Deployment.RecoveryLimit);
         }
+    }
+
+    // An idle member sleeps between heartbeats, takes a checkpoint and returns memory to the system.
+    private async Task IdleAsync()
+    {
+        workloads.Gate.Close();
+        registers.Pause();
+        await Task.Delay(random.Next(8000, 15_000));
+        workloads.Gate.Open();
+        registers.Resume();
     }
 
     // Imports settings, overwrites them by mistake, and reverts the mistake in one large entry.

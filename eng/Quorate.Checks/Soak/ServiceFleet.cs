@@ -21,7 +21,7 @@ internal sealed class ServiceFleet(Tenant tenant, Deployment deployment, Timelin
     /// <summary>This is shorter than the default, so that an outage can outlast it.</summary>
     public static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(5);
 
-    private readonly ClientLogger _logger = new("discovery", deployment.PathOf("discovery.log"), timeline);
+    private readonly TestLog _logger = timeline.NewClientLog("discovery", deployment.PathOf("discovery.log"));
     private readonly ConcurrentQueue<WebApplication> _instances = [];
     private readonly ConcurrentDictionary<string, double> _respondedAt = [];
     private IHost? _caller;

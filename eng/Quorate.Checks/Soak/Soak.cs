@@ -5,12 +5,13 @@ namespace Quorate.Checks;
 
 /// <summary>
 /// Runs a production setup with long-lived clients through rounds of faults and administrative tasks, and checks safety
-/// and recovery; see docs/internals/checks.md. The seed determines the links and the steps, but not the timing of
-/// the processes.
+/// and recovery; see docs/internals/checks.md. The seed determines the settings, the links and the steps, but not the
+/// timing of the processes.
 /// </summary>
 internal sealed class Soak(CheckContext context) : ICheck
 {
-    private const int ClientsPerTenant = 5;
+    private const int ClientsPerTenant = 5, TransferSeconds = 2;
+    private const string EarlyCompaction = " early, because ", PriorityTransfer = "its leader priority";
     private readonly int _seed = context.Number("--seed", 1);
     private readonly int _minutes = context.Number("--minutes", 30, whenShort: 0);
     private readonly int _nodes = context.Number("--nodes", 3) is (3 or 5) and var nodes
@@ -61,12 +62,15 @@ internal sealed class Soak(CheckContext context) : ICheck
 
     private async Task RunAsync(Deployment deployment, Random random)
     {
+        var settings = SoakSettings.Choose(random, _nodes);
+        Summarize($"Settings: {settings}.");
         await deployment.StartAsync(TimeSpan.FromMilliseconds(_roundTripMs), random);
         await using var admin = deployment.NewAdminClient(deployment.Endpoints);
         var tenants = await CreateUsersAsync(admin);
         var applications = Enumerable.Range(0, _clients).Select(number =>
             new Application(number, tenants[number / ClientsPerTenant], deployment, _timeline, random.Next())).ToList();
         var monitor = new ResourceMonitor(deployment, _timeline);
+        var registers = new Registers(deployment.Cluster, pauseMs: 200);
         try
         {
             await using var fleet = new ServiceFleet(tenants[^1], deployment, _timeline);
@@ -78,22 +82,34 @@ internal sealed class Soak(CheckContext context) : ICheck
                 async (application, _) => await application.StartAsync(workloads));
             await new GoClient(tenants[0], deployment).StartAsync(workloads, random);
             await fleet.StartAsync(workloads, random);
-            await workloads.WaitForRecoveryAsync();
-            var scenarios = new Scenarios(deployment, admin, tenants, fleet, workloads, random);
-            await RunRoundsAsync(deployment.Cluster, scenarios, workloads);
+            registers.Start();
+            await Task.WhenAll(workloads.WaitForRecoveryAsync(), registers.WaitForMoreAsync(1));
+            var scenarios = new Scenarios(deployment, admin, tenants, fleet, workloads, registers, settings, random);
+            await RunRoundsAsync(deployment, scenarios, workloads);
             await deployment.WaitForBackupAndTracesAsync();
         }
         finally
         {
+            await registers.StopAsync();
             await Task.WhenAll(applications.Select(application => application.DisposeAsync().AsTask()));
         }
 
-        monitor.Verify();
+        var (isLinearizable, history) = await registers.VerifyAsync();
+        _timeline.Require(isLinearizable, history);
+        Summarize($"Registers: {history}.");
+        monitor.VerifyMemoryLimit();
+        if (!context.IsShort)
+        {
+            Summarize(monitor.VerifyTrends());
+        }
+
         await VerifyNodesAsync(deployment, tenants);
         await VerifyLastBackupAsync(deployment, tenants);
         Summarize($"{_timeline.Steps.Count} steps, {_timeline.Calls.Count:N0} calls "
             + $"({_timeline.Calls.Count(call => call.Error is not null):N0} failed), "
             + $"{tenants.Sum(tenant => tenant.Acknowledged):N0} writes verified, {deployment.CountBackups()} backups, "
+            + $"{deployment.FindLogLines(EarlyCompaction).Count()} early compactions, "
+            + $"{deployment.FindLogLines(PriorityTransfer).Count()} transfers by priority, "
             + $"{deployment.Traces.Exports} trace exports, {_timeline.MachineStalls.Count} machine stalls.");
     }
 
@@ -114,10 +130,10 @@ internal sealed class Soak(CheckContext context) : ICheck
     }
 
     // Runs one whole round, and then more steps until the time is up. It stops after a step with a violation.
-    private async Task RunRoundsAsync(Cluster cluster, Scenarios scenarios, Workloads workloads)
+    private async Task RunRoundsAsync(Deployment deployment, Scenarios scenarios, Workloads workloads)
     {
         var end = _timeline.Now + (60 * _minutes);
-        var leadership = await FindLeaderAsync(cluster);
+        var leadership = await FindLeaderAsync(deployment.Cluster);
         for (var isFirst = true; ; isFirst = false)
         {
             foreach (var scenario in scenarios.NextRound(isFirst))
@@ -127,15 +143,15 @@ internal sealed class Soak(CheckContext context) : ICheck
                     return;
                 }
 
-                leadership = await RunStepAsync(cluster, scenario(leadership.Leader), workloads, leadership.Term);
+                leadership = await RunStepAsync(deployment, scenario(leadership.Leader), workloads, leadership.Term);
             }
         }
     }
 
     private async Task<(ClusterNode Leader, long Term)> RunStepAsync(
-        Cluster cluster, Scenario scenario, Workloads workloads, long termBefore)
+        Deployment deployment, Scenario scenario, Workloads workloads, long termBefore)
     {
-        var (steps, start) = (_timeline.Steps, _timeline.Now);
+        var (cluster, steps, start) = (deployment.Cluster, _timeline.Steps, _timeline.Now);
         Console.WriteLine($"{start,6:F0} s  {scenario.Name}");
         steps.Add(new(scenario.Name, scenario.IsFault, start, End: start, Recovered: null, NewTerms: 0));
         await scenario.Run();
@@ -145,9 +161,13 @@ internal sealed class Soak(CheckContext context) : ICheck
         var (leader, term) = await FindLeaderAsync(cluster);
         steps[^1] = steps[^1] with { Recovered = _timeline.Now, NewTerms = term - termBefore };
 
+        // Each transfer to the preferred member starts a term. It may also make the step's follower the leader.
+        var transfers = deployment.FindLogLines(PriorityTransfer)
+            .Count(line => _timeline.TimeOf(line.Split(' ')[0]) > start - TransferSeconds);
+        var impact = transfers > 0 && scenario.Impact == Impact.Calls ? Impact.Leader : scenario.Impact;
         var failed = _timeline.Calls.FirstOrDefault(call => call.Start >= start && call.Error is not null);
-        var excess = scenario.Impact < Impact.Leader && term > termBefore ? $"the term rose to {term}"
-            : scenario.Impact < Impact.Calls && failed.Error is not null ? $"{failed.Feature} failed: {failed.Error}"
+        var excess = impact < Impact.Leader && term > termBefore + transfers ? $"the term rose to {term}"
+            : impact < Impact.Calls && failed.Error is not null ? $"{failed.Feature} failed: {failed.Error}"
             : null;
         if (excess is not null && _timeline.HasMachineStalled(start, _timeline.Now))
         {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Microsoft.Extensions.Logging;
 
 namespace Quorate.Checks;
 
@@ -45,12 +46,30 @@ internal sealed class Timeline
         }
     }
 
+    /// <summary>Creates a client's log, in a file. An error is a violation: outages cause only warnings.</summary>
+    public TestLog NewClientLog(string client, string file)
+    {
+        var writing = new Lock();
+        TestLog? log = null;
+        return log = new TestLog(LogLevel.Trace, entry =>
+        {
+            // Records that stayed in memory would look like a leak.
+            log!.Clear();
+            var (level, message) = (entry.Level, entry.Message);
+            Require(level < LogLevel.Error, $"{client} logged an error: {message} {entry.Exception}");
+            lock (writing)
+            {
+                File.AppendAllText(file, $"{DateTime.UtcNow:O} {level} {message} {entry.Exception?.Message}\n");
+            }
+        });
+    }
+
     /// <summary>One use of a feature by a client. <c>Error</c> is null if it succeeded.</summary>
     public readonly record struct Call(string Feature, double Start, double Seconds, string? Error);
 
-    /// <summary>The resources that a process holds.</summary>
+    /// <summary>The resources that a process holds. <c>TransientMiB</c> is garbage and cached values.</summary>
     public sealed record Usage(
-        string Name, int Pid, double Time, double MemoryMiB, double GarbageMiB, int Threads, int Descriptors);
+        string Name, int Pid, double Time, double MemoryMiB, double TransientMiB, int Threads, int Descriptors);
 
     /// <summary>A fault or an administrative task. <c>Recovered</c> is null if the run ended first.</summary>
     public sealed record Step(string Name, bool IsFault, double Start, double End, double? Recovered, long NewTerms);

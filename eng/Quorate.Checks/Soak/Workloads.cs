@@ -12,6 +12,9 @@ internal sealed class Workloads(Timeline timeline) : IAsyncDisposable
     private volatile TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private double _mustSucceedAfter;
 
+    /// <summary>While it is closed, the clients make no new calls. They still watch, and renew leases.</summary>
+    public Gate Gate { get; } = new();
+
     /// <summary>Polls a condition until it holds.</summary>
     public static async Task UntilAsync(Func<bool> holds, CancellationToken stop)
     {
@@ -43,6 +46,7 @@ internal sealed class Workloads(Timeline timeline) : IAsyncDisposable
         {
             while (!stop.IsCancellationRequested)
             {
+                await Gate.PassAsync().WaitAsync(stop);
                 var (start, wake) = (timeline.Now, _wake.Task);
                 var error = await TryAsync(use, stop);
                 timeline.Calls.Enqueue(new(feature, start, timeline.Now - start, error));
