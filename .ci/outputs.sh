@@ -47,14 +47,13 @@ publish() {
   install_missing from_debian gcc objcopy:binutils
   [ -e /usr/include/stdio.h ] || from_debian libc6-dev
   rm -rf artifacts/package/linux
-  release run eng/package.cs -- aot server deb linux-x64
+  release run eng/package.cs -- aot server linux-x64
   mkdir artifacts/package/linux
-  mv artifacts/package/{*-linux-x64.tar.gz,*_amd64.deb} artifacts/package/linux
+  mv artifacts/package/*-linux-x64.tar.gz artifacts/package/linux
 }
 
 need_native() {
-  reuse publish "$native" artifacts/package/{server,linux} -- \
-    "${product[@]}" eng/package.cs deploy/debian README.md LICENSE
+  reuse publish "$native" artifacts/package/{server,linux} -- "${product[@]}" eng/package.cs README.md LICENSE
 }
 
 # This shares the compiled libraries with eng/package.cs.

@@ -9,7 +9,7 @@ sum() {
 
 # usage: check_lines PATTERN FOLDER...
 check_lines() {
-  find "${@:2}" -name checks.log -exec grep -hE "^($1) " {} +
+  find "${@:2}" -name checks.log -exec grep -hE "^($1) [a-z][a-z-]*[ :]" {} +
 }
 
 # Prints the numbers of passed and failed tests. On Linux a skipped test counts as failed, because the stages install

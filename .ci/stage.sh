@@ -20,6 +20,7 @@ check() {
   set +e
   (
     set -e
+    trap 'exit 130' INT TERM
     "${@:2}"
   )
   code=$?
@@ -40,11 +41,22 @@ dotnet_tests() {
   if [ -z "$retry" ] || ! all_ran "$retry"; then
     code=0
     find "$results" -name '*.trx' -delete
+    retry=""
     dotnet test "$@" "${log[@]}" || code=$?
   fi
-  failed_tests "$results" >"$results/retry"
+  if [ "$code" -eq 1 ] && all_projects_reported "$*$retry"; then
+    failed_tests "$results" >"$results/retry"
+  fi
   [ "$(sum '*.trx' Counters total "$results")" -gt 0 ] || fail "dotnet test ran no test"
   return "$code"
+}
+
+# usage: all_projects_reported FILTER
+# Each project writes one result file. Without a filter, the projects that have a Tier.cs do not run.
+all_projects_reported() {
+  local projects=(tests/*.Tests) excluded=(tests/*.Tests/Tier.cs)
+  [ -z "$1" ] || excluded=()
+  [ "$(find "$results" -name '*.trx' | wc -l)" -eq $((${#projects[@]} - ${#excluded[@]})) ]
 }
 
 all_ran() {
@@ -64,10 +76,7 @@ fault_checks() {
   local code=0
   dotnet run --no-build --project eng/Quorate.Checks -- all --build "$native" "$@" ${retry:+--only "$retry"} |
     tee "$results/checks.log" || code=$?
-
-  # Without the last line, some checks never ran.
-  if tail -n 1 "$results/checks.log" | grep -q ' skipped$'; then
-    awk '/^(FAILED|SKIPPED) / { sub(/:$/, "", $2); print $2 }' "$results/checks.log" | paste -sd, - >"$results/retry"
-  fi
+  tail -n 1 "$results/checks.log" | grep -qE '^[0-9]+ passed, ' || fail "the fault checks did not finish"
+  awk '/^(FAILED|SKIPPED) [a-z]/ { sub(/:$/, "", $2); print $2 }' "$results/checks.log" | paste -sd, - >"$results/retry"
   return "$code"
 }

@@ -33,11 +33,12 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - name: Allow user namespaces, which the fault checks use
-        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - run: xargs .ci/run <<<"$STAGES"
+      - name: Run the stages as root, which some system tests need
+        run: sudo -E env "PATH=$PATH" xargs .ci/run <<<"$STAGES"
         env:
           STAGES: ${{ matrix.stages }}
+      - run: sudo chown -R "$USER" artifacts
+        if: failure()
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

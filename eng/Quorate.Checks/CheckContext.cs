@@ -6,7 +6,7 @@ namespace Quorate.Checks;
 /// <summary>One run of a check: its options, its folder, its clusters and its failures.</summary>
 internal sealed class CheckContext : Arguments
 {
-    // One row serves the process, which runs one check. "all" creates the others only to find their skip reasons.
+    // Each process runs one check, so it needs one port range. "all" creates other contexts only for skip reasons.
     private static readonly Lazy<int> FreePorts = new(static () => Ports.TakeRow(200));
 
     private readonly ConcurrentQueue<Cluster> _clusters = [];
@@ -45,7 +45,7 @@ internal sealed class CheckContext : Arguments
 
     public Build Build { get; } = Build.Release;
 
-    /// <summary>The first of 200 ports: <c>--port-base</c>, or else a free row.</summary>
+    /// <summary>The first of 200 ports: <c>--port-base</c>, or else a free range.</summary>
     public int PortBase => _portBase != 0 ? _portBase : FreePorts.Value;
 
     /// <summary>Holds the nodes' directories and logs. It is deleted if the check passes.</summary>
@@ -103,14 +103,22 @@ internal sealed class CheckContext : Arguments
     {
         var (clock, failures) = (Stopwatch.StartNew(), _failures.Count);
         Array.ForEach(loads, static load => load.Start());
-        await Task.WhenAll(loads.Select(static load => load.WaitForMoreAsync(1)));
-        foreach (var step in steps.TakeWhile(_ => _failures.Count == failures))
+        try
         {
-            Console.WriteLine($"{clock.Elapsed.TotalSeconds,6:F1} s  {step.Name}");
-            await step.Run();
+            await Task.WhenAll(loads.Select(static load => load.WaitForMoreAsync(1)));
+            foreach (var step in steps.TakeWhile(_ => _failures.Count == failures))
+            {
+                Console.WriteLine($"{clock.Elapsed.TotalSeconds,6:F1} s  {step.Name}");
+                await step.Run();
+            }
+        }
+        finally
+        {
+            // A load's own exception must not hide a step's. VerifyAsync throws it again.
+            await Task.WhenAll(loads.Select(static load => load.StopAsync()))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await Task.WhenAll(loads.Select(static load => load.StopAsync()));
         foreach (var load in loads)
         {
             var (passed, summary) = await load.VerifyAsync();

@@ -34,6 +34,7 @@ internal sealed class KillAll(CheckContext context) : ICheck
                 _cluster.Start(_cluster.Nodes[0]);
                 _cluster.Start(_cluster.Nodes[1]);
                 await _cluster.WaitForLeaderAsync(TimeSpan.FromMinutes(1));
+                _cluster.Replace(gone: _cluster.Nodes[2], come: null);
             }),
         ];
         return await context.RunStepsAsync(
@@ -57,7 +58,7 @@ internal sealed class KillAll(CheckContext context) : ICheck
         await _cluster.StartAllAsync(TimeSpan.FromMinutes(1));
         Console.WriteLine($"{writers.Counts}; a leader is back after {clock.Elapsed.TotalSeconds:F1} s");
 
-        // The verification of the loads follows the last round.
+        // RunStepsAsync verifies the last round.
         if (round < _rounds)
         {
             var lost = await Checker.FindLostAsync(_cluster, writers.List);

@@ -17,13 +17,16 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
     private const string Clients = "clients";
     private const double MiB = 1 << 20;
 
-    private const int WarmUpMinutes = 5, TrendMinutesMin = 20;
+    private const int WarmUpMinutes = 5;
     private const double GrowthMiBMax = 1;
 
     // Half of the default election timeout.
     private const double StallSeconds = 0.5;
 
     private static readonly TimeSpan ScrapeTimeout = TimeSpan.FromMilliseconds(500);
+
+    // This node is not restarted.
+    private ClusterNode Spared => deployment.Cluster.Nodes[0];
 
     public async Task SampleAsync(CancellationToken stop)
     {
@@ -64,14 +67,10 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
         timeline.Require(peak.MemoryMiB < Deployment.MemoryLimitBytes >> 20, $"{peak.Name} exceeded its memory limit.");
     }
 
-    /// <summary>
-    /// Compares the last two thirds of each long-lived process's life, which finds a jump. A long run also limits the
-    /// steady growth of the node's memory. Returns a summary.
-    /// </summary>
-    public string VerifyTrends()
+    /// <summary>Compares the last two thirds of each long-lived process's life, which finds a jump.</summary>
+    public void VerifyLevels()
     {
-        var node = deployment.Cluster.Nodes[0];
-        foreach (var life in (Timeline.Usage[][])[LifeOf(Environment.ProcessId), LifeOf(node.Pid)])
+        foreach (var life in (Timeline.Usage[][])[LifeOf(Environment.ProcessId), LifeOf(Spared.Pid)])
         {
             var third = life.Length / 3;
             foreach (var (name, of, slack) in Resources)
@@ -81,21 +80,20 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
                     after <= (1.25 * before) + slack, $"{name}: {life[0].Name} grew from {before:F0} to {after:F0}.");
             }
         }
+    }
 
+    /// <summary>Limits the steady growth of the spared node's memory, and returns a summary.</summary>
+    public string VerifyGrowth()
+    {
         // The median slope between all pairs of minutes (the Theil-Sen estimator) ignores the peaks of single steps.
-        var minutes = LifeOf(node.Pid).Where(usage => usage.Time > 60 * WarmUpMinutes)
+        var minutes = LifeOf(Spared.Pid).Where(usage => usage.Time > 60 * WarmUpMinutes)
             .GroupBy(usage => (int)usage.Time / 60, (minute, samples) => (At: minute, MiB: samples.Median(RetainedMiB)))
             .ToList();
-        if (minutes.Count < TrendMinutesMin)
-        {
-            return $"The run was too short to measure the growth of {node.Name}'s memory.";
-        }
-
         var growth = (from first in minutes
                       from second in minutes
                       where second.At > first.At
                       select (second.MiB - first.MiB) / (second.At - first.At)).Median(slope => slope);
-        var summary = $"The memory of {node.Name} grew by {growth:F2} MiB a minute; the limit is {GrowthMiBMax}.";
+        var summary = $"The memory of {Spared.Name} grew by {growth:F2} MiB a minute; the limit is {GrowthMiBMax}.";
         timeline.Require(growth <= GrowthMiBMax, summary);
         return summary;
     }

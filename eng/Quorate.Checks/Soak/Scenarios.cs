@@ -46,7 +46,7 @@ internal sealed class Scenarios(
             _ => new("stop S3 and traces", Impact.None, StopServicesAsync),
         ];
 
-        // The greedy tenant meets both the initial settings and the seed's, which the first restart applies.
+        // The greedy tenant runs twice: with the initial settings, and with the seed's after the first restart.
         random.Shuffle(round.AsSpan(isFirst ? 2 : 0));
         return isFirst ? [round[1], .. round] : round;
     }

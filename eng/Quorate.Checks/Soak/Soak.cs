@@ -10,7 +10,7 @@ namespace Quorate.Checks;
 /// </summary>
 internal sealed class Soak(CheckContext context) : ICheck
 {
-    private const int ClientsPerTenant = 5, TransferSeconds = 2;
+    private const int ClientsPerTenant = 5, TransferSeconds = 2, GrowthMinutesMin = 25;
     private const string EarlyCompaction = " early, because ", PriorityTransfer = "its leader priority";
     private readonly int _seed = context.Number("--seed", 1);
     private readonly int _minutes = context.Number("--minutes", 30, whenShort: 0);
@@ -100,7 +100,15 @@ internal sealed class Soak(CheckContext context) : ICheck
         monitor.VerifyMemoryLimit();
         if (!context.IsShort)
         {
-            Summarize(monitor.VerifyTrends());
+            monitor.VerifyLevels();
+        }
+
+        if (_minutes >= GrowthMinutesMin)
+        {
+            Summarize(monitor.VerifyGrowth());
+            _timeline.Require(
+                settings.PreferredNode is null || deployment.FindLogLines(PriorityTransfer).Any(),
+                "Leadership never moved to the member with a priority.");
         }
 
         await VerifyNodesAsync(deployment, tenants);
@@ -164,6 +172,9 @@ internal sealed class Soak(CheckContext context) : ICheck
         // Each transfer to the preferred member starts a term. It may also make the step's follower the leader.
         var transfers = deployment.FindLogLines(PriorityTransfer)
             .Count(line => _timeline.TimeOf(line.Split(' ')[0]) > start - TransferSeconds);
+        _timeline.Require(
+            transfers <= 2 || scenario.Impact == Impact.Leader,
+            $"Leadership moved by priority {transfers} times during \"{scenario.Name}\".");
         var impact = transfers > 0 && scenario.Impact == Impact.Calls ? Impact.Leader : scenario.Impact;
         var failed = _timeline.Calls.FirstOrDefault(call => call.Start >= start && call.Error is not null);
         var excess = impact < Impact.Leader && term > termBefore + transfers ? $"the term rose to {term}"

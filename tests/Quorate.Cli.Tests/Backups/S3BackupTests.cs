@@ -109,7 +109,7 @@ public sealed class S3BackupTests : IAsyncLifetime
 
         _s3.Reject = static _ => null;
         await AwaitStatusAsync("backup=ok last-backup=2");
-        await Wait.UntilAsync(() => Task.FromResult(_s3.Objects.Count == 2 && _s3.Uploads.Count == running.Length));
+        await Wait.UntilAsync(() => _s3.Objects.Count == 2 && _s3.Uploads.Count == running.Length);
         Assert.Contains(ForeignKey(3, 2020), _s3.Objects.Keys);
         Assert.Empty(running.Except(_s3.Uploads.Keys));
         Assert.Matches(@"ok +\w+ ago .* s3://bucket/p/", (await AtNodeAsync("status", "-w", "wide")).Out);

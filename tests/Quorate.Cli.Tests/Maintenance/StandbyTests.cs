@@ -106,7 +106,7 @@ public sealed class StandbyTests : IAsyncLifetime
         await first.AwaitAsync(Following);
         link.IsCut = true;
         await From.PutAsync("p/a", "old");
-        await Wait.UntilAsync(() => Task.FromResult(link.Held > 0));
+        await Wait.UntilAsync(() => link.Held > 0);
         await From.PutAsync("p/a", "new");
         await From.PutAsync("p/b", "new");
         await SyncAsync();

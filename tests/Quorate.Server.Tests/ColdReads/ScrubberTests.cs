@@ -11,7 +11,7 @@ public sealed class ScrubberTests(ColdCluster.Scrubbing cluster) : IClassFixture
     {
         cluster.Disk.FailsInBackground = true;
 
-        await Wait.UntilAsync(() => Task.FromResult(cluster.Log.Lines.Any(IsReport)));
+        await Wait.UntilAsync(() => cluster.Log.Lines.Any(IsReport));
 
         Assert.Contains(".seg: input/output error", cluster.Log.Lines.Single(IsReport));
 

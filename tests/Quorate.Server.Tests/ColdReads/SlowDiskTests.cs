@@ -31,7 +31,7 @@ public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<C
     public async Task Read_that_waits_for_the_disk_does_not_block_other_requests(string api)
     {
         var reading = ValueReaders.ReadAsync(cluster, api);
-        await Wait.UntilAsync(() => Task.FromResult(cluster.Disk.Blocked > 0 || reading.IsCompleted));
+        await Wait.UntilAsync(() => cluster.Disk.Blocked > 0 || reading.IsCompleted);
 
         Assert.Empty(cluster.Disk.Violations);
         await AssertOthersAreServedAsync();
@@ -50,7 +50,7 @@ public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<C
         var get = new RangeRequest { Key = Bytes("cold") };
         var gets = Enumerable.Range(0, 2 * ThreadScheduler.LookupThreads)
             .Select(_ => cluster.Kv.RangeAsync(get).ResponseAsync).ToList();
-        await Wait.UntilAsync(() => Task.FromResult(cluster.Disk.Blocked >= ThreadScheduler.LookupThreads));
+        await Wait.UntilAsync(() => cluster.Disk.Blocked >= ThreadScheduler.LookupThreads);
 
         await AssertOthersAreServedAsync();
         using var gone = new CancellationTokenSource();
@@ -86,7 +86,7 @@ public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<C
     {
         cluster.Disk.Release();
         _other.Dispose();
-        await Wait.UntilAsync(() => Task.FromResult(cluster.Disk.Blocked == 0));
+        await Wait.UntilAsync(() => cluster.Disk.Blocked == 0);
     }
 
     private async Task AssertOthersAreServedAsync()

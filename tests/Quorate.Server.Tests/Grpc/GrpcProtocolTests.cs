@@ -150,6 +150,7 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         var sinceStop = System.Diagnostics.Stopwatch.StartNew();
         var stopping = stopped.StopAsync();
+        TimeSpan? sentAfter = null;
         try
         {
             Assert.Equal("7FFFFFFF00000000", Convert.ToHexString((await wire.NextAsync(GoAway)).Payload));
@@ -157,6 +158,7 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
             await wire.SendAsync(
                 Frame(Headers, EndHeaders, 3, HeadersOf(Put)), Frame(Data, EndStream, 3, put),
                 Frame(Ping, 1, 0, ping.Payload));
+            sentAfter = sinceStop.Elapsed;
 
             var (lastStream, trailers) = ("", "");
             while (await wire.ReadAsync() is { } frame)
@@ -167,7 +169,7 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
 
             Assert.Equal(("0000000300000000", "\0\vgrpc-status\u00010"), (lastStream, trailers));
         }
-        catch (Exception) when (sinceStop.Elapsed >= TimeSpan.FromSeconds(0.9))
+        catch (Exception) when ((sentAfter ?? sinceStop.Elapsed) >= TimeSpan.FromSeconds(0.9))
         {
             return false;
         }

@@ -187,8 +187,9 @@ public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         return observed.ResponseStream.Current.Kv.Value.ToStringUtf8();
     }
 
+    // No key may disappear because its lease expired.
     private async Task<long> GrantAsync() =>
-        (await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 60 })).ID;
+        (await node.Lease.LeaseGrantAsync(new LeaseGrantRequest { TTL = 3600 })).ID;
 
     private async Task<ulong> AppliedIndexAsync() =>
         (await new Maintenance.MaintenanceClient(node.Channel).StatusAsync(new StatusRequest())).RaftAppliedIndex;

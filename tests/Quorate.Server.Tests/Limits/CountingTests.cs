@@ -36,11 +36,12 @@ public sealed class CountingTests
             var calls = Enumerable.Range(0, 10_000)
                 .Select(at => throttle.DelayAsync(0, TimeSpan.FromMilliseconds(at == 3 ? 10 : 9000)).AsTask())
                 .Where(static call => !call.IsCompleted).ToList();
-            while (!calls.TrueForAll(static call => call.IsCompleted))
+            for (var ms = 0; ms < Throttle.DelayMsMax; ms++)
             {
                 Advance(1);
             }
 
+            Assert.All(calls, static call => Assert.True(call.IsCompleted));
             return Array.ConvertAll(await Task.WhenAll(calls), static delay => (int)delay.TotalMilliseconds);
         });
 

@@ -29,7 +29,8 @@ public sealed class MinorityTests
     [Fact]
     public async Task Bootstrapping_node_rejects_requests_and_names_the_members_it_is_waiting_for()
     {
-        await using var node = RunningNode.Cluster("n1", "n2", "n3")[0];
+        var nodes = RunningNode.Cluster("n1", "n2", "n3");
+        await using RunningNode node = nodes[0], second = nodes[1], third = nodes[2];
         await node.StartAsync();
 
         var write = await node.PostAsync("/key", "{\"a\":\"1\"}");

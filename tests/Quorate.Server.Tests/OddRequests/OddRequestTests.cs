@@ -56,7 +56,7 @@ public sealed class OddRequestTests(ITestOutputHelper output)
             }
 
             return MustAccept.All(name => cluster.Accepted[name] > 0);
-        });
+        }, 2 * Wait.Limit);
     }
 
     [Theory]

@@ -1,6 +1,6 @@
 namespace Quorate.TestKit;
 
-/// <summary>Workers that use a cluster until they are stopped, and then verify what they were promised.</summary>
+/// <summary>Workers that use a cluster until they are stopped, and then verify their acknowledged operations.</summary>
 public abstract class ClusterLoad(int workers)
 {
     private readonly Gate _gate = new();

@@ -45,7 +45,7 @@ public sealed class TestLog : ILoggerFactory, ILoggerProvider
     /// <summary>Waits for a message that contains a text, and returns it.</summary>
     public async Task<string> AwaitAsync(string text)
     {
-        await Cluster.WaitAsync($"message with '{text}'", TimeSpan.FromMinutes(2), () => Lines.Any(Matches));
+        await Cluster.WaitAsync($"message with '{text}'", Wait.Limit, () => Lines.Any(Matches));
         return Lines.First(Matches);
 
         bool Matches(string line) => line.Contains(text, StringComparison.Ordinal);

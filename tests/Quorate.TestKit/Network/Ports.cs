@@ -26,7 +26,7 @@ public static class Ports
 
     public static int[] Take(int count) => [.. Enumerable.Range(TakeRow(count), count)];
 
-    /// <summary>A loopback address with its port, at which nobody listens.</summary>
+    /// <summary>A loopback address with its port, with no listener.</summary>
     public static string TakeAddress() => $"127.0.0.1:{Take()}";
 
     /// <summary>Reserves consecutive ports and returns the first.</summary>

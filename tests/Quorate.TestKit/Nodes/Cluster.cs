@@ -218,7 +218,7 @@ public sealed class Cluster : IAsyncDisposable
         {
             if (clock.Elapsed > limit)
             {
-                throw new TimeoutException($"No {what} within {limit.TotalSeconds:F0} s; the nodes' logs say why.");
+                throw new TimeoutException($"Timed out after {limit.TotalSeconds:F0} s waiting for: {what}");
             }
 
             await Task.Delay(20);

@@ -1,13 +1,12 @@
 namespace Quorate.TestKit;
 
 /// <summary>
-/// The system's clock, with an offset that a test controls. Its timers are real, so a running node can use it. For
-/// anything else, use <c>FakeTimeProvider</c>.
+/// The system's clock, with an offset to the time of day, and timestamps that a test controls. Its timers are real, so
+/// a running node can use it. For anything else, use <c>FakeTimeProvider</c>.
 /// </summary>
 public sealed class ShiftedClock(TimeSpan offset = default) : TimeProvider
 {
     private readonly Lock _gate = new();
-    private long _offsetTicks = offset.Ticks;
     private long _timestampOffset;
     private long? _pausedAt;
 
@@ -26,9 +25,6 @@ public sealed class ShiftedClock(TimeSpan offset = default) : TimeProvider
         }
     }
 
-    /// <summary>Moves the time of day. Timestamps and timers are not affected.</summary>
-    public void Advance(TimeSpan by) => Interlocked.Add(ref _offsetTicks, by.Ticks);
-
     /// <summary>Moves the timestamps forward, even while paused. The time of day and timers are not affected.</summary>
     public void AdvanceTimestamp(TimeSpan by)
     {
@@ -46,5 +42,5 @@ public sealed class ShiftedClock(TimeSpan offset = default) : TimeProvider
         }
     }
 
-    public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddTicks(Interlocked.Read(ref _offsetTicks));
+    public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + offset;
 }

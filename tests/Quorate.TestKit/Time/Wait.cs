@@ -6,7 +6,7 @@ namespace Quorate.TestKit;
 public static class Wait
 {
     /// <summary>The default limit, which only detects a hang.</summary>
-    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
     public static Task UntilAsync(
         Func<bool> holds, TimeSpan? limit = null, [CallerArgumentExpression(nameof(holds))] string text = "") =>
@@ -14,5 +14,5 @@ public static class Wait
 
     public static Task UntilAsync(
         Func<Task<bool>> holds, TimeSpan? limit = null, [CallerArgumentExpression(nameof(holds))] string text = "") =>
-        Cluster.WaitAsync($"true result of '{text}'", limit ?? Limit, holds);
+        Cluster.WaitAsync($"'{text}'", limit ?? Limit, holds);
 }
