@@ -49,7 +49,9 @@ public abstract class KvTests(QuorateClient client)
         var all = KeyRange.Prefix("sorted/");
         var page = await _kv.GetAsync(all, new GetOptions
         {
-            Limit = 2, Order = SortOrder.Descending, SortBy = SortBy.CreateRevision,
+            Limit = 2,
+            Order = SortOrder.Descending,
+            SortBy = SortBy.CreateRevision,
         });
         var keys = await _kv.GetAsync(all, new GetOptions { KeysOnly = true });
         var count = await _kv.GetAsync(all, new GetOptions { CountOnly = true });

@@ -35,8 +35,10 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
 
         await using var client = new QuorateClient(new QuorateClientOptions
         {
-            Endpoints = [$"{silent.LocalEndpoint}", _good], ConnectTimeout = TimeSpan.FromMilliseconds(500),
-            CallTimeout = Wait.Limit, LeaderTimeout = Wait.Limit,
+            Endpoints = [$"{silent.LocalEndpoint}", _good],
+            ConnectTimeout = TimeSpan.FromMilliseconds(500),
+            CallTimeout = Wait.Limit,
+            LeaderTimeout = Wait.Limit,
         });
 
         var put = await client.Kv.PutAsync("elsewhere", "2");
@@ -68,7 +70,8 @@ public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
         var closed = Ports.TakeAddress();
         await using var client = new QuorateClient(new QuorateClientOptions
         {
-            Endpoints = [closed], LeaderTimeout = TimeSpan.Zero,
+            Endpoints = [closed],
+            LeaderTimeout = TimeSpan.Zero,
         });
 
         var put = await Assert.ThrowsAsync<QuorateException>(() => client.Kv.PutAsync("k", "v"));

@@ -21,7 +21,9 @@ public sealed class GrpcWireTests : ClusterFixture
     {
         var options = Options("put=20,get=20,txn=20,renew=20,grant=20") with
         {
-            Connections = connections, Outstanding = outstanding, ValueBytes = valueBytes,
+            Connections = connections,
+            Outstanding = outstanding,
+            ValueBytes = valueBytes,
             Count = valueBytes > 1000 ? 40 : 2000,
         };
         var run = new LoadRun(options, TextWriter.Null);
@@ -43,7 +45,10 @@ public sealed class GrpcWireTests : ClusterFixture
     {
         var options = Options("renew=100") with
         {
-            KeepsStreamsOpen = true, Connections = 2, Outstanding = 16, Count = 200,
+            KeepsStreamsOpen = true,
+            Connections = 2,
+            Outstanding = 16,
+            Count = 200,
         };
         var run = new LoadRun(options, TextWriter.Null);
         if (exists)

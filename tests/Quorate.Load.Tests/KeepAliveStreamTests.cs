@@ -14,7 +14,10 @@ public sealed class KeepAliveStreamTests
     private static readonly byte[] Response = [0, 0, 0, 0, 4, 0x10, 1, 0x18, 60];
     private static readonly LoadOptions Options = new()
     {
-        Endpoints = ["127.0.0.1:1"], IsGrpc = true, KeepsStreamsOpen = true, Mix = MixOf("renew=100"),
+        Endpoints = ["127.0.0.1:1"],
+        IsGrpc = true,
+        KeepsStreamsOpen = true,
+        Mix = MixOf("renew=100"),
     };
 
     private readonly GrpcWire _wire = new(Options.Endpoints[0], Options, []);

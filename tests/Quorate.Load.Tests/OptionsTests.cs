@@ -44,7 +44,11 @@ public sealed class OptionsTests
     {
         var options = new LoadOptions
         {
-            Endpoints = ["nowhere"], Outstanding = 0, Keys = 0, Seconds = 0, Level = "mid",
+            Endpoints = ["nowhere"],
+            Outstanding = 0,
+            Keys = 0,
+            Seconds = 0,
+            Level = "mid",
             Mix = Mix.TryParse("txn=100", out var mix) ? mix : throw new InvalidOperationException(),
         };
 

@@ -83,8 +83,15 @@ public sealed class CommandCodecTests
             query with { Key = default, RangeEnd = default },
             new RangeQuery
             {
-                Revision = 1, Limit = 2, MinModRevision = 3, MaxModRevision = 4, MinCreateRevision = 5,
-                MaxCreateRevision = 6, KeysOnly = true, Order = SortOrder.Descend, OrderBy = SortTarget.Value,
+                Revision = 1,
+                Limit = 2,
+                MinModRevision = 3,
+                MaxModRevision = 4,
+                MinCreateRevision = 5,
+                MaxCreateRevision = 6,
+                KeysOnly = true,
+                Order = SortOrder.Descend,
+                OrderBy = SortTarget.Value,
             });
         Assert.IsType<TxnOperation.Txn>(txn.Failure[0]);
     }

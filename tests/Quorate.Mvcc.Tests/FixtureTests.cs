@@ -23,9 +23,14 @@ public sealed class FixtureTests
         ["feature-level"] = new FeatureLevelCommand(1),
         ["commit"] = new CommitCommand
         {
-            Base = new Revision(42), TransactionId = 9, Label = "move", Reads = [new(Bytes("a"), Bytes("b"))],
+            Base = new Revision(42),
+            TransactionId = 9,
+            Label = "move",
+            Reads = [new(Bytes("a"), Bytes("b"))],
             Conditions = [new(Bytes("c"), default, CompareTarget.Version, CompareRelation.Greater, Number: 3)],
-            Removes = [new(Bytes("r"))], Puts = [new(Bytes("k"), Bytes("v"), 7)], Adjusts = [new(Bytes("n"), -1)],
+            Removes = [new(Bytes("r"))],
+            Puts = [new(Bytes("k"), Bytes("v"), 7)],
+            Adjusts = [new(Bytes("n"), -1)],
         },
         ["claim"] = new ClaimCommand(9, Revision.None, 2000, "move", [new(Bytes("a"), Bytes("b"))]),
         ["release"] = new ReleaseCommand(9, GrantedAt: 42),

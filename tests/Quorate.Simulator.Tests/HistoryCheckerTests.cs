@@ -117,7 +117,11 @@ public sealed class HistoryCheckerTests
         Commit(Put("a", "1"), index: 1, revision: 2);
         var txn = new Operation
         {
-            Id = ++_lastId, Client = 0, Node = 0, Kind = OperationKind.Txn, InvokedUs = _lastId,
+            Id = ++_lastId,
+            Client = 0,
+            Node = 0,
+            Kind = OperationKind.Txn,
+            InvokedUs = _lastId,
             Guards = [new Guard("a", CompareTarget.Version, CompareRelation.Equal, version, "")],
             Writes = [new Pair("a", "2")],
             Otherwise = [new Pair("a", "3")],
@@ -184,7 +188,11 @@ public sealed class HistoryCheckerTests
     {
         var put = new Operation
         {
-            Id = ++_lastId, Client = 0, Node = 0, Kind = OperationKind.Put, InvokedUs = _lastId,
+            Id = ++_lastId,
+            Client = 0,
+            Node = 0,
+            Kind = OperationKind.Put,
+            InvokedUs = _lastId,
             Writes = [new Pair(key, value)],
         };
         _checker.Invoked(put);
@@ -195,8 +203,12 @@ public sealed class HistoryCheckerTests
     {
         var renewal = new Operation
         {
-            Id = isAsked ? ++_lastId : -++_lastId, Client = 0, Node = 0, Kind = OperationKind.LeaseRenew,
-            InvokedUs = _lastId, Lease = 7,
+            Id = isAsked ? ++_lastId : -++_lastId,
+            Client = 0,
+            Node = 0,
+            Kind = OperationKind.LeaseRenew,
+            InvokedUs = _lastId,
+            Lease = 7,
         };
         if (isAsked)
         {
@@ -220,8 +232,13 @@ public sealed class HistoryCheckerTests
     {
         var read = new Operation
         {
-            Id = ++_lastId, Client = 0, Node = 0, Kind = kind, InvokedUs = _lastId,
-            Low = key, High = key + "\0",
+            Id = ++_lastId,
+            Client = 0,
+            Node = 0,
+            Kind = kind,
+            InvokedUs = _lastId,
+            Low = key,
+            High = key + "\0",
         };
         _checker.Invoked(read);
         return read;

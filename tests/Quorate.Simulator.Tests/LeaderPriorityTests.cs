@@ -159,7 +159,10 @@ public sealed class LeaderPriorityTests : IDisposable, IProposalWaiter
     {
         var workload = new Workload
         {
-            Voters = seed % 2 == 0 ? 5 : 3, Spares = 0, LeaderPriorities = [9, 5], Never = Enum.GetValues<FaultKind>(),
+            Voters = seed % 2 == 0 ? 5 : 3,
+            Spares = 0,
+            LeaderPriorities = [9, 5],
+            Never = Enum.GetValues<FaultKind>(),
             DistantChance = seed == DistantSeed ? 1 : 0,
         };
         _cluster = new SimCluster(seed, new RunOptions { Workload = workload });

@@ -69,8 +69,14 @@ public sealed class LeaseCheckerTests
     {
         var operation = new Operation
         {
-            Id = -(int)_index, Client = -1, Node = -1, Kind = kind, InvokedUs = 0,
-            Lease = 7, TimeToLive = 10, RenewedAt = renewedAt,
+            Id = -(int)_index,
+            Client = -1,
+            Node = -1,
+            Kind = kind,
+            InvokedUs = 0,
+            Lease = 7,
+            TimeToLive = 10,
+            RenewedAt = renewedAt,
         };
         _history.Committed(++_index, operation);
         _leases.Committed(_index, operation);

@@ -50,7 +50,11 @@ public sealed class SerializabilityTests
     private static TxnRecord FoundEmpty(string prefix, string puts, long revision, TxnEnd end = TxnEnd.Committed) =>
         new()
         {
-            Returned = 10, Base = 1, Reads = { (TxnSpan.Prefix(prefix), []) }, Puts = { (puts, 1) },
-            End = end, Revision = revision,
+            Returned = 10,
+            Base = 1,
+            Reads = { (TxnSpan.Prefix(prefix), []) },
+            Puts = { (puts, 1) },
+            End = end,
+            Revision = revision,
         };
 }

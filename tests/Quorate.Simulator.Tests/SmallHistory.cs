@@ -59,7 +59,12 @@ internal static class SmallHistory
     {
         var put = new Operation
         {
-            Id = id, Client = 0, Node = 0, Kind = OperationKind.Put, InvokedUs = from, Writes = [new Pair("k", value)],
+            Id = id,
+            Client = 0,
+            Node = 0,
+            Kind = OperationKind.Put,
+            InvokedUs = from,
+            Writes = [new Pair("k", value)],
         };
         checker.Invoked(put);
         var index = checker.Model.AppliedIndex + 1;
@@ -77,7 +82,13 @@ internal static class SmallHistory
     {
         var read = new Operation
         {
-            Id = id, Client = 1, Node = 0, Kind = OperationKind.Read, InvokedUs = from, Low = "k", High = "l",
+            Id = id,
+            Client = 1,
+            Node = 0,
+            Kind = OperationKind.Read,
+            InvokedUs = from,
+            Low = "k",
+            High = "l",
         };
         checker.Invoked(read);
         read.Outcome = OperationOutcome.Done;

@@ -94,7 +94,11 @@ public sealed class WatchCheckerTests : IWatchOwner, IDisposable
     {
         var operation = new Operation
         {
-            Id = (int)++_index, Client = 0, Node = 0, Kind = OperationKind.MultiPut, InvokedUs = 0,
+            Id = (int)++_index,
+            Client = 0,
+            Node = 0,
+            Kind = OperationKind.MultiPut,
+            InvokedUs = 0,
             Writes = [.. keys.Select(static key => new Pair(key, "v"))],
         };
         _model.Apply(_index, operation);

@@ -76,7 +76,8 @@ internal static class Entry
         var watch = Stopwatch.StartNew();
         var options = new RunOptions
         {
-            Workload = workload, Trace = line.WithTrace ? output.WriteLine : null,
+            Workload = workload,
+            Trace = line.WithTrace ? output.WriteLine : null,
         };
         if (line.WithHash)
         {

@@ -86,8 +86,12 @@ public sealed class HostTests
     {
         var options = new MemberOptions
         {
-            Name = "n1", DataDirectory = "data", InitialCluster = [new StartMember("n1", ["http://n1:2380"])],
-            SegmentBytes = 16 * 1024, SnapshotCount = 5, KeepEntries = 0,
+            Name = "n1",
+            DataDirectory = "data",
+            InitialCluster = [new StartMember("n1", ["http://n1:2380"])],
+            SegmentBytes = 16 * 1024,
+            SnapshotCount = 5,
+            KeepEntries = 0,
         };
         var host = NodeHost.Start(options, SeamsOf(seed), TimeProvider.System);
         var clock = new ManualClock();

@@ -291,7 +291,8 @@ internal sealed class Crowds(CheckContext context) : ICheck
         {
             var range = new RangeRequest
             {
-                Key = ByteString.CopyFromUtf8("leased/"), RangeEnd = ByteString.CopyFromUtf8("leased0"),
+                Key = ByteString.CopyFromUtf8("leased/"),
+                RangeEnd = ByteString.CopyFromUtf8("leased0"),
                 CountOnly = true,
             };
             await Cluster.WaitAsync(
@@ -306,7 +307,8 @@ internal sealed class Crowds(CheckContext context) : ICheck
     {
         CreateRequest = new WatchCreateRequest
         {
-            Key = ByteString.CopyFromUtf8(key), RangeEnd = ByteString.CopyFromUtf8(end),
+            Key = ByteString.CopyFromUtf8(key),
+            RangeEnd = ByteString.CopyFromUtf8(end),
         },
     };
 

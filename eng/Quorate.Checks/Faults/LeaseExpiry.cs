@@ -119,7 +119,8 @@ internal sealed class LeaseExpiry(CheckContext context) : ICheck
         {
             CreateRequest = new WatchCreateRequest
             {
-                Key = ByteString.CopyFromUtf8("leased/"), RangeEnd = ByteString.CopyFromUtf8("leased0"),
+                Key = ByteString.CopyFromUtf8("leased/"),
+                RangeEnd = ByteString.CopyFromUtf8("leased0"),
                 StartRevision = 1,
                 Filters = { WatchCreateRequest.Types.FilterType.Noput },
             },

@@ -65,7 +65,10 @@ internal sealed class TransactionLoad(Cluster cluster, int clients) : ClusterLoa
         {
             writes.AddRange(response.Events.Select(static change => new TxnRecord
             {
-                Label = "register", End = TxnEnd.Committed, Revision = change.Revision, Returned = long.MaxValue,
+                Label = "register",
+                End = TxnEnd.Committed,
+                Revision = change.Revision,
+                Returned = long.MaxValue,
             }));
             if (writes is [.., var newest] && newest.Revision >= last)
             {

@@ -166,7 +166,8 @@ internal sealed partial class SourceCopy
     {
         var start = new ProcessStartInfo("dotnet", arguments)
         {
-            WorkingDirectory = _root, RedirectStandardOutput = true,
+            WorkingDirectory = _root,
+            RedirectStandardOutput = true,
         };
         using var process = Process.Start(start) ?? throw new InvalidOperationException("dotnet cannot be started.");
         var output = process.StandardOutput.ReadToEnd();

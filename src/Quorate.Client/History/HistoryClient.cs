@@ -49,7 +49,10 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
     {
         var request = new RangeAtRequest
         {
-            Key = keys.Key.Wire, RangeEnd = keys.End.Wire, At = ToWire(at), KeysOnly = keysOnly,
+            Key = keys.Key.Wire,
+            RangeEnd = keys.End.Wire,
+            At = ToWire(at),
+            KeysOnly = keysOnly,
         };
         var ((first, from), pages) = await ReadAsync(
             (service, cursor, call) => service.RangeAtAsync(new(request) { Cursor = cursor }, call),
@@ -64,7 +67,10 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
     {
         var request = new DiffRequest
         {
-            Key = keys.Key.Wire, RangeEnd = keys.End.Wire, From = ToWire(before), To = ToWire(after),
+            Key = keys.Key.Wire,
+            RangeEnd = keys.End.Wire,
+            From = ToWire(before),
+            To = ToWire(after),
             KeysOnly = keysOnly,
         };
         var ((first, from), pages) = await ReadAsync(
@@ -124,7 +130,10 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
     {
         var request = new CopyRequest
         {
-            Source = source.Wire, Destination = destination.Wire, Prefix = options.IsPrefix, Move = isMove,
+            Source = source.Wire,
+            Destination = destination.Wire,
+            Prefix = options.IsPrefix,
+            Move = isMove,
             Overwrite = options.Overwrite,
         };
         return EditAsync(

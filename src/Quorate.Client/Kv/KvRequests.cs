@@ -51,7 +51,9 @@ internal static class KvRequests
     /// <summary>Creates a transaction request.</summary>
     public static TxnRequest Of(Txn txn) => new()
     {
-        Compare = { txn.If.Select(Of) }, Success = { txn.Then.Select(Of) }, Failure = { txn.Else.Select(Of) },
+        Compare = { txn.If.Select(Of) },
+        Success = { txn.Then.Select(Of) },
+        Failure = { txn.Else.Select(Of) },
     };
 
     /// <summary>Whether a transaction only reads.</summary>

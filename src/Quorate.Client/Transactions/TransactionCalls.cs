@@ -123,7 +123,9 @@ internal sealed class TransactionCalls(Caller caller)
     {
         var request = new ReserveRequest
         {
-            TransactionId = id, Label = label, Spans = { keys.Items.Select(static one => one.ToWire()) },
+            TransactionId = id,
+            Label = label,
+            Spans = { keys.Items.Select(static one => one.ToWire()) },
         };
         return BasisOf(
             await AskAsync((at, call) => at.ReserveAsync(request, call), cancellationToken).ConfigureAwait(false));

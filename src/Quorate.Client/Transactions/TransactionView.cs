@@ -68,7 +68,10 @@ internal sealed class TransactionView(
         {
             var request = new ReadRequest
             {
-                Span = rest.ToWire(), Reverse = options.IsReverse, Limit = limit, KeysOnly = options.KeysOnly,
+                Span = rest.ToWire(),
+                Reverse = options.IsReverse,
+                Limit = limit,
+                KeysOnly = options.KeysOnly,
             };
             var page = await readPage(request, cancellationToken).ConfigureAwait(false);
             foreach (var kv in page.Kvs.Where(kv => !writes.Removed.Contains(new Bytes(kv.Key))))

@@ -193,7 +193,9 @@ public sealed class PrefixView : IAsyncDisposable, IDisposable
         var startedAt = Stopwatch.GetTimestamp();
         var options = new WatchOptions
         {
-            StartRevision = Current.Revision + 1, TellProgress = true, DetectsRollback = true,
+            StartRevision = Current.Revision + 1,
+            TellProgress = true,
+            DetectsRollback = true,
         };
         try
         {

@@ -19,7 +19,8 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     private readonly Channel<WatchAnswer> _responses = Channel.CreateBounded<WatchAnswer>(
         new BoundedChannelOptions(options.MaxBufferedBytes > 0 ? int.MaxValue : responsesMax)
         {
-            SingleReader = true, SingleWriter = true,
+            SingleReader = true,
+            SingleWriter = true,
         });
 
     private long _next = options.StartRevision;

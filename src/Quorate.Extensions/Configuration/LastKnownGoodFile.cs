@@ -43,7 +43,9 @@ internal sealed partial class LastKnownGoodFile(string path, string prefix)
         var temporary = $"{path}.{Guid.NewGuid():N}.tmp";
         var options = new FileStreamOptions
         {
-            Mode = FileMode.CreateNew, Access = FileAccess.Write, Options = FileOptions.WriteThrough,
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            Options = FileOptions.WriteThrough,
         };
         if (!OperatingSystem.IsWindows())
         {

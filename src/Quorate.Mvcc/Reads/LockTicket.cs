@@ -23,7 +23,9 @@ internal sealed record LockTicket(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte
         byte[] prefix = [.. name.Span, (byte)'/'];
         return new RangeQuery(prefix, KeyRange.PrefixEnd(prefix))
         {
-            Limit = 1, NoCount = true, OrderBy = SortTarget.CreateRevision,
+            Limit = 1,
+            NoCount = true,
+            OrderBy = SortTarget.CreateRevision,
         };
     }
 

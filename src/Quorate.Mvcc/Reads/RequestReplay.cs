@@ -24,7 +24,10 @@ internal static class RequestReplay
             ? new ApplyResult { Error = ApplyError.RequestIdReused }
             : new ApplyResult
             {
-                Error = first.Error, Revision = first.Revision, Deleted = first.Deleted, IsReplayed = true,
+                Error = first.Error,
+                Revision = first.Revision,
+                Deleted = first.Deleted,
+                IsReplayed = true,
                 Exceeded = first.Exceeded,
             };
     }

@@ -74,7 +74,9 @@ public sealed class ImportRulesTests(RealNode node) : InputFixture(node)
         using var error = new ProgressHook(() => LeaseAsync(++attempts == 4 ? "a/old" : "a/lock").Wait());
         var context = CliContext.OfThisProcess() with
         {
-            Out = TextWriter.Null, Error = error, OutputIsTerminal = false,
+            Out = TextWriter.Null,
+            Error = error,
+            OutputIsTerminal = false,
         };
 
         var exitCode = await Task.Run(

@@ -57,7 +57,9 @@ public sealed class EndpointCommandTests(RealNode node) : IClassFixture<RealNode
             channel.CreateCallInvoker(), new QuorateClientOptions { CallTimeout = TimeSpan.FromMinutes(2) });
         await new Protocol.Maintenance.MaintenanceClient(channel).AlarmAsync(new AlarmRequest
         {
-            Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = 7, Alarm = AlarmType.Nospace,
+            Action = AlarmRequest.Types.AlarmAction.Activate,
+            MemberID = 7,
+            Alarm = AlarmType.Nospace,
         });
 
         var alarmed = await node.RunAsync("endpoint", "health");

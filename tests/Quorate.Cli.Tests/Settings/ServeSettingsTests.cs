@@ -98,9 +98,12 @@ public sealed class ServeSettingsTests
         Assert.Equal(
             new ClientLimits
             {
-                RequestBytes = 2_097_152, TxnOperations = 1000, ConcurrentStreams = int.MaxValue,
+                RequestBytes = 2_097_152,
+                TxnOperations = 1000,
+                ConcurrentStreams = int.MaxValue,
                 KeepAliveInterval = TimeSpan.MaxValue,
-                KeepAliveTimeout = TimeSpan.FromSeconds(65), WatchProgressInterval = TimeSpan.FromSeconds(5),
+                KeepAliveTimeout = TimeSpan.FromSeconds(65),
+                WatchProgressInterval = TimeSpan.FromSeconds(5),
             },
             settings.Node.Limits);
         Assert.Equal(TimeSpan.FromMilliseconds(100), old.Node.Limits.WatchProgressInterval);

@@ -56,7 +56,9 @@ public sealed class SlowNetworkTests(SecureNode node) : IClassFixture<SecureNode
         var unknown = Task.FromException<IPAddress[]>(new SocketException((int)SocketError.HostNotFound));
         await using var client = new QuorateClient(SecureNode.Patient(Named, $"https://{frozen.Endpoint}") with
         {
-            Dialer = new((_, _) => unknown), LeaderTimeout = TimeSpan.Zero, ConnectTimeout = TimeSpan.FromSeconds(1),
+            Dialer = new((_, _) => unknown),
+            LeaderTimeout = TimeSpan.Zero,
+            ConnectTimeout = TimeSpan.FromSeconds(1),
         });
 
         var error = await Assert.ThrowsAsync<QuorateException>(() => client.Auth.AddRoleAsync("unsent"));
@@ -104,7 +106,8 @@ public sealed class SlowNetworkTests(SecureNode node) : IClassFixture<SecureNode
         var log = new TestLog(LogLevel.Trace);
         await using var client = new QuorateClient(SecureNode.Patient(_relay.Endpoint, node.Plain) with
         {
-            StallTimeout = TimeSpan.FromSeconds(3), LoggerFactory = log,
+            StallTimeout = TimeSpan.FromSeconds(3),
+            LoggerFactory = log,
         });
         var lease = (KeptLease)await client.Lease.KeepNewAsync(TimeSpan.FromSeconds(18));
         var grantedAt = lease.RenewedAt;

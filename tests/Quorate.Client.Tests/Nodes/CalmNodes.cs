@@ -61,7 +61,10 @@ internal sealed class CalmNodes : IAsyncDisposable
         var patience = TimeSpan.FromMinutes(2);
         var client = new QuorateClient(new QuorateClientOptions
         {
-            Endpoints = endpoints, CallTimeout = patience, ConnectTimeout = patience, LeaderTimeout = TimeSpan.Zero,
+            Endpoints = endpoints,
+            CallTimeout = patience,
+            ConnectTimeout = patience,
+            LeaderTimeout = TimeSpan.Zero,
         });
         _clients.Add(client);
         return client;

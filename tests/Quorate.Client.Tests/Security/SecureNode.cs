@@ -59,7 +59,10 @@ public sealed class SecureNode : ClusterFixture
         node.AdvertiseClientUrls = [];
         node.ClientTls = new()
         {
-            CertFile = own.CertFile, KeyFile = own.KeyFile, TrustedCaFile = Certificates.CaFile, ClientCertAuth = true,
+            CertFile = own.CertFile,
+            KeyFile = own.KeyFile,
+            TrustedCaFile = Certificates.CaFile,
+            ClientCertAuth = true,
         };
         node.Auth = new()
         {

@@ -58,7 +58,9 @@ public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
     {
         using var relay = new FaultyLink(node.Secure)
         {
-            ResetsAtFirstRequest = 2, PieceBytesMax = 64, BytesPerSecond = 4000,
+            ResetsAtFirstRequest = 2,
+            PieceBytesMax = 64,
+            BytesPerSecond = 4000,
         };
         await using var client = new QuorateClient(SecureNode.Patient(relay.Endpoint) with { Tls = node.TlsOf("ada") });
 

@@ -120,8 +120,10 @@ internal sealed class RandomTxns(Random random, Seen seen)
     {
         var compare = new Compare
         {
-            Key = Key(), RangeEnd = Chance(4) ? End() : ByteString.Empty,
-            Target = (Target)random.Next(5), Result = (Result)random.Next(4),
+            Key = Key(),
+            RangeEnd = Chance(4) ? End() : ByteString.Empty,
+            Target = (Target)random.Next(5),
+            Result = (Result)random.Next(4),
         };
         switch (Chance(12) ? (Target)random.Next(5) : compare.Target)
         {

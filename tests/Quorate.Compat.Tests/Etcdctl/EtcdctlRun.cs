@@ -15,7 +15,9 @@ internal sealed record EtcdctlRun(int ExitCode, string Output, string Errors)
     {
         using var process = Process.Start(new ProcessStartInfo(EtcdPrograms.Etcdctl, arguments)
         {
-            RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
             Environment = { ["ETCDCTL_API"] = "3" },
         })!;
         using var limit = new CancellationTokenSource(Patience);

@@ -44,7 +44,9 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
         {
             await side.AskAsync(new AlarmRequest
             {
-                Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = self.ID, Alarm = AlarmType.Nospace,
+                Action = AlarmRequest.Types.AlarmAction.Activate,
+                MemberID = self.ID,
+                Alarm = AlarmType.Nospace,
             });
         }
 

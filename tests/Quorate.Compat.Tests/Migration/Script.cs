@@ -42,7 +42,10 @@ internal sealed class Script : IAsyncDisposable
     /// <summary>A client for either server, with timeouts long enough for a busy machine.</summary>
     public static QuorateClient ClientOf(string endpoint) => new(new QuorateClientOptions
     {
-        Endpoints = [endpoint], CallTimeout = Patience, LeaderTimeout = Patience, ConnectTimeout = Patience,
+        Endpoints = [endpoint],
+        CallTimeout = Patience,
+        LeaderTimeout = Patience,
+        ConnectTimeout = Patience,
     });
 
     /// <summary>Waits until the last command has succeeded.</summary>

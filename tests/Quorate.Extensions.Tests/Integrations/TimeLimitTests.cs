@@ -80,6 +80,9 @@ public sealed class TimeLimitTests(OneNode node) : IClassFixture<OneNode>, IDisp
 
     private QuorateClient NewClient(TimeSpan callTimeout) => new(new QuorateClientOptions
     {
-        Endpoints = [_proxy.Endpoint], CallTimeout = callTimeout, ConnectTimeout = Hour, LeaderTimeout = Hour,
+        Endpoints = [_proxy.Endpoint],
+        CallTimeout = callTimeout,
+        ConnectTimeout = Hour,
+        LeaderTimeout = Hour,
     });
 }

@@ -8,7 +8,10 @@ internal static class Checkpoints
     public static StateMachineOptions Options(IRecordStore store, int segmentBytes = 1024, int cacheBytes = 4096) =>
         new StateMachineOptions
         {
-            ChunkBytes = 1024, RetiredNodesMax = 1, PoisonFreedMemory = true, SegmentBytes = segmentBytes,
+            ChunkBytes = 1024,
+            RetiredNodesMax = 1,
+            PoisonFreedMemory = true,
+            SegmentBytes = segmentBytes,
         }.WithStore(store, cacheBytes);
 
     /// <summary>Takes a checkpoint, switches the state to it, and returns its encoded metadata.</summary>

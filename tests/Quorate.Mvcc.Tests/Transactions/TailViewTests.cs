@@ -64,7 +64,9 @@ public sealed class TailViewTests
         2 or 3 => Put(maker.Key()) with { Lease = 7 },
         4 or 5 => Add(maker.Key(), 1) with
         {
-            Base = new Revision(maker.Revision(revision)), Reads = [SpanOf(maker)], Removes = [SpanOf(maker)],
+            Base = new Revision(maker.Revision(revision)),
+            Reads = [SpanOf(maker)],
+            Removes = [SpanOf(maker)],
         },
         _ => maker.Command(revision),
     };

@@ -17,8 +17,13 @@ public sealed class EarlyCompactionTests
         (node.MemoryLimitBytes, node.Build) = (3 << 20, new() { ChunkBytes = 8192, RetiredNodesMax = 16 });
         node.Options = new()
         {
-            Name = node.Name, DataDirectory = TestNode.Path, InitialCluster = list, SegmentBytes = 64 << 10,
-            History = new HistoryKept(TimeSpan.FromHours(1)), HasDefaultHistory = true, SnapshotCount = 10,
+            Name = node.Name,
+            DataDirectory = TestNode.Path,
+            InitialCluster = list,
+            SegmentBytes = 64 << 10,
+            History = new HistoryKept(TimeSpan.FromHours(1)),
+            HasDefaultHistory = true,
+            SnapshotCount = 10,
         };
         node.Start();
         cluster.Tick(300);
@@ -45,8 +50,12 @@ public sealed class EarlyCompactionTests
         node.Room = new DiskRoom(400 << 20, 500 << 20);
         node.Options = new()
         {
-            Name = node.Name, DataDirectory = TestNode.Path, InitialCluster = list, SegmentBytes = 1 << 20,
-            History = new HistoryKept(TimeSpan.FromHours(1)), HasDefaultHistory = !isSet,
+            Name = node.Name,
+            DataDirectory = TestNode.Path,
+            InitialCluster = list,
+            SegmentBytes = 1 << 20,
+            History = new HistoryKept(TimeSpan.FromHours(1)),
+            HasDefaultHistory = !isSet,
         };
         node.Start();
         cluster.Tick(300);
@@ -92,8 +101,13 @@ public sealed class EarlyCompactionTests
             node.Build = new StateMachineOptions { ChunkBytes = 8192, RetiredNodesMax = 16 };
             node.Options = new()
             {
-                Name = node.Name, DataDirectory = TestNode.Path, InitialCluster = list, SegmentBytes = 64 << 10,
-                History = new HistoryKept(TimeSpan.FromHours(1)), HasDefaultHistory = !isSet, SnapshotCount = 10,
+                Name = node.Name,
+                DataDirectory = TestNode.Path,
+                InitialCluster = list,
+                SegmentBytes = 64 << 10,
+                History = new HistoryKept(TimeSpan.FromHours(1)),
+                HasDefaultHistory = !isSet,
+                SnapshotCount = 10,
             };
             node.Start();
         }

@@ -20,7 +20,10 @@ public sealed class ScrubTests : IDisposable
         _node.UseMeteredDisk(segmentBytes: 4096);
         _node.Options = new()
         {
-            Name = "n1", DataDirectory = TestNode.Path, InitialCluster = [], SegmentBytes = 64 << 10,
+            Name = "n1",
+            DataDirectory = TestNode.Path,
+            InitialCluster = [],
+            SegmentBytes = 64 << 10,
             ScrubStepBytes = Bytes,
         };
         _node.Start();

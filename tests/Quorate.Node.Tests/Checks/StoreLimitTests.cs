@@ -122,7 +122,10 @@ public sealed class StoreLimitTests
     {
         var options = new MemberOptions
         {
-            Name = "n1", DataDirectory = "/data", InitialCluster = [], InMemory = inMemory,
+            Name = "n1",
+            DataDirectory = "/data",
+            InitialCluster = [],
+            InMemory = inMemory,
             ValueCacheBytes = cacheBytes,
         };
         var monitor = new MemoryMonitor(options, GiB, new TestLog(LogLevel.Trace).CreateLogger());

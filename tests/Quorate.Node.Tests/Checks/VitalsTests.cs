@@ -8,8 +8,11 @@ public sealed class VitalsTests
 {
     internal static Vitals Sample { get; } = Of(1, 'a') with
     {
-        Applied = new EntryId(new Term(2), new LogIndex(8)), AllowsRepair = true, QuotaBytes = 77,
-        CompactRevision = Revision.NeverCompacted, Records = HashMarks.None.With(4, 40).With(5, 50),
+        Applied = new EntryId(new Term(2), new LogIndex(8)),
+        AllowsRepair = true,
+        QuotaBytes = 77,
+        CompactRevision = Revision.NeverCompacted,
+        Records = HashMarks.None.With(4, 40).With(5, 50),
     };
 
     [Fact]

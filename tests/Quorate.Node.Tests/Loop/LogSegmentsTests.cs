@@ -20,7 +20,10 @@ public sealed class LogSegmentsTests : IDisposable
         _node = _cluster.Add(1, self);
         _node.Options = new MemberOptions
         {
-            Name = "n1", DataDirectory = TestNode.Path, InitialCluster = [self], SegmentBytes = 16 * 1024,
+            Name = "n1",
+            DataDirectory = TestNode.Path,
+            InitialCluster = [self],
+            SegmentBytes = 16 * 1024,
         };
         _node.Start();
         _cluster.Until(() => _node.Leads);

@@ -17,7 +17,10 @@ public sealed class RaftGroupTests : IDisposable
     private static readonly GroupId Second = new(1);
     private readonly MemberOptions _options = new()
     {
-        Name = "n1", DataDirectory = "data", InitialCluster = [], SegmentBytes = 64 * 1024,
+        Name = "n1",
+        DataDirectory = "data",
+        InitialCluster = [],
+        SegmentBytes = 64 * 1024,
     };
 
     private readonly MemberSeams _seams;

@@ -81,7 +81,10 @@ public sealed class AutoCompactorTests
             var node = cluster.Add(id, list);
             node.Options = new MemberOptions
             {
-                Name = node.Name, DataDirectory = TestNode.Path, InitialCluster = list, SegmentBytes = 64 * 1024,
+                Name = node.Name,
+                DataDirectory = TestNode.Path,
+                InitialCluster = list,
+                SegmentBytes = 64 * 1024,
                 History = new HistoryKept(TimeSpan.FromSeconds(1)),
             };
             node.Start();

@@ -14,7 +14,10 @@ public sealed class LogSizeTests
             node.Stop();
             node.Options = new MemberOptions
             {
-                Name = node.Name, DataDirectory = TestNode.Path, InitialCluster = [], SegmentBytes = 64 * 1024,
+                Name = node.Name,
+                DataDirectory = TestNode.Path,
+                InitialCluster = [],
+                SegmentBytes = 64 * 1024,
                 SnapshotLogBytes = 200_000,
             };
             node.Start();

@@ -120,7 +120,9 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
             : null;
         _host.OnSignals(HostSignals.None with
         {
-            Host = () => Steps++, Background = () => BackgroundWakeups++, Ticker = _ticker,
+            Host = () => Steps++,
+            Background = () => BackgroundWakeups++,
+            Ticker = _ticker,
         });
     }
 
@@ -228,7 +230,10 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     /// <summary>Returns options under which the node keeps none of the log entries that a snapshot covers.</summary>
     public MemberOptions KeepingNoEntries(int snapshotCount, int snapshotsKept = 3) => new()
     {
-        Name = Name, DataDirectory = Path, InitialCluster = list, SegmentBytes = 64 * 1024,
+        Name = Name,
+        DataDirectory = Path,
+        InitialCluster = list,
+        SegmentBytes = 64 * 1024,
         SnapshotCount = snapshotCount,
         KeepEntries = 0,
         SnapshotsKept = snapshotsKept,
@@ -270,7 +275,10 @@ internal sealed class TestNode(TestCluster cluster, int number, StartMember[] li
     private MemberOptions Usual(params string[] advertised) => new()
     {
         ScrubInterval = TimeSpan.FromSeconds(10),
-        Name = Name, DataDirectory = Path, InitialCluster = list, SegmentBytes = 64 * 1024,
+        Name = Name,
+        DataDirectory = Path,
+        InitialCluster = list,
+        SegmentBytes = 64 * 1024,
         StartsUnconfigured = _startsUnconfigured,
         SnapshotCount = cluster.SnapshotCount,
         KeepEntries = cluster.SnapshotCount,

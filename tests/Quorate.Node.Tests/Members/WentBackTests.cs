@@ -116,7 +116,10 @@ public sealed class WentBackTests
         twin.Loggers = _logs[3];
         twin.Options = new MemberOptions
         {
-            Name = original.Name, DataDirectory = TestNode.Path, InitialCluster = [], SegmentBytes = 64 * 1024,
+            Name = original.Name,
+            DataDirectory = TestNode.Path,
+            InitialCluster = [],
+            SegmentBytes = 64 * 1024,
         };
         twin.Start();
         Array.ForEach(_logs, log => log.Clear());

@@ -174,8 +174,11 @@ public sealed class ClusterClockTests
             Clock.Tick(test._config, test._lastStampMs);
             Member = new HubMember(test._network, id, options => new PeerHubOptions
             {
-                Self = options.Self, Name = options.Name, ClusterId = options.ClusterId,
-                DirectoryId = options.DirectoryId, AdvertisedPeerUrls = options.AdvertisedPeerUrls,
+                Self = options.Self,
+                Name = options.Name,
+                ClusterId = options.ClusterId,
+                DirectoryId = options.DirectoryId,
+                AdvertisedPeerUrls = options.AdvertisedPeerUrls,
                 ClusterClock = Clock,
             });
         }

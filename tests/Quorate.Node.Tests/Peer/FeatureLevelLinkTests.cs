@@ -62,7 +62,12 @@ public sealed class FeatureLevelLinkTests
 
     private static PeerHubOptions Knowing(PeerHubOptions options, uint level, Func<uint>? inForce = null) => new()
     {
-        Self = options.Self, Name = options.Name, ClusterId = options.ClusterId, DirectoryId = options.DirectoryId,
-        AdvertisedPeerUrls = options.AdvertisedPeerUrls, FeatureLevel = level, LevelInForce = inForce ?? (() => 1),
+        Self = options.Self,
+        Name = options.Name,
+        ClusterId = options.ClusterId,
+        DirectoryId = options.DirectoryId,
+        AdvertisedPeerUrls = options.AdvertisedPeerUrls,
+        FeatureLevel = level,
+        LevelInForce = inForce ?? (() => 1),
     };
 }

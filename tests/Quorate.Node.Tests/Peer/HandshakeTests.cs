@@ -12,7 +12,10 @@ public sealed class HandshakeTests
     {
         var hello = Good with
         {
-            Damaged = true, Expected = new NodeId(7), Name = "nöde", PeerUrls = ["http://[::1]:2380", "http://b:1"],
+            Damaged = true,
+            Expected = new NodeId(7),
+            Name = "nöde",
+            PeerUrls = ["http://[::1]:2380", "http://b:1"],
         };
         var body = Samples.BodyOf(Samples.Written(hello.Write));
 
@@ -291,7 +294,9 @@ public sealed class HandshakeTests
     {
         var hello = Samples.LongHello() with
         {
-            IsInquiry = isInquiry, IsInvitation = isInvitation, Damaged = isInquiry,
+            IsInquiry = isInquiry,
+            IsInvitation = isInvitation,
+            Damaged = isInquiry,
         };
 
         Assert.True(PeerHello.TryRead(Samples.BodyOf(Samples.Written(hello.Write)), out var read));
@@ -338,12 +343,16 @@ public sealed class HandshakeTests
 
     private static PeerHello Newcomer(NodeState state) => Own with
     {
-        State = state, ClusterId = state == NodeState.Unconfigured ? UInt128.Zero : 0xC2,
+        State = state,
+        ClusterId = state == NodeState.Unconfigured ? UInt128.Zero : 0xC2,
     };
 
     // The hello that a member of cluster C1 sends to a node in its committed configuration.
     private static PeerHello Invitation() => Good with
     {
-        IsInvitation = true, Expected = Own.Member, ExpectedDirectory = Own.DirectoryId, ExpectedName = "newcomer",
+        IsInvitation = true,
+        Expected = Own.Member,
+        ExpectedDirectory = Own.DirectoryId,
+        ExpectedName = "newcomer",
     };
 }

@@ -17,7 +17,10 @@ internal sealed class HubMember : IPeerSink, IGroupSink
     {
         var options = new PeerHubOptions
         {
-            Self = new NodeId(id), Name = $"n{id}", ClusterId = 0xC1, DirectoryId = 0xD0 + id,
+            Self = new NodeId(id),
+            Name = $"n{id}",
+            ClusterId = 0xC1,
+            DirectoryId = 0xD0 + id,
             AdvertisedPeerUrls = [UrlOf(id)],
         };
         Url = url ?? UrlOf(id);

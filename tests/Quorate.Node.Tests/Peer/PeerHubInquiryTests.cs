@@ -91,8 +91,12 @@ public sealed class PeerHubInquiryTests
         var one = new HubMember(_network, 1);
         var newer = new HubMember(_network, 2, options => new PeerHubOptions
         {
-            Self = options.Self, Name = options.Name, ClusterId = 0xC1, DirectoryId = options.DirectoryId,
-            ProtocolMin = 2, ProtocolMax = 3,
+            Self = options.Self,
+            Name = options.Name,
+            ClusterId = 0xC1,
+            DirectoryId = options.DirectoryId,
+            ProtocolMin = 2,
+            ProtocolMax = 3,
         });
 
         one.Hub.Inquire(newer.Url, 5);
@@ -264,7 +268,10 @@ public sealed class PeerHubInquiryTests
 
     private static PeerHubOptions As(PeerHubOptions options, NodeState state, UInt128 cluster) => new()
     {
-        Self = options.Self, Name = options.Name, ClusterId = cluster, DirectoryId = options.DirectoryId,
+        Self = options.Self,
+        Name = options.Name,
+        ClusterId = cluster,
+        DirectoryId = options.DirectoryId,
         State = () => state,
     };
 

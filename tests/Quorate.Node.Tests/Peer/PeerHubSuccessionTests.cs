@@ -96,8 +96,12 @@ public sealed class PeerHubSuccessionTests
             _network, 2,
             options => new PeerHubOptions
             {
-                Self = options.Self, Name = options.Name, ClusterId = options.ClusterId,
-                DirectoryId = options.DirectoryId, AdvertisedPeerUrls = options.AdvertisedPeerUrls, BootNonce = boot,
+                Self = options.Self,
+                Name = options.Name,
+                ClusterId = options.ClusterId,
+                DirectoryId = options.DirectoryId,
+                AdvertisedPeerUrls = options.AdvertisedPeerUrls,
+                BootNonce = boot,
             },
             url);
         if (dials)

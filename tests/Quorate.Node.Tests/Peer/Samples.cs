@@ -81,8 +81,15 @@ internal static class Samples
     /// <summary>A sample with every field set.</summary>
     public static PeerHello LongHello() => Hello() with
     {
-        State = NodeState.Alone, IsInvitation = true, IsInquiry = true, ExpectedDirectory = 0xD7, ExpectedName = "n7",
-        FeatureLevel = 4, LevelInForce = 3, BootNonce = 77, TicksRun = 4000,
+        State = NodeState.Alone,
+        IsInvitation = true,
+        IsInquiry = true,
+        ExpectedDirectory = 0xD7,
+        ExpectedName = "n7",
+        FeatureLevel = 4,
+        LevelInForce = 3,
+        BootNonce = 77,
+        TicksRun = 4000,
     };
 
     public static MemberChange[] Changes { get; } =

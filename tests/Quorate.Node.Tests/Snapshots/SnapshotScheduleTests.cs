@@ -8,7 +8,11 @@ public sealed class SnapshotScheduleTests
     private readonly SnapshotSchedule _schedule = new(
         new MemberOptions
         {
-            Name = "n1", DataDirectory = "data", InitialCluster = [], SnapshotCount = 100, SnapshotLogBytes = 1000,
+            Name = "n1",
+            DataDirectory = "data",
+            InitialCluster = [],
+            SnapshotCount = 100,
+            SnapshotLogBytes = 1000,
         },
         new LogIndex(50));
 

@@ -131,8 +131,12 @@ public sealed class SnapshotSenderTests : ISnapshotLink, IDisposable
         writer.Complete();
         var options = new MemberOptions
         {
-            Name = "n1", DataDirectory = "data", InitialCluster = [], SnapshotChunkBytes = ChunkBytes,
-            SnapshotSendBytesPerSecond = bytesPerSecond, TickInterval = TimeSpan.FromMilliseconds(tickMs),
+            Name = "n1",
+            DataDirectory = "data",
+            InitialCluster = [],
+            SnapshotChunkBytes = ChunkBytes,
+            SnapshotSendBytesPerSecond = bytesPerSecond,
+            TickInterval = TimeSpan.FromMilliseconds(tickMs),
         };
         return new SnapshotSender(
             store, options, this, new Inbox(new InboxBounds(10, 1000, 1000)), () => Assert.Fail("Unexpected damage."));

@@ -38,7 +38,10 @@ public sealed class CompareLimitTests
 
         var compare = new Compare
         {
-            Key = Bytes(key), RangeEnd = Bytes(end), Target = Compare.Types.CompareTarget.Value, Result = relation,
+            Key = Bytes(key),
+            RangeEnd = Bytes(end),
+            Target = Compare.Types.CompareTarget.Value,
+            Result = relation,
             Value = Bytes("x"),
         };
         var txn = new TxnRequest { Compare = { Enumerable.Repeat(compare, compares) } };

@@ -117,7 +117,8 @@ public sealed class DirectMethodTests(GrpcNode node) : IClassFixture<GrpcNode>
     {
         using var http = new HttpClient
         {
-            DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
         using var body = new ByteArrayContent(Http2Wire.Message(request.ToByteArray()));
         body.Headers.ContentType = new(type);

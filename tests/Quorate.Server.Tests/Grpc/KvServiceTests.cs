@@ -41,7 +41,9 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         var page = await node.Kv.RangeAsync(new RangeRequest
         {
-            Key = Bytes("range/"), RangeEnd = Bytes("range0"), Limit = 2,
+            Key = Bytes("range/"),
+            RangeEnd = Bytes("range0"),
+            Limit = 2,
             SortOrder = RangeRequest.Types.SortOrder.Descend,
         });
 
@@ -94,7 +96,9 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         var request = new TxnRequest();
         request.Compare.Add(new Compare
         {
-            Key = Bytes("txn/a"), Target = Compare.Types.CompareTarget.Mod, ModRevision = before,
+            Key = Bytes("txn/a"),
+            Target = Compare.Types.CompareTarget.Mod,
+            ModRevision = before,
         });
         var read = new RequestOp { RequestRange = new RangeRequest { Key = Bytes("txn/a") } };
         request.Success.Add(read);
@@ -155,7 +159,8 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
             (StatusCode.InvalidArgument, "etcdserver: invalid sort option"),
             await RefusalOfAsync(node.Kv.RangeAsync(new RangeRequest
             {
-                Key = Bytes("a"), SortOrder = (RangeRequest.Types.SortOrder)9,
+                Key = Bytes("a"),
+                SortOrder = (RangeRequest.Types.SortOrder)9,
             })));
         using var stream = node.Kv.RangeStream(new RangeRequest { SortOrder = RangeRequest.Types.SortOrder.Descend });
         var unstreamable = await Assert.ThrowsAsync<RpcException>(() => stream.ResponseStream.MoveNext(default));
@@ -240,7 +245,8 @@ public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, "/key/both")
             {
-                Version = version, VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+                Version = version,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             };
             using var response = await client.SendAsync(request);
 

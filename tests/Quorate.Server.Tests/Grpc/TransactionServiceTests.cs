@@ -24,8 +24,12 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
 
         var conflict = new Conflict
         {
-            Span = Prefix("skew"), Key = Bytes("skew/first"), BaseRevision = read, Revision = won.Revision,
-            Label = "second", WinnerLabel = "first",
+            Span = Prefix("skew"),
+            Key = Bytes("skew/first"),
+            BaseRevision = read,
+            Revision = won.Revision,
+            Label = "second",
+            WinnerLabel = "first",
         };
         Assert.Equal((Verdict.Ok, Verdict.Conflict, conflict), (won.Verdict, lost.Verdict, lost.Conflict));
         Assert.Equal(Verdict.Conflict, (await _client.CheckAsync(check)).Verdict);
@@ -35,7 +39,9 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
 
         AsyncUnaryCall<CommitResponse> CommitAsync(string label) => _client.CommitAsync(new CommitRequest
         {
-            BaseRevision = read, Reads = { Prefix("skew") }, Label = label,
+            BaseRevision = read,
+            Reads = { Prefix("skew") },
+            Label = label,
             Puts = { new Write { Key = Bytes($"skew/{label}") } },
         });
     }
@@ -90,7 +96,8 @@ public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcN
         var commit = new CommitRequest
         {
             Puts = { new Write { Key = Bytes("k"), Value = value } },
-            Label = new string('l', (int)limits.LabelBytes), RequestId = Bytes("large"),
+            Label = new string('l', (int)limits.LabelBytes),
+            RequestId = Bytes("large"),
         };
 
         Assert.False((await _client.CommitAsync(commit)).Replayed);

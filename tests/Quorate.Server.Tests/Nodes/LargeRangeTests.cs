@@ -26,7 +26,10 @@ public sealed class LargeRangeTests(MemoryLimitTests.SmallNode node) : IClassFix
     {
         var request = new RangeRequest(All)
         {
-            SortOrder = order, SortTarget = target, Limit = limit, MaxModRevision = maxModRevision,
+            SortOrder = order,
+            SortTarget = target,
+            Limit = limit,
+            MaxModRevision = maxModRevision,
         };
 
         var response = await node.Kv.RangeAsync(request);

@@ -21,8 +21,12 @@ internal sealed class TcpHub : IPeerSink, IGroupSink, IRandomSource, IAsyncDispo
         Hub = new PeerHub(
             new PeerHubOptions
             {
-                Self = new NodeId(id), Name = $"n{id}", ClusterId = clusterId, DirectoryId = 0xD0 + id,
-                ProtocolMin = protocol, ProtocolMax = protocol,
+                Self = new NodeId(id),
+                Name = $"n{id}",
+                ClusterId = clusterId,
+                DirectoryId = 0xD0 + id,
+                ProtocolMin = protocol,
+                ProtocolMax = protocol,
             },
             _transport, this, Log.CreateLogger(), Metrics);
         Link = Hub.LinkOf(GroupId.First);

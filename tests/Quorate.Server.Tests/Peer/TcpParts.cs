@@ -65,7 +65,9 @@ internal static class TcpParts
         int acceptedMax = 256) => TcpPeerTransport.Bind(
         new TcpPeerOptions
         {
-            ListenUrls = [url], OutputBytesMax = outputBytesMax, InputBytesMax = inputBytesMax,
+            ListenUrls = [url],
+            OutputBytesMax = outputBytesMax,
+            InputBytesMax = inputBytesMax,
             AcceptedMax = acceptedMax,
         },
         NullLogger.Instance);

@@ -40,7 +40,12 @@ internal struct AbstractNode
     {
         var write = new AbstractWrite
         {
-            IsSome = true, Term = Term, Vote = Vote, Log = Log, Held1 = held1.Bits, Held2 = held2.Bits,
+            IsSome = true,
+            Term = Term,
+            Vote = Vote,
+            Log = Log,
+            Held1 = held1.Bits,
+            Held2 = held2.Bits,
         };
         if (First.IsSome)
         {
@@ -55,8 +60,12 @@ internal struct AbstractNode
     /// <summary>Discards all state that is not durable.</summary>
     public void Crash() => this = new AbstractNode
     {
-        Term = DurableTerm, Vote = DurableVote, Log = DurableLog,
-        DurableTerm = DurableTerm, DurableVote = DurableVote, DurableLog = DurableLog,
+        Term = DurableTerm,
+        Vote = DurableVote,
+        Log = DurableLog,
+        DurableTerm = DurableTerm,
+        DurableVote = DurableVote,
+        DurableLog = DurableLog,
     };
 
     /// <summary>Packs the node's state into 64-bit words, and adds them to the hash.</summary>

@@ -27,7 +27,10 @@ internal sealed class WatchChecker(ModelStore model, string low, string high)
     /// <summary>The query that resumes the watch.</summary>
     public WatchQuery Query => new(OperationBook.Bytes(low), high == low + "\0" ? default : OperationBook.Bytes(high))
     {
-        From = Next, NoPuts = NoPuts, NoDeletes = NoDeletes, WithBefore = WithBefore,
+        From = Next,
+        NoPuts = NoPuts,
+        NoDeletes = NoDeletes,
+        WithBefore = WithBefore,
     };
 
     /// <summary>Whether the watcher has reached the model's revision.</summary>

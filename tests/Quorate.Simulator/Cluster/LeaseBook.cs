@@ -38,7 +38,11 @@ internal sealed class LeaseBook(SeedPlan plan, FaultTable table)
 
         return new Operation
         {
-            Id = id, Client = clientNumber, Node = node, InvokedUs = now, Lease = lease,
+            Id = id,
+            Client = clientNumber,
+            Node = node,
+            InvokedUs = now,
+            Lease = lease,
             Kind = isRevoked ? OperationKind.LeaseRevoke : OperationKind.LeaseRenew,
         };
     }
@@ -55,8 +59,13 @@ internal sealed class LeaseBook(SeedPlan plan, FaultTable table)
         _kept.Add(lease);
         return new Operation
         {
-            Id = id, Client = clientNumber, Node = node, Kind = OperationKind.LeaseGrant, InvokedUs = now,
-            Lease = lease, TimeToLive = client.Pick(Lives),
+            Id = id,
+            Client = clientNumber,
+            Node = node,
+            Kind = OperationKind.LeaseGrant,
+            InvokedUs = now,
+            Lease = lease,
+            TimeToLive = client.Pick(Lives),
         };
     }
 }

@@ -86,27 +86,45 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
     /// </summary>
     public Operation DrawAdd(int clientNumber, int node, long now) => new()
     {
-        Id = ++_last, Client = clientNumber, Node = node, Kind = OperationKind.Add, InvokedUs = now,
+        Id = ++_last,
+        Client = clientNumber,
+        Node = node,
+        Kind = OperationKind.Add,
+        InvokedUs = now,
     };
 
     /// <summary>Generates a read of all keys, for the check that the cluster still makes progress.</summary>
     public Operation DrawReadOfAll(int clientNumber, int node, long now) => new()
     {
-        Id = ++_last, Client = clientNumber, Node = node, Kind = OperationKind.Read, InvokedUs = now,
-        Low = "k", High = "l",
+        Id = ++_last,
+        Client = clientNumber,
+        Node = node,
+        Kind = OperationKind.Read,
+        InvokedUs = now,
+        Low = "k",
+        High = "l",
     };
 
     /// <summary>Generates a lease grant, for the check that the cluster still makes progress.</summary>
     public Operation DrawGrant(int clientNumber, int node, long now, int seconds) => new()
     {
-        Id = ++_last, Client = clientNumber, Node = node, Kind = OperationKind.LeaseGrant, InvokedUs = now,
-        Lease = _last, TimeToLive = seconds,
+        Id = ++_last,
+        Client = clientNumber,
+        Node = node,
+        Kind = OperationKind.LeaseGrant,
+        InvokedUs = now,
+        Lease = _last,
+        TimeToLive = seconds,
     };
 
     /// <summary>Generates a lease renewal, for the check that the cluster still makes progress.</summary>
     public Operation DrawRenewal(int clientNumber, int node, long now, long lease) => new()
     {
-        Id = ++_last, Client = clientNumber, Node = node, Kind = OperationKind.LeaseRenew, InvokedUs = now,
+        Id = ++_last,
+        Client = clientNumber,
+        Node = node,
+        Kind = OperationKind.LeaseRenew,
+        InvokedUs = now,
         Lease = lease,
     };
 
@@ -157,7 +175,8 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
 
     /// <summary>Converts a key-value pair from the real store to the reference model's <c>Pair</c>.</summary>
     public static Pair PairOf(KeyValue kv) => new(
-        Text(kv.Key), Text(kv.Value), kv.CreateRevision.Value, kv.ModRevision.Value, kv.Version) { Lease = kv.Lease };
+        Text(kv.Key), Text(kv.Value), kv.CreateRevision.Value, kv.ModRevision.Value, kv.Version)
+    { Lease = kv.Lease };
 
     private static Command ToCommand(Operation operation)
     {
@@ -220,8 +239,14 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
 
     private Operation Unsigned(OperationKind kind, long lease = 0, ulong renewedAt = 0, long atRevision = 0) => new()
     {
-        Id = --_lastUnsigned, Client = -1, Node = -1, Kind = kind, InvokedUs = 0,
-        Lease = lease, RenewedAt = renewedAt, AtRevision = atRevision,
+        Id = --_lastUnsigned,
+        Client = -1,
+        Node = -1,
+        Kind = kind,
+        InvokedUs = 0,
+        Lease = lease,
+        RenewedAt = renewedAt,
+        AtRevision = atRevision,
     };
 
     public static string Text(ReadOnlyMemory<byte> bytes) => Encoding.Latin1.GetString(bytes.Span);
@@ -238,7 +263,11 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         var filling = new string('x', client.Chance(0.05) ? client.Below(2000) : client.Below(40));
         return new Operation
         {
-            Id = id, Client = clientNumber, Node = node, Kind = kind, InvokedUs = now,
+            Id = id,
+            Client = clientNumber,
+            Node = node,
+            Kind = kind,
+            InvokedUs = now,
             Lease = _leases.DrawForKey(client),
             Writes = keys.Select(key => new Pair(key, $"v{id}{filling}")).ToArray(),
         };
@@ -265,8 +294,14 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         var read = DrawKey(client);
         return new Operation
         {
-            Id = id, Client = clientNumber, Node = node, Kind = OperationKind.Txn, InvokedUs = now,
-            Low = read, High = read + "\0", AtRevision = atRevision,
+            Id = id,
+            Client = clientNumber,
+            Node = node,
+            Kind = OperationKind.Txn,
+            InvokedUs = now,
+            Low = read,
+            High = read + "\0",
+            AtRevision = atRevision,
             Guards = guards,
             Writes = [new Pair(DrawKey(client), $"v{id}")],
             Otherwise = [new Pair(DrawKey(client), $"w{id}")],
@@ -282,8 +317,13 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         (low, high) = string.CompareOrdinal(low, high) <= 0 ? (low, high) : (high, low);
         return new Operation
         {
-            Id = id, Client = clientNumber, Node = node, Kind = OperationKind.Delete, InvokedUs = now,
-            Low = low, High = $"{high}\0{id}",
+            Id = id,
+            Client = clientNumber,
+            Node = node,
+            Kind = OperationKind.Delete,
+            InvokedUs = now,
+            Low = low,
+            High = $"{high}\0{id}",
         };
     }
 
@@ -293,7 +333,11 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         _compactAsked = client.Between(_compactAsked + 1, revision);
         return new Operation
         {
-            Id = id, Client = clientNumber, Node = node, Kind = OperationKind.Compact, InvokedUs = now,
+            Id = id,
+            Client = clientNumber,
+            Node = node,
+            Kind = OperationKind.Compact,
+            InvokedUs = now,
             AtRevision = _compactAsked,
         };
     }
@@ -306,8 +350,14 @@ internal sealed class OperationBook(SeedPlan plan, FaultTable table)
         (low, high) = string.CompareOrdinal(low, high) <= 0 ? (low, high) : (high, low);
         return new Operation
         {
-            Id = id, Client = clientNumber, Node = node, Kind = kind, InvokedUs = now,
-            Low = low, High = high + "\0", AtRevision = atRevision,
+            Id = id,
+            Client = clientNumber,
+            Node = node,
+            Kind = kind,
+            InvokedUs = now,
+            Low = low,
+            High = high + "\0",
+            AtRevision = atRevision,
         };
     }
 

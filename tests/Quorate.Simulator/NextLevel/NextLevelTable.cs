@@ -35,7 +35,9 @@ internal sealed class NextLevelTable : ReplicatedTable
     /// <summary>The store options of a build that supports this level.</summary>
     public static StateMachineOptions Options(int chunkBytes = 1024) => new()
     {
-        ChunkBytes = chunkBytes, FeatureLevel = NextLevel, LaterTables = [Empty],
+        ChunkBytes = chunkBytes,
+        FeatureLevel = NextLevel,
+        LaterTables = [Empty],
     };
 
     /// <summary>Encodes the command that adds a number to the table's sum.</summary>

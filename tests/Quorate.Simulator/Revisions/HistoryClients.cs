@@ -226,7 +226,8 @@ internal sealed class HistoryClients(SimCluster cluster, int count, SimRandom ra
             < 7 => new KeyEdit.Undo(revision, isPrefix ? keys : null),
             _ => new KeyEdit.Copy(
                 Bytes(random.Pick(names)), Bytes(random.Pick(names)), isPrefix, IsMove: random.Chance(0.5),
-                Overwrites: random.Chance(0.6)) { Prunes = isPrefix && random.Chance(0.2) },
+                Overwrites: random.Chance(0.6))
+            { Prunes = isPrefix && random.Chance(0.2) },
         };
         var (excluded, includesLeased) = (RevisionState.DrawSpan(random), random.Chance(0.3));
         var excludes = edit.Reads is [] || edit.Reads.Any(named => named.Contains(excluded.Key.Span));

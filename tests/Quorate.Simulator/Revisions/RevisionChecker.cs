@@ -175,7 +175,8 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
 
     private HistoryQuery DrawQuery() => new(RevisionState.DrawSpan(random))
     {
-        Limit = random.Pick([0, 2, 20]), VisitsMax = random.Pick([16, 64, 1 << 18]),
+        Limit = random.Pick([0, 2, 20]),
+        VisitsMax = random.Pick([16, 64, 1 << 18]),
     };
 
     private static long FloorOf(ReadView view, string key) => view.History.FloorOf(Bytes(key), []);

@@ -90,7 +90,8 @@ internal sealed class RevisionModel(FaultTable table)
         var after = new ModelRevision(
             before.Keys.RemoveRange(deleted).SetItems(written),
             [.. deleted.Union(written.Keys).Order(StringComparer.Ordinal)],
-            stamp with { UnixMs = Math.Max(stamp.UnixMs, before.Stamp.UnixMs) }, State.Leases) { Base = basis };
+            stamp with { UnixMs = Math.Max(stamp.UnixMs, before.Stamp.UnixMs) }, State.Leases)
+        { Base = basis };
         if (State.Policies.Any(pair => Exceeds(pair.Value, before.UsageOf(pair.Key), after.UsageOf(pair.Key))))
         {
             table.Count(FaultKind.LimitExceeded);

@@ -42,7 +42,10 @@ internal sealed class ScaleRun(Member leader, SimNetwork network) : IProposalWai
             [.. Enumerable.Range(0, members).Select(n => new StartMember($"n{n}", [SimNode.UrlOf(n)]))];
         var hosts = list.Select(self => new TimedMachine(site, network, new MemberOptions
         {
-            Name = self.Name, DataDirectory = "/data", InitialCluster = list, SegmentBytes = 1 << 20,
+            Name = self.Name,
+            DataDirectory = "/data",
+            InitialCluster = list,
+            SegmentBytes = 1 << 20,
         }).Host).ToList();
         while (events.RunNext(untilUs: 5_000_000))
         {

@@ -11,7 +11,11 @@ internal sealed class SharedLog
 
     private readonly WalOptions _options = new()
     {
-        SegmentBytes = 4096, ZeroBytesPerStep = 4096, SpareSegmentsMax = 0, SegmentsAhead = 1, WholePages = false,
+        SegmentBytes = 4096,
+        ZeroBytesPerStep = 4096,
+        SpareSegmentsMax = 0,
+        SegmentsAhead = 1,
+        WholePages = false,
     };
 
     private readonly Dictionary<GroupId, WalBatch> _batches;

@@ -39,7 +39,10 @@ internal sealed class GrpcKeyClient(TimeSpan timeout) : IKeyClient
         {
             _clients[node] = client = new QuorateClient(new QuorateClientOptions
             {
-                Endpoints = [node], CallTimeout = timeout, LeaderTimeout = TimeSpan.Zero, NeedsLeader = true,
+                Endpoints = [node],
+                CallTimeout = timeout,
+                LeaderTimeout = TimeSpan.Zero,
+                NeedsLeader = true,
                 PreferLeader = false,
             });
         }

@@ -11,12 +11,14 @@ internal sealed class ExportCommand
 {
     private readonly Argument<string> _file = new("FILE")
     {
-        Description = "The file to write, or \"-\" for standard output.", DefaultValueFactory = _ => "-",
+        Description = "The file to write, or \"-\" for standard output.",
+        DefaultValueFactory = _ => "-",
     };
 
     private readonly Option<string> _prefix = new("--prefix")
     {
-        HelpName = "PREFIX", Description = "Export only keys with this prefix. Settings formats omit it.",
+        HelpName = "PREFIX",
+        Description = "Export only keys with this prefix. Settings formats omit it.",
     };
 
     private readonly Option<string> _format =

@@ -18,7 +18,8 @@ internal sealed class ImportReport(ImportPlan plan, long revision, bool isAtomic
         var output = call.Context.Out;
         var preview = new EditPreview(_deleted, Changed, _added)
         {
-            Basis = $"compared with revision {revision}", Skipped = plan.Skipped,
+            Basis = $"compared with revision {revision}",
+            Skipped = plan.Skipped,
         };
         if (call.WantsJson)
         {

@@ -42,7 +42,9 @@ internal static class XmlDump
     {
         using var xml = XmlReader.Create(text, new XmlReaderSettings
         {
-            DtdProcessing = DtdProcessing.Prohibit, IgnoreComments = true, IgnoreWhitespace = true,
+            DtdProcessing = DtdProcessing.Prohibit,
+            IgnoreComments = true,
+            IgnoreWhitespace = true,
         });
         var (digits, chunk) = (new ArrayBufferWriter<char>(), new char[ChunkBytes]);
         if (TryEnter(xml, "entries"))

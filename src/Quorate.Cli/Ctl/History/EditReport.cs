@@ -12,7 +12,9 @@ internal sealed class EditReport(ClientCall call, EditAnswer edit)
     public EditPreview Preview { get; } =
         new(Count(edit, ChangeKind.Delete), Count(edit, ChangeKind.Change), Count(edit, ChangeKind.Add))
         {
-            Skipped = edit.SkippedKeys, Unlisted = edit.SkippedCount - edit.SkippedKeys.Count, Warnings = edit.Warnings,
+            Skipped = edit.SkippedKeys,
+            Unlisted = edit.SkippedCount - edit.SkippedKeys.Count,
+            Warnings = edit.Warnings,
         };
 
     private string? Time => edit.ResolvedTime is { } time ? $"{HistoryPoint.AtTime(time)}" : null;

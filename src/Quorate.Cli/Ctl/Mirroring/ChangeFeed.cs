@@ -33,8 +33,11 @@ internal sealed class ChangeFeed : IAsyncDisposable
         _closed = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var options = new WatchOptions
         {
-            StartRevision = revision + 1, CreatedNotify = true, ProgressNotify = true,
-            MaxBufferedBytes = BufferBytes, DetectsRollback = detectsRollback,
+            StartRevision = revision + 1,
+            CreatedNotify = true,
+            ProgressNotify = true,
+            MaxBufferedBytes = BufferBytes,
+            DetectsRollback = detectsRollback,
         };
         _responses = pair.Source.Call
             .StreamAsync(client => client.Watch.WatchAsync(pair.Source.Keys, options, _closed.Token), _closed.Token)

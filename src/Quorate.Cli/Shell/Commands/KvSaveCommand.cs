@@ -15,7 +15,8 @@ internal sealed class KvSaveCommand(KeyArguments keys) : ReplCommand
     private readonly Option<bool> _weak = KeyArguments.Flag("-w", "save this member's local state; needs no quorum");
     private readonly Option<string> _format = new Option<string>("--format")
     {
-        HelpName = "FORMAT", Description = "xml, jsonl or csv; overrides the file extension",
+        HelpName = "FORMAT",
+        Description = "xml, jsonl or csv; overrides the file extension",
     }.AcceptOnlyFromAmong("xml", "jsonl", "csv");
 
     private readonly Option<bool> _text = KeyArguments.Flag("--text", "JSON lines in plain text, for `kvload --text`");

@@ -77,7 +77,9 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             {
                 return plan.Result with
                 {
-                    At = done.Revision, Revision = done.Revision.Value, IsReplayed = done.IsReplayed,
+                    At = done.Revision,
+                    Revision = done.Revision.Value,
+                    IsReplayed = done.IsReplayed,
                 };
             }
 

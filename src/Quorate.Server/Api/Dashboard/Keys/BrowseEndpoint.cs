@@ -106,7 +106,8 @@ internal sealed class BrowseEndpoint(ServiceLayer services, TimeProvider time, R
         HttpContext http, BrowseQuery query, Func<CallOptions, ValueTask<Outcome<T>>> read, Func<T, Task> send)
     {
         var options = KeyQuery.Empty.ToOptions(http, time, services.UsualTimeout)
-            with { Level = query.Level, CallerGone = http.RequestAborted };
+            with
+        { Level = query.Level, CallerGone = http.RequestAborted };
         http.Response.Headers.CacheControl = "no-store";
         var outcome = query.Error is { } invalid ? Failure.Invalid(invalid) : await read(options);
         await (outcome.TryGet(out var result, out var error) ? send(result) : responder.SendErrorAsync(http, error));
