@@ -18,7 +18,9 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
     private const double MiB = 1 << 20;
 
     private const int WarmUpMinutes = 5;
-    private const double GrowthMiBMax = 1;
+
+    // Per minute. It allows for the keys that the clients keep adding.
+    private const double GrowthMiBMax = 1.5;
 
     // Half of the default election timeout.
     private const double StallSeconds = 0.5;
@@ -85,10 +87,11 @@ internal sealed class ResourceMonitor(Deployment deployment, Timeline timeline)
     /// <summary>Limits the steady growth of the spared node's memory, and returns a summary.</summary>
     public string VerifyGrowth()
     {
-        // The median slope between all pairs of minutes (the Theil-Sen estimator) ignores the peaks of single steps.
+        // Each minute counts with its 10th percentile, because steps use memory for a while. The growth is the median
+        // slope between all pairs of minutes (the Theil-Sen estimator).
         var minutes = LifeOf(Spared.Pid).Where(usage => usage.Time > 60 * WarmUpMinutes)
-            .GroupBy(usage => (int)usage.Time / 60, (minute, samples) => (At: minute, MiB: samples.Median(RetainedMiB)))
-            .ToList();
+            .GroupBy(usage => (int)usage.Time / 60, RetainedMiB)
+            .Select(minute => (At: minute.Key, MiB: minute.Order().ElementAt(minute.Count() / 10))).ToList();
         var growth = (from first in minutes
                       from second in minutes
                       where second.At > first.At

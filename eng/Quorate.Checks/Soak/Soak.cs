@@ -169,15 +169,16 @@ internal sealed class Soak(CheckContext context) : ICheck
         var (leader, term) = await FindLeaderAsync(cluster);
         steps[^1] = steps[^1] with { Recovered = _timeline.Now, NewTerms = term - termBefore };
 
-        // Each transfer to the preferred member starts a term. It may also make the step's follower the leader.
-        var transfers = deployment.FindLogLines(PriorityTransfer)
-            .Count(line => _timeline.TimeOf(line.Split(' ')[0]) > start - TransferSeconds);
+        // A transfer to the preferred member is a short election. It may also make the step's follower the leader.
+        var transfers = deployment.FindLogLines(PriorityTransfer).Select(line => _timeline.TimeOf(line.Split(' ')[0]))
+            .Where(at => at > start - TransferSeconds).ToList();
         _timeline.Require(
-            transfers <= 2 || scenario.Impact == Impact.Leader,
-            $"Leadership moved by priority {transfers} times during \"{scenario.Name}\".");
-        var impact = transfers > 0 && scenario.Impact == Impact.Calls ? Impact.Leader : scenario.Impact;
-        var failed = _timeline.Calls.FirstOrDefault(call => call.Start >= start && call.Error is not null);
-        var excess = impact < Impact.Leader && term > termBefore + transfers ? $"the term rose to {term}"
+            transfers.Count <= 2 || scenario.Impact == Impact.Leader,
+            $"Leadership moved by priority {transfers.Count} times during \"{scenario.Name}\".");
+        var impact = transfers.Count > 0 && scenario.Impact == Impact.Calls ? Impact.Leader : scenario.Impact;
+        var failed = _timeline.Calls.FirstOrDefault(call => call.Start >= start && call.Error is not null
+            && !transfers.Exists(at => call.Start < at + TransferSeconds && call.Start + call.Seconds > at));
+        var excess = impact < Impact.Leader && term > termBefore + transfers.Count ? $"the term rose to {term}"
             : impact < Impact.Calls && failed.Error is not null ? $"{failed.Feature} failed: {failed.Error}"
             : null;
         if (excess is not null && _timeline.HasMachineStalled(start, _timeline.Now))
