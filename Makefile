@@ -11,7 +11,7 @@ test:
 	dotnet test --nologo
 
 system:
-	.ci/run system native faults
+	.ci/run native system faults
 
 # `make sim` runs SEEDS seeds from 1, `make sim SEED=42` replays one with its trace.
 sim:

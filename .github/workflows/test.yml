@@ -18,7 +18,7 @@ jobs:
   linux:
     uses: ./.github/workflows/stages.yml
     with:
-      stages: '["lint build unit simulator", "system", "native faults packages"]'
+      stages: '["lint build unit simulator", "native system faults packages"]'
 
   other-systems:
     strategy:

@@ -20,7 +20,7 @@ public sealed class ClusterProcessTests : IAsyncLifetime
     {
         var (n1, n2, n3, n4) = (Start(), Start(), Start(), Start());
 
-        await ExpectAsync(6, n1, "leader", "--timeout", "1s", "--wait", "0s");
+        await ExpectAsync(6, n1, "leader", "--timeout", "20s", "--wait", "0s");
         Assert.Contains("Cluster configuration   : Unconfigured\n", await OkAsync(n1, "raft-status"));
         Assert.Equal($"Added \"n1\" at {n1.Peer}\n", await OkAsync(n1, "raft-add", "n1", n1.Peer));
         Assert.Contains("Current Role            : LEADER\n", await OkAsync(n1, "raft-status"));
