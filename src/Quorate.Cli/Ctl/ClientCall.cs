@@ -234,9 +234,24 @@ internal sealed class ClientCall : IAsyncDisposable
         {
             // The probe failed too. Its error may replace a write's "unknown outcome" error only if it shows that the
             // endpoint is not a client port. Such an endpoint cannot have applied the write.
-            return isUnreachable || (isBrokenWrite && diagnosis.Reason == QuorateErrorReason.Unsupported)
-                ? diagnosis
-                : fault;
+            var isBetter = isUnreachable || (isBrokenWrite && diagnosis.Reason == QuorateErrorReason.Unsupported);
+
+            // etcd has no such HTTP route. If it has come up since the failed attempt, the endpoint is right after all.
+            var isForeign = diagnosis.Code == ClientErrors.BadResponse;
+            return isBetter && !(isForeign && await ServesGrpcAsync(diagnosis.Endpoint)) ? diagnosis : fault;
+        }
+
+        async Task<bool> ServesGrpcAsync(string? endpoint)
+        {
+            try
+            {
+                await probe.Maintenance.GetStatusAsync(endpoint ?? probe.Endpoints[0], cancellationToken);
+                return true;
+            }
+            catch (QuorateException error)
+            {
+                return error.ServerMessage is not null;
+            }
         }
     }
 

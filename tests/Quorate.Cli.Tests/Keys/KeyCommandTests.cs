@@ -128,6 +128,17 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.Contains("not a Quorate node; check --endpoints", run.Error);
     }
 
+    [Fact]
+    public async Task Wait_continues_if_a_server_without_the_HTTP_API_starts_just_after_an_attempt()
+    {
+        await using var etcd = await FakeStore.StartAsync("foo");
+        using var link = new FaultyLink(etcd.Endpoint) { ResetAt = 1 };
+
+        var run = await TestRun.OfAsync(["get", "foo", "--wait", "1m", "--endpoints", link.Endpoint]);
+
+        Assert.Equal((0, ""), (run.ExitCode, run.Error));
+    }
+
     [Theory]
     [InlineData("get", "foo")]
     [InlineData("put", "foo", "bar")]
