@@ -26,16 +26,22 @@ count_results() (
   echo $((passed + $(check_lines passed "$@" | wc -l))) $((failed + $(check_lines 'FAILED|SKIPPED' "$@" | wc -l)))
 )
 
-# Test projects run in parallel, so their failures are scattered over a long log.
+# Test projects run in parallel, so their failures are scattered over a long log. A long message is
+# shown by its first and last lines.
 list_failures() {
   find "$@" -name '*.trx' -exec awk '
-    /<UnitTestResult / { failed = /outcome="(Failed|NotExecuted)"/; lines = 0 }
+    /<UnitTestResult / { failed = /outcome="(Failed|NotExecuted)"/ }
     failed && /<UnitTestResult / {
       label = /outcome="Failed"/ ? "FAILED " : "SKIPPED "
       sub(/.*testName="/, ""); sub(/".*/, ""); print "\n" label $0
     }
-    failed && /<Message>/ { lines = 6 }
-    lines-- > 0 { gsub(/^ +|<[^>]*>/, ""); print "  " substr($0, 1, 200) }' {} +
+    failed && /<Message>/ { inside = 1; count = 0 }
+    inside {
+      inside = !/<\/Message>/; gsub(/^ +|<[^>]*>/, ""); line[++count] = substr($0, 1, 200)
+      for (n = 1; !inside && n <= count; n++) {
+        if (n <= 6 || n > count - 6) print "  " line[n]; else if (n == 7) print "  ..."
+      }
+    }' {} +
   check_lines 'FAILED|SKIPPED' "$@"
   find "$@" -name failed -exec cat {} +
 }
