@@ -1,5 +1,5 @@
 import { until } from '../support/cluster.js';
-import { expect, expectAccessible, expectFitsPhone, open, signIn, test } from '../support/fixtures.js';
+import { expect, expectAccessible, expectFitsPhone, expectNoDialog, open, signIn, test } from '../support/fixtures.js';
 import { hexOf, storeOf } from '../support/store.js';
 
 // An offset with minutes shows any confusion of local time and UTC.
@@ -50,7 +50,7 @@ test('an administrator finds who deleted 1,000 keys before a compaction, and und
     await expectAccessible(page);
     expect(await store.get(pairs[0][0])).toBeNull();
     await click(page, 'Undo 1,000 changes');
-    await expect(dialog(page)).toBeHidden();
+    await expectNoDialog(page);
 
     await click(page, 'Clear');
     await expect(rows(page).first()).toHaveText(/rootCreatedshop\/items\/\d+\+999 more/);
@@ -143,7 +143,7 @@ test('undo warns if a policy has kept only a part of the revision', async ({ pag
   await expect(dialog(page)).toContainText(/Only a part of this revision can be undone.*under part\/kept\//);
   await click(page, 'Undo 2 changes');
 
-  await expect(dialog(page)).toBeHidden();
+  await expectNoDialog(page);
   expect(await Promise.all(['part/kept/a', 'part/kept/b', 'part/lost'].map(store.text))).toEqual(['1', '2', null]);
 });
 
@@ -159,7 +159,7 @@ test('an undo whose response was lost can be repeated', async ({ page, cluster, 
   await click(page, 'Undo 1 change');
 
   await expect(rows(page)).toHaveText([/Deleted/, /Created/]);
-  await expect(dialog(page)).toBeHidden();
+  await expectNoDialog(page);
   expect(await store.put('next')).toBe(created + 2);
 });
 

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { Cluster } from '../support/cluster.js';
-import { expect, expectAccessible, expectFitsPhone, open, signIn, test } from '../support/fixtures.js';
+import { expect, expectAccessible, expectFitsPhone, expectNoDialog, open, signIn, test } from '../support/fixtures.js';
 import { storeOf } from '../support/store.js';
 
 test.use({ timezoneId: 'America/St_Johns' });
@@ -22,7 +22,7 @@ async function goToFolder(page, prefix) {
 
 async function submit(page, name) {
   await click(page, name);
-  await expect(page.locator('dialog')).toHaveCount(0);
+  await expectNoDialog(page);
 }
 
 /** The text of a folder's keys, by their names in it. */

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { expect, expectAccessible, open, signIn, test } from '../support/fixtures.js';
+import { expect, expectAccessible, expectNoDialog, open, signIn, test } from '../support/fixtures.js';
 import { hexOf } from '../support/store.js';
 
 const markup = '<img src=x onerror=alert(1)>';
@@ -12,7 +12,7 @@ const go = (page, route) => page.evaluate((hash) => (location.hash = hash), `#/$
 
 async function submit(page, name) {
   await click(page, name);
-  await expect(page.getByRole('dialog')).toBeHidden();
+  await expectNoDialog(page);
 }
 
 test('the tree counts, pages and searches keys, and a link to a key survives a reload', async ({

@@ -78,3 +78,8 @@ export async function expectFitsPhone(page) {
   await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
   await page.setViewportSize(desktop);
 }
+
+/** A dialog is hidden a moment before it is removed, and only then does the page continue, such as by navigating. */
+export async function expectNoDialog(page) {
+  await expect(page.locator('dialog')).toHaveCount(0);
+}
