@@ -54,6 +54,34 @@ public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
     }
 
     [Fact]
+    public async Task Reset_is_not_blamed_on_the_certificate_if_a_working_connection_breaks_during_the_probe()
+    {
+        using FaultyLink working = new(node.Secure), other = new(node.Secure) { ResetsAfterHandshake = 2 };
+        await using var client = new QuorateClient(SecureNode.Patient(working.Endpoint, other.Endpoint) with
+        {
+            Tls = node.TlsOf("ada"),
+            PreferLeader = false,
+        });
+        await client.Maintenance.GetStatusAsync(client.Endpoints[0]);
+        var connections = 0;
+        other.CreateStallRule = () =>
+        {
+            if (++connections == 2)
+            {
+                working.Reset();
+                other.RoundTrip = TimeSpan.FromMilliseconds(500);
+            }
+
+            return static _ => false;
+        };
+
+        var error = await Record.ExceptionAsync(() => client.Maintenance.GetStatusAsync(client.Endpoints[1]));
+
+        Assert.True(connections >= 2);
+        Assert.NotEqual(QuorateErrorReason.TlsHandshakeFailed, (error as QuorateException)?.Reason);
+    }
+
+    [Fact]
     public async Task A_request_for_TLS_that_arrives_in_pieces_is_not_mistaken_for_a_plaintext_server()
     {
         using var relay = new FaultyLink(node.Secure)

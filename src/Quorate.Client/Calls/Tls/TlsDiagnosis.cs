@@ -39,6 +39,9 @@ internal sealed class TlsDiagnosis(EndpointAddress address, QuorateClientOptions
             && (address.IsTls || (mayProbePlaintext && fault is not HttpFault { IsWrite: true })))
         {
             failure = await ProbeAsync(cancellationToken).ConfigureAwait(false);
+
+            // Check again, because a working connection may have been reset during the probe.
+            failure = failure is { IsInferred: true } && IsReconnecting ? null : failure;
         }
 
         // Without a TLS alert, TLS is only the suspected cause. An HTTP/1.1 write may still have been applied, so keep
