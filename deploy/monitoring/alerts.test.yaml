@@ -75,6 +75,31 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'quorate_raft_quorum_stalled{job="bad"}', values: 1x60}
+      - {series: 'quorate_raft_quorum_stalled{job="good"}', values: 0x44 1 0x10}
+      - {series: 'quorate_raft_member_stalled{instance="a", name="bad", cause="link"}', values: 1x60}
+      - {series: 'quorate_raft_member_stalled{instance="b", name="bad", cause="link"}', values: 1x60}
+      - {series: 'quorate_raft_member_stalled{instance="a", name="good", cause="behind"}', values: _x44 1 1 stale}
+      - {series: 'quorate_storage_files_missing{instance="bad"}', values: 1x60}
+      - {series: 'quorate_storage_files_missing{instance="good"}', values: 0x60}
+      - {series: 'quorate_audit_log_failing{instance="bad"}', values: 1x60}
+      - {series: 'quorate_audit_log_failing{instance="good"}', values: 0x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="QuorateAuditLogFailing", alertstate="firing"})
+        eval_time: 45m
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+      - expr: count by (job) (ALERTS{alertname="QuorateQuorumStalled", alertstate="firing"})
+        eval_time: 45m
+        exp_samples: [{labels: '{job="bad"}', value: 1}]
+      - expr: count by (name, cause) (ALERTS{alertname="QuorateMemberStalled", alertstate="firing"})
+        eval_time: 45m
+        exp_samples: [{labels: '{name="bad", cause="link"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="QuorateFilesMissing", alertstate="firing"})
+        eval_time: 45m
+        exp_samples: [{labels: '{instance="bad"}', value: 1}]
+
+  - interval: 1m
+    input_series:
       - {series: 'quorate_raft_follower_lag_bytes{instance="bad"}', values: 1e8x60}
       - {series: 'quorate_raft_follower_lag_bytes{instance="good"}', values: 1e6x60}
     promql_expr_test:

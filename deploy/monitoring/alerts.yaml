@@ -60,6 +60,22 @@ groups:
           summary: "{{ $labels.instance }} has seen more than 5 leader changes in 15 minutes."
           runbook_url: docs/troubleshooting/troubleshooting.md#the-leader-changes-often
 
+      - alert: QuorateQuorumStalled
+        expr: max by (job) (quorate_raft_quorum_stalled) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has a leader, but cannot replicate new entries to a quorum."
+          runbook_url: docs/troubleshooting/troubleshooting.md#a-member-is-stalled
+
+      - alert: QuorateMemberStalled
+        expr: max by (job, name, cause) (quorate_raft_member_stalled) == 1
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} is stalled (cause: {{ $labels.cause }})."
+          runbook_url: docs/troubleshooting/troubleshooting.md#a-member-is-stalled
+
       - alert: QuorateFollowerBehind
         expr: quorate_raft_follower_lag_bytes > 64 * 2^20
         for: 15m
@@ -181,6 +197,13 @@ groups:
           summary: "{{ $labels.instance }} reports the CORRUPT alarm or values that it cannot read."
           runbook_url: docs/troubleshooting/troubleshooting.md#data-is-damaged
 
+      - alert: QuorateFilesMissing
+        expr: quorate_storage_files_missing == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has lost its data directory or WAL. Do not restart it yet."
+          runbook_url: docs/troubleshooting/troubleshooting.md#the-data-directory-was-deleted
+
       - alert: QuorateDamagedFiles
         expr: quorate_storage_damaged_files_total > 0
         labels: {severity: warning}
@@ -195,6 +218,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has failing or overdue backups."
           runbook_url: docs/troubleshooting/troubleshooting.md#backups-fail
+
+      - alert: QuorateAuditLogFailing
+        expr: quorate_audit_log_failing == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its audit log."
+          runbook_url: docs/troubleshooting/troubleshooting.md#the-audit-log-fails
 
       - alert: QuorateCertificateExpiring
         expr: quorate_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400

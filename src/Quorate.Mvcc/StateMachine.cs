@@ -303,9 +303,13 @@ public sealed class StateMachine : IDisposable
     }
 
     /// <summary>Compacts all keys without a log entry. Use it only to salvage a stopped node's damaged data.</summary>
-    internal void DiscardHistoryBefore(Revision revision)
+    internal void DiscardHistoryBefore(Revision revision) => Amend(_board.Current.WithoutHistoryBefore(revision));
+
+    /// <summary>Like <see cref="DiscardHistoryBefore"/>, but compacts only the given keys.</summary>
+    internal void DiscardHistoryOf(IReadOnlyList<FloorRange> keys) => Amend(_board.Current.WithoutHistoryOf(keys));
+
+    private void Amend(StoreRoot root)
     {
-        var root = _board.Current.WithoutHistoryBefore(revision);
         _table.BeginBatch(NextBatch);
         _batch.Restore(MetaRow.Of(root), root.Tables);
         Publish();

@@ -106,6 +106,14 @@ public sealed partial class Member : IDisposable
     /// <inheritdoc cref="IHostedMember.DiskStall"/>
     internal DiskStall DiskStall => HasLeft ? DiskStall.None : _group.HealthMonitor.Stalls.Stall;
 
+    /// <inheritdoc cref="IHostedMember.IsCutOff"/>
+    internal bool IsCutOff => HasLostFiles
+        ? _group.HealthMonitor.Progress.IgnoresLeader
+        : _group.Membership.TakesPart && _group.HealthMonitor.Progress.IsCutOff;
+
+    /// <inheritdoc cref="IHostedMember.HasLostFiles"/>
+    internal bool HasLostFiles => _process.Files.Missing is not null;
+
     /// <inheritdoc cref="IHostedMember.ReplayPercent"/>
     internal int? ReplayPercent
     {
@@ -263,6 +271,8 @@ public sealed partial class Member : IDisposable
                 : [.. view.Alarms.Alarms.Union([new Alarm(Self.Value, AlarmKind.Corrupt)])],
             Corruption = Corruption,
             IsCorrupt = Corruption is not null || view.Alarms.StopsWrites,
+            MissingPath = _process.Files.Missing,
+            Stalls = raft.Leader == NodeId.None ? StallReport.None : _group.HealthMonitor.Progress.Current,
             IsShortOfRoom = _group.IsShortOfSpace,
             Memory = _group.HealthMonitor.Memory.Status,
             Disk = _group.HealthMonitor.Disk.Usage,
@@ -306,7 +316,10 @@ public sealed partial class Member : IDisposable
         NodeId[] members = [.. config.Voters, .. config.OutgoingVoters, .. config.Learners];
         var holders = members.Distinct()
             .Where(id => id == Self ? _options.FeatureLevelMax <= level : _process.Hub.HoldsLevel(id, level));
-        return new UpgradeStatus(level, _process.Seams.State.FeatureLevel, [.. holders]);
+        return new UpgradeStatus(level, _process.Seams.State.FeatureLevel, [.. holders])
+        {
+            IsMixed = members.Any(_process.Hub.RunsOtherBuild),
+        };
     }
 
     /// <summary>
@@ -317,6 +330,7 @@ public sealed partial class Member : IDisposable
         _group.Close();
         _process.Hub.Close();
         _group.Stop();
+        _process.Files.Stop();
     }
 
     /// <summary>

@@ -37,7 +37,8 @@ internal sealed class MemberProcess : IDisposable
         Metrics = new NodeMetrics(seams.Meters, seams.Stopwatch);
         Facts = new StorageLogger(Logger, Metrics);
         Log = new LogWriter(wal, seams.LogDisk, Metrics);
-        Background = new BackgroundLoop(wal, Log, directory, Facts, Options.ElectionTicks);
+        Files = new DirectoryMonitor(directory, wal, options, Logger);
+        Background = new BackgroundLoop(wal, Log, directory, Files, Facts, Options.ElectionTicks);
         Log.SegmentWanted = Background.Prepare;
         ClusterClock = new ClusterClock(Identity.Self, seams.Clock ?? seams.Stopwatch, Logger);
         Hub = new PeerHub(
@@ -85,6 +86,8 @@ internal sealed class MemberProcess : IDisposable
     public ClusterClock ClusterClock { get; }
 
     public BackgroundLoop Background { get; }
+
+    public DirectoryMonitor Files { get; }
 
     /// <summary>Deletes the files that were set aside as damaged, if a leader's snapshot needs their space.</summary>
     public void FreeSpaceFor(long snapshotBytes)
@@ -138,12 +141,13 @@ internal sealed class MemberProcess : IDisposable
         State = () => membership.State,
         FeatureLevel = Seams.State.FeatureLevel,
         FeatureLevelMax = (uint?)Options.FeatureLevelMax,
+        Build = Seams.Build,
         LevelInForce = () => membership.FeatureLevel,
         HeartbeatInterval = Options.HeartbeatInterval,
         ElectionTimeout = Options.ElectionTimeout,
         RedialTicksMax = Options.ElectionTicks,
         HandshakeTicksMax = Math.Max(PeerHubOptions.UsualHandshakeTicks, 3 * Options.ElectionTicks),
-        SilenceTicksMax = Math.Max(PeerHubOptions.UsualSilenceTicks, 2 * Options.ElectionTicks),
+        SilenceTicksMax = PeerHubOptions.SilenceTicksFor(Options.ElectionTicks),
         PatienceTicks = 10 * Options.ElectionTicks,
         FarewellTicks = 10 * Options.ElectionTicks,
     };

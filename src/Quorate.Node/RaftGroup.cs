@@ -58,6 +58,7 @@ internal sealed class RaftGroup : IDisposable
             IsWalStalled = () => process.Log.NoSpace,
             UnappliedBytes = () => Apply!.QueuedBytes,
         };
+        process.Files.Open(start.Checkpoints, _context.Inbox);
         var eraser = new PurgeEraser(start.Checkpoints, state, process.Wal, options.ElectionTicks, process.Logger);
         var linker = new ValueLinker(start.Checkpoints, process.Wal, Log.Log.Store);
         var snapshots = new SnapshotCoordinator(
@@ -115,11 +116,12 @@ internal sealed class RaftGroup : IDisposable
             Space = spaceMonitor,
             Stalls = new DiskStallDetector(
                 _context, Status, () => (process.Log.Syncs, process.Log.WritingBytes, process.Log.NoSpace)),
+            Progress = new StallDetector(_context, view, Status, link, process.Logger),
             Preference = new LeaderPreference(_context, view, Status, link, process.Logger),
             Memory = new MemoryMonitor(options, process.Seams.MemoryLimitBytes, process.Logger),
-            Withdraw = () =>
+            Withdraw = isCorrupt =>
             {
-                Membership.FoundCorrupt();
+                Membership.Withdraw(isCorrupt);
                 requests.Stop();
                 snapshots.Halt();
                 Watches.Close();

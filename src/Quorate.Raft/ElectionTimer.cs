@@ -53,6 +53,9 @@ internal sealed class ElectionTimer(RaftOptions options, IRandomSource random)
         _ticksLeft = options.HeartbeatTicks + (place * part) + Draw((part / 2) + 1);
     }
 
+    /// <summary>Lengthens the current timeout, so that the other members time out first.</summary>
+    public void Postpone() => _ticksLeft += options.ElectionTicks + _spread;
+
     /// <summary>Makes the timer fire at the next tick.</summary>
     public void FireSoon() => _ticksLeft = 1;
 

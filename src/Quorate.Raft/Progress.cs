@@ -29,6 +29,9 @@ internal sealed class Progress(
     /// </summary>
     public bool WentBack { get; set; }
 
+    /// <summary>Whether the node has reported that the peer responds but stores no entries.</summary>
+    public bool IsStalled { get; set; }
+
     /// <summary>The peer's commit index, from its heartbeat responses. It never counts toward a quorum.</summary>
     public LogIndex KnownCommit { get; private set; }
 

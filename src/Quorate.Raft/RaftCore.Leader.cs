@@ -73,6 +73,26 @@ public sealed partial class RaftCore
         }
     }
 
+    /// <summary>
+    /// Reports whether a peer's link or disk is stalled. Such a peer does not count as connected when the leader checks
+    /// a membership change or picks a successor.
+    /// </summary>
+    internal void PeerStalled(NodeId peer, bool isStalled) =>
+        (_role as RoleState.Leader)?.Peers.Find(peer)?.IsStalled = isStalled;
+
+    /// <summary>
+    /// Gives up leadership without a transfer, which needs a working link. This member has the longest log and would
+    /// win again, so it lets the others campaign first.
+    /// </summary>
+    internal void StepDown(string because)
+    {
+        if (_role is RoleState.Leader)
+        {
+            BecomeFollower(_hard.Term, NodeId.None, because);
+            _timer.Postpone();
+        }
+    }
+
     private void BecomeLeader()
     {
         _haste = null;

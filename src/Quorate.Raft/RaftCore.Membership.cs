@@ -86,7 +86,7 @@ public sealed partial class RaftCore
     }
 
     private bool IsConnected(Progress peer) =>
-        peer.WasHeard && _tick - peer.HeardAt < (ulong)_options.ElectionTicks;
+        peer is { WasHeard: true, IsStalled: false } && _tick - peer.HeardAt < (ulong)_options.ElectionTicks;
 
     // Thesis 4.2.1: the last catch-up round took less than an election timeout, and ended less than one timeout ago.
     private bool IsCaughtUp(Progress peer) =>

@@ -179,6 +179,19 @@ public sealed partial class DataDirectory : IDisposable
         _lock.Dispose();
     }
 
+    internal static DamageException LogIsGone(string walPath) => new(
+        walPath, 0, "the WAL is missing, although this member has run before; if it has its own disk, mount that");
+
+    /// <inheritdoc cref="WalPosition.Save"/>
+    internal void SaveWalPosition(ulong frame) => PositionOn(_files).Save(frame);
+
+    /// <summary>
+    /// Returns a path that the member depends on and that was deleted or replaced, or null. Other errors prove nothing.
+    /// </summary>
+    internal string? FindUnlinked(Wal wal) => _files is not RealFileSystem ? null
+        : OpenPaths.IsMissing(Path) || _lock is FileLock { IsReplaced: true } ? Path
+        : Array.Find([PathOf(IdentityFile.Name), SnapshotPath, WalPath], OpenPaths.IsMissing) ?? wal.FindUnlinked();
+
     /// <summary>Whether the WAL is in the given folder, or in a generation nested in it.</summary>
     internal bool HasWalIn(string folder) => _volumes.IsIn(_content.Life, folder);
 
@@ -281,15 +294,21 @@ public sealed partial class DataDirectory : IDisposable
     {
         RequireSegments();
         var wal = Wal.Open(options, files, WalPath, Identity.Log, SnapshotDirectory.PeekNewest(files, SnapshotPath));
-        if (wal.HasFrames)
+        try
         {
-            wal.BeforeFirstFrame = _damaged is null ? null : SetDamagedAside;
-            return wal;
+            PositionOn(files).Require(wal.HasFrames ? wal : throw LogIsGone(WalPath), LastHeld);
+        }
+        catch (StorageException)
+        {
+            wal.Dispose();
+            throw;
         }
 
-        wal.Dispose();
-        throw LogIsGone();
+        wal.BeforeFirstFrame = _damaged is null ? null : SetDamagedAside;
+        return wal;
     }
+
+    private WalPosition PositionOn(IFileSystem files) => new(files, WalPath, SnapshotPath, Identity.Log);
 
     private void RequireSegments()
     {
@@ -297,7 +316,7 @@ public sealed partial class DataDirectory : IDisposable
         if (!_files.List(Path).Contains(_content.Life.Wal)
             || !_files.List(WalPath).Any(name => WalSegment.IdOf(name) is not null))
         {
-            throw LogIsGone();
+            throw LogIsGone(WalPath);
         }
     }
 
@@ -401,9 +420,6 @@ public sealed partial class DataDirectory : IDisposable
 
         return bytes;
     }
-
-    private DamageException LogIsGone() => new(
-        WalPath, 0, "the WAL is missing, although this member has run before; if it has its own disk, mount that");
 
     private string PathOf(string name) => System.IO.Path.Join(Path, name);
 }

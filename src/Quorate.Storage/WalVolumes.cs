@@ -10,6 +10,10 @@ namespace Quorate.Storage;
 /// </remarks>
 internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
 {
+    public const string AdviceIfLost =
+        "If that WAL is lost, replace this member, or save its last checkpoint with `quorate db salvage DIR FILE "
+        + "--keep-uncertain`.";
+
     private const string LockName = ".lock";
 
     private readonly IVolumeFileSystem? _disk = files as IVolumeFileSystem;
@@ -252,9 +256,8 @@ internal sealed class WalVolumes(IFileSystem files, string path) : IDisposable
 
     private StorageException Missing(string volume) => new(
         PathOf(volume),
-        $"The WAL is missing from {Describe(volume)}. Mount its volume or correct the link, and try again. If that "
-        + "disk is lost, replace this member, or save its last checkpoint with `quorate db salvage DIR FILE "
-        + "--keep-uncertain`.",
+        $"The WAL is missing from {Describe(volume)}. Mount its volume or correct the link, and try again. "
+        + AdviceIfLost,
         inner: null);
 
     private string Describe(string volume) =>

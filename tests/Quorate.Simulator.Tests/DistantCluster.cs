@@ -4,7 +4,7 @@ using Quorate.Raft;
 
 namespace Quorate.Simulator.Tests;
 
-/// <summary>Members with the default timeouts on long or slow links, in virtual time and without faults.</summary>
+/// <summary>Members with the default timeouts on long or slow links, in virtual time.</summary>
 internal sealed class DistantCluster : IDisposable
 {
     private const int DeadlineTicks = 6000;
@@ -12,9 +12,10 @@ internal sealed class DistantCluster : IDisposable
     private readonly EventQueue _events = new();
     private readonly List<NodeHost> _hosts;
 
-    public DistantCluster(int members, int roundTripMs, int megabits = 0, long snapshotCount = 100_000)
+    public DistantCluster(
+        int members, int roundTripMs, int megabits = 0, long snapshotCount = 100_000, ulong seed = 1, int priority = 0)
     {
-        Network = new SimNetwork(_events, new SimRandom(1), new FaultTable())
+        Network = new SimNetwork(_events, new SimRandom(seed), new FaultTable())
         {
             Faults = { DelayMeanUs = 0, QueueBytesMax = int.MaxValue },
             Links = (_, _) => new SimLink(roundTripMs * 500, megabits),
@@ -25,8 +26,9 @@ internal sealed class DistantCluster : IDisposable
         {
             Name = self.Name, DataDirectory = "/data", InitialCluster = list, SegmentBytes = 1 << 20,
             SnapshotCount = snapshotCount, KeepEntries = 0, EntryCacheBytes = 1 << 20,
+            LeaderPriority = self == list[0] ? priority : 0,
         }).Host)];
-        RunFor(ms: 10_000);
+        RunFor(ms: priority == 0 ? 10_000 : 20_000);
         Leader = _hosts.FindIndex(static host => host.Member.Raft.Role == RaftRole.Leader);
         Follower = (Leader + 1) % members;
     }
@@ -66,6 +68,13 @@ internal sealed class DistantCluster : IDisposable
 
         RunUntil(() => requests.TrueForAll(static request => request.LatencyMs is not null));
         return requests.Max(static request => request.LatencyMs!.Value);
+    }
+
+    /// <summary>Runs an action now and then repeatedly.</summary>
+    public void Every(int ms, Action action)
+    {
+        action();
+        _events.After(1000L * ms, () => Every(ms, action));
     }
 
     public void RunFor(int ms)

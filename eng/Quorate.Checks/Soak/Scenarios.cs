@@ -36,6 +36,9 @@ internal sealed class Scenarios(
             leader => On(Pick(Cluster.Nodes.Skip(1).Except([leader])), leader, "kill", KillAsync),
             leader => On(PickFavoring(leader), leader, "pause", PauseAsync),
             leader => On(PickFavoring(leader), leader, "partition", node => CutAsync(node, Nodes)),
+            leader => On(PickFavoring(leader), leader, "drop large packets of", DropLargePacketsAsync),
+            leader => new("stall one peer connection", Impact.Calls, () => StallOneConnectionAsync(leader)),
+            leader => new("throttle the leader's links", Impact.Calls, () => ThrottleAsync(leader)),
             leader => On(PickFavoring(leader), leader, "cut clients off", node => CutAsync(node, Deployment.ClientHost))
                 with { Impact = Impact.Calls },
             _ => new("redeploy the service", Impact.None, RedeployServiceAsync, IsFault: false),
@@ -229,6 +232,41 @@ internal sealed class Scenarios(
         links.ForEach(link => link.IsCut = true);
         await HoldFaultAsync();
         links.ForEach(link => link.IsCut = false);
+    }
+
+    // The limit lets TLS handshakes pass. The other members must commit a large write, and the node must be reported.
+    private async Task DropLargePacketsAsync(ClusterNode node)
+    {
+        var links = deployment.Network.Between([deployment.HostOf(node)], Nodes);
+        var others = Cluster.Nodes.Except([node]).ToList();
+        links.ForEach(link => link.PacketBytesMax = 8000);
+        await Cluster.WaitAsync("a large write", Deployment.RecoveryLimit, async () =>
+            (await Task.WhenAll(others.Select(other => Cluster.Client.PutAsync(other.Url, "large", new('v', 100_000)))))
+            .Contains(Outcome.Acknowledged));
+        await Cluster.WaitAsync($"a report of {node.Name}", Deployment.RecoveryLimit, async () =>
+            await Cluster.Client.StatusAsync(others[0].Url) is { } status
+            && status.Stalled.Contains(node.Name) && !await Cluster.Client.IsHealthyAsync(node.Url));
+        links.ForEach(link => link.PacketBytesMax = int.MaxValue);
+    }
+
+    // Each link carries the connection that one of its two hosts has dialed.
+    private async Task StallOneConnectionAsync(ClusterNode leader)
+    {
+        var links = deployment.Network.Between([deployment.HostOf(leader)], Nodes);
+        var link = links[random.Next(links.Count)];
+        link.IsCut = true;
+        await HoldFaultAsync();
+        link.IsCut = false;
+    }
+
+    // The entry takes two election timeouts to arrive, and heartbeats share its bandwidth.
+    private async Task ThrottleAsync(ClusterNode leader)
+    {
+        var links = deployment.Network.Between([deployment.HostOf(leader)], Nodes);
+        links.ForEach(link => link.BytesPerSecond = 500_000);
+        await Cluster.WaitAsync("a large write", Deployment.RecoveryLimit, async () =>
+            await Cluster.Client.PutAsync(leader.Url, "large", new('v', 1_000_000)) == Outcome.Acknowledged);
+        links.ForEach(link => link.BytesPerSecond = FaultyLink.WanBytesPerSecond);
     }
 
     // The intervals vary, so that the resets hit handshakes, logins, calls and open streams.

@@ -42,6 +42,11 @@ internal sealed class SlowNetwork(string folder, string[] hosts) : IDisposable
     public void Connect(string from, string to, FaultyLink link, params int[] ports)
     {
         _links.Add((from, to), link);
+        if (_links.TryGetValue((to, from), out var reverse))
+        {
+            link.ShareBandwidthWith(reverse);
+        }
+
         Array.ForEach(ports, port => link.Listen(Address(from, to), port, source: Address(to, from)));
     }
 

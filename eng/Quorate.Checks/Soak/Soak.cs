@@ -180,6 +180,8 @@ internal sealed class Soak(CheckContext context) : ICheck
             && !transfers.Exists(at => call.Start < at + TransferSeconds && call.Start + call.Seconds > at));
         var excess = impact < Impact.Leader && term > termBefore + transfers.Count ? $"the term rose to {term}"
             : impact < Impact.Calls && failed.Error is not null ? $"{failed.Feature} failed: {failed.Error}"
+            : impact < Impact.Calls && (await cluster.WaitForStatusAsync(leader)).Stalled is [var stalled, ..]
+                ? $"{stalled} was reported as stalled"
             : null;
         if (excess is not null && _timeline.HasMachineStalled(start, _timeline.Now))
         {

@@ -53,7 +53,7 @@ internal sealed class OpenedDirectories : IDisposable
         {
             return DirectorySurvey.Read(directory, verifiesSegments: false);
         }
-        catch (DamageException e)
+        catch (StorageException e)
         {
             throw new CommandException(
                 $"{directory.Path} cannot be surveyed; remove it from --survey to continue without it. {e.Message}");

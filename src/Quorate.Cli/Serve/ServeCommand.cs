@@ -52,6 +52,7 @@ internal static class ServeCommand
                 return ExitCodes.Error;
             }
 
+            read = read with { NotifiesOnQuorum = read.NotifiesOnQuorum ?? context.IsCalledEtcd };
             var serve = new ServeRun(read, parsed.GetValue(verbose), context.Error)
             {
                 Called = context.Called,

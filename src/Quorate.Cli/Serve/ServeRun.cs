@@ -117,9 +117,17 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             await KeepAsync(port, server, logger);
         }
 
-        // Report readiness without waiting for a quorum, because the first member must start before the others exist.
-        SystemdNotifier.ReportReady(logger);
+        _ = NotifySystemdAsync(server, logger);
         return server;
+    }
+
+    // Waiting for a quorum stops a rollout at the first broken member. Not waiting lets members start one at a time.
+    private async Task NotifySystemdAsync(QuorateServer server, ILogger logger)
+    {
+        if (_settings.NotifiesOnQuorum != true || await server.WaitUntilReadyAsync())
+        {
+            SystemdNotifier.ReportReady(logger);
+        }
     }
 
     private void LogStartup(ILogger logger)

@@ -10,8 +10,8 @@ public sealed class FeatureLevelStatus
     public int Supported { get; init; }
 
     /// <summary>
-    /// <c>held</c> by <c>--max-feature-level</c>, <c>pending</c> until all members are upgraded and running, or
-    /// <c>finalized</c>.
+    /// <c>held</c> by <c>--max-feature-level</c>, <c>pending</c> until all members are upgraded and running,
+    /// <c>mixed</c> while members at the same level run different builds, or <c>finalized</c>.
     /// </summary>
     public string? State { get; init; }
 

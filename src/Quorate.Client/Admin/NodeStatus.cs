@@ -175,6 +175,26 @@ public sealed record NodeStatus
 
     /// <summary>The members that the node is connected to.</summary>
     public IReadOnlyList<PeerStatus> Peers { get => field ?? []; init; }
+
+    /// <summary>Whether the node has an audit log that it cannot write.</summary>
+    public bool AuditFailing { get; init; }
+
+    /// <summary>The members that respond to the leader, but do not keep up with its log.</summary>
+    public IReadOnlyList<StalledMemberStatus> Stalled { get => field ?? []; init; }
+}
+
+/// <summary>A member that responds to the leader, but does not keep up with its log.</summary>
+public sealed class StalledMemberStatus
+{
+    /// <summary>The name.</summary>
+    [JsonPropertyName("id")]
+    public string? Name { get; init; }
+
+    /// <summary>The likely cause: <c>link</c>, <c>forwarding</c>, <c>disk</c>, or else <c>behind</c>.</summary>
+    public string? Cause { get; init; }
+
+    /// <summary>What is wrong and what to check, to follow the name in a sentence.</summary>
+    public string? Description { get; init; }
 }
 
 /// <summary>A member that a node is connected to.</summary>

@@ -49,6 +49,35 @@ internal sealed record StoreRoot
     }
 
     /// <summary>
+    /// Returns a copy in which each of these keys is compacted at least to its floor, as by a purge. If there are too
+    /// many keys for that, all keys are compacted.
+    /// </summary>
+    public StoreRoot WithoutHistoryOf(IReadOnlyList<FloorRange> keys)
+    {
+        if (keys.Count == 0)
+        {
+            return this;
+        }
+
+        var targets = new SortedDictionary<ReadOnlyMemory<byte>, long>(KeyRange.Order);
+        foreach (var key in keys.OrderBy(static key => key.Floor))
+        {
+            targets[key.Start] = key.Floor;
+        }
+
+        var (old, highest) = (Floors, new Revision(targets.Values.Max()));
+        var ranges = old.SplitAt(keys.SelectMany(static key => (byte[][])[key.Start, [.. key.Start, 0]])).Select(
+            start => targets.TryGetValue(start, out var floor) && floor > old.Of(start)
+                ? new FloorRange(start, floor, UnixMs: 0)
+                : new FloorRange(start, old.Of(start), old.FindHighest(start, [])?.UnixMs ?? 0));
+        var compact = highest > CompactRevision ? highest : CompactRevision;
+        var floors = Tables.Floors.WithRanges(ranges, LastCompaction, compact);
+        return floors.IsTooLarge
+            ? WithoutHistoryBefore(highest)
+            : this with { CompactRevision = compact, Tables = Tables.With(floors) };
+    }
+
+    /// <summary>
     /// The oldest revision from which <see cref="Records"/> has no gaps. After a compaction, it stays below
     /// <see cref="CompactRevision"/> until the compactor or a checkpoint begins to remove the compacted records.
     /// </summary>

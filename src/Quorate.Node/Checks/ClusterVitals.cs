@@ -80,6 +80,10 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     public bool AllowsRepair(EntryId last) =>
         IsQuorum(id => Of(id) is { AllowsRepair: true } voter && voter.Applied >= last);
 
+    /// <summary>Whether the members that satisfy a condition are a quorum of a configuration.</summary>
+    public static bool IsQuorum(ClusterConfig config, Func<NodeId, bool> counts) =>
+        IsMajority(config.Voters, counts) && (!config.IsJoint || IsMajority(config.OutgoingVoters, counts));
+
     private static bool IsMajority(ReadOnlySpan<NodeId> voters, Func<NodeId, bool> counts)
     {
         var counted = 0;
@@ -91,8 +95,7 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
         return 2 * counted > voters.Length;
     }
 
-    private bool IsQuorum(Func<NodeId, bool> counts) =>
-        IsMajority(config.Voters, counts) && (!config.IsJoint || IsMajority(config.OutgoingVoters, counts));
+    private bool IsQuorum(Func<NodeId, bool> counts) => IsQuorum(config, counts);
 
     private IEnumerable<(Mark Mark, ulong Other)> DifferencesOf(Vitals own)
     {

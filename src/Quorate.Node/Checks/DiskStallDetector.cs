@@ -16,6 +16,9 @@ internal sealed class DiskStallDetector(
     /// <summary>Whether the disk is full, or has completed no pending write for half an election timeout.</summary>
     public bool IsBlocked { get; private set; }
 
+    /// <summary>How many ticks the pending write has taken; a large one is scaled down.</summary>
+    public long WaitingTicks { get; private set; }
+
     /// <summary>Whether the cluster continues without this member because its disk hangs. Thread-safe.</summary>
     public DiskStall Stall => _stall;
 
@@ -28,14 +31,14 @@ internal sealed class DiskStallDetector(
             && (log.WritingBytes > 0 || raft.Persisted < raft.Last.Index);
         (_syncs, _flowedAt) = (log.Syncs, isWaiting ? _flowedAt : context.Clock.Now);
         var waitingTicks = context.Clock.Now - _flowedAt;
+        WaitingTicks = waitingTicks / (1 + (log.WritingBytes / BytesPerTimeout));
         IsBlocked = log.NoSpace || 2 * waitingTicks > context.Options.ElectionTicks;
 
         // If the leader's disk hangs too, as when members share a disk, there is no better member for clients.
         var isLeftBehind = leader is not (null or { Candidacy.IsYielding: true })
             && LogIndex.Max(leader.Applied.Index, raft.Commit) > raft.Persisted;
-        var briefTicksMax = context.Options.ElectionTicks * (1 + (log.WritingBytes / BytesPerTimeout));
         _stall = !isWaiting || !IsBlocked || !isLeftBehind ? DiskStall.None
-            : waitingTicks < briefTicksMax ? DiskStall.Brief
+            : WaitingTicks < context.Options.ElectionTicks ? DiskStall.Brief
             : DiskStall.Lasting;
     }
 }

@@ -31,6 +31,7 @@ internal sealed class HealthMonitor(
     private readonly EarlyCompactor _compactor = new(context, logger);
     private readonly DamagePolicy _damage = new(context, core, repairer);
     private IReadOnlyList<Alarm> _reportedAlarms = [];
+    private Func<NodeId, Vitals?>? _vitalsOf;
     private long _nextTick;
 
     // The tick of an extra round of checks. Writes can use up the disk reserve between two regular rounds, so a report
@@ -58,13 +59,16 @@ internal sealed class HealthMonitor(
     /// <summary>Detects that the disk hangs.</summary>
     public required DiskStallDetector Stalls { get; init; }
 
+    /// <summary>Detects the members that do not keep up with the log.</summary>
+    public required StallDetector Progress { get; init; }
+
     /// <summary>Acts on the leader priorities in the health reports.</summary>
     public required LeaderPreference Preference { get; init; }
 
     /// <summary>
-    /// Takes this member out of service. The node loop calls it once, as soon as the state is found corrupt.
+    /// Takes this member out of service, because its state is corrupt (true) or its files are gone (false).
     /// </summary>
-    public required Action Withdraw { get; init; }
+    public required Action<bool> Withdraw { get; init; }
 
     /// <summary>
     /// Called once, when this corrupt member may discard its state and its log. The host then restarts the member.
@@ -77,7 +81,7 @@ internal sealed class HealthMonitor(
     /// <summary>Records a peer's health report.</summary>
     public void OnVitals(Vitals vitals)
     {
-        var before = _heard.Find(known => known.Vitals.Member == vitals.Member).Vitals;
+        var before = VitalsOf(vitals.Member);
         if (core.Leader == context.Self
             && (vitals.WantsCompaction || (vitals.IsShortOfSpace && before is not { IsShortOfSpace: true })))
         {
@@ -89,6 +93,7 @@ internal sealed class HealthMonitor(
         {
             _heard.Add((vitals, context.Clock.Now));
             Preference.OnVitals(vitals);
+            Progress.OnVitals(vitals);
         }
     }
 
@@ -98,11 +103,12 @@ internal sealed class HealthMonitor(
     public void Tick(Queue<ProposalRequest> proposals)
     {
         Space.Tick(state.Machine.Work, context.Clock.Now);
-        Stalls.Tick(Stalls.IsBlocked ? _heard.Find(known => known.Vitals.Member == core.Leader).Vitals : null);
+        Stalls.Tick(Stalls.IsBlocked ? VitalsOf(core.Leader) : null);
+        Progress.Tick(Stalls.WaitingTicks, _vitalsOf ??= VitalsOf);
         Preference.Tick(
             isImpaired: Stalls.IsBlocked || _corruption is not null || repairer.MissingValues > 0
                 || repairer.FullCopyReason is not null,
-            isShort: Disk.IsShort || Memory.IsShort);
+            isUnfit: Disk.IsShort || Memory.IsShort || Progress.IsDistrusted);
         RunRoundIfDue(proposals);
     }
 
@@ -113,13 +119,16 @@ internal sealed class HealthMonitor(
         RunRoundIfDue(proposals);
     }
 
+    private Vitals? VitalsOf(NodeId member) => _heard.Find(known => known.Vitals.Member == member).Vitals;
+
     private void RunRoundIfDue(Queue<ProposalRequest> proposals)
     {
         var now = context.Clock.Now;
         var isExtra = now < _nextTick;
         var hasNews = now >= _extraTick || (Disk.IsShort && !_wasShortOfSpace) || Memory.HasChanged(state.Root.Stats)
             || Space.HasNews(state.Root, Disk.Usage);
-        if ((isExtra && !hasNews && !Preference.HasNews) || state.FeatureLevel < AlarmTable.LevelOfAllKinds)
+        if ((isExtra && !hasNews && !Preference.HasNews && !Progress.HasNews)
+            || state.FeatureLevel < AlarmTable.LevelOfAllKinds)
         {
             return;
         }
@@ -140,12 +149,12 @@ internal sealed class HealthMonitor(
             _corruption = finding;
             own = ComputeVitals(view);
             logger.StateIsCorrupt(finding);
-            Withdraw();
+            Withdraw(true);
         }
 
         Memory.Publish(cluster);
         Space.Update(view.Root, state.Machine.Work, cluster.All);
-        Send(own with { Candidacy = Preference.Report() }, cluster, view.Alarms);
+        Send(own with { Candidacy = Preference.Report(), Stalls = Progress.Report() }, cluster, view.Alarms);
         LogAlarms(view.Alarms.Alarms);
         if (_corruption is null)
         {

@@ -98,8 +98,8 @@ internal sealed class LeaderPreference(
 
     /// <summary>Tracks the stability of peers, and on the leader requests a transfer if one is due.</summary>
     /// <param name="isImpaired">Whether this member has a fault for which a leader gives up leadership.</param>
-    /// <param name="isShort">Whether this member is low on disk space or memory.</param>
-    public void Tick(bool isImpaired, bool isShort)
+    /// <param name="isUnfit">Whether this member is low on disk space or memory, or its link is suspect.</param>
+    public void Tick(bool isImpaired, bool isUnfit)
     {
         TrackLeader();
         foreach (var peer in _peers)
@@ -119,7 +119,7 @@ internal sealed class LeaderPreference(
 
         var keepsUp = _applyLag.Measure(core.AppliedIndex, core.Commit, Now) < _electionTicks;
         _own = (
-            IsReady: context.Options.LeaderPriority > 0 && keepsUp && !isImpaired && !isShort && !_isStopping,
+            IsReady: context.Options.LeaderPriority > 0 && keepsUp && !isImpaired && !isUnfit && !_isStopping,
             IsYielding: isImpaired || (_isStopping && Leads) || _target is not null);
     }
 

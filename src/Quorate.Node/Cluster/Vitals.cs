@@ -66,4 +66,7 @@ internal sealed record Vitals
 
     /// <summary>Whether the sender should lead; null if its release has no leader priorities.</summary>
     public Candidacy? Candidacy { get; init; }
+
+    /// <summary>The stalled members that the sender knows of.</summary>
+    public StallReport Stalls { get; init; } = StallReport.None;
 }

@@ -100,6 +100,9 @@ internal abstract record NodeInput
     /// <summary>A graceful shutdown has begun.</summary>
     public sealed record Stopping : NodeInput;
 
+    /// <summary>The data directory or the WAL was deleted or replaced.</summary>
+    public sealed record FilesMissing : NodeInput;
+
     /// <summary>Requests an election. The callback gets null once it has started.</summary>
     public sealed record ElectionAsked(Action<TransferRefusal?> Callback) : NodeInput;
 

@@ -95,6 +95,14 @@ public interface IHostedMember
     /// <summary>Whether the cluster continues without this member because its disk hangs. Cheap.</summary>
     internal DiskStall DiskStall => DiskStall.None;
 
+    /// <summary>
+    /// Whether the cluster continues without this member, because no entries reach it or its files are gone. Cheap.
+    /// </summary>
+    internal bool IsCutOff => false;
+
+    /// <summary>Whether files in use were deleted or replaced. Cheap.</summary>
+    internal bool HasLostFiles => false;
+
     /// <summary>The startup replay's progress through the committed log, in percent; null once it is done.</summary>
     internal int? ReplayPercent => null;
 

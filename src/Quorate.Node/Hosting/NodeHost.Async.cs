@@ -138,6 +138,12 @@ public sealed partial class NodeHost
     DiskStall IHostedMember.DiskStall => _member.DiskStall;
 
     /// <inheritdoc/>
+    bool IHostedMember.IsCutOff => _member.IsCutOff;
+
+    /// <inheritdoc/>
+    bool IHostedMember.HasLostFiles => _member.HasLostFiles;
+
+    /// <inheritdoc/>
     int? IHostedMember.ReplayPercent
     {
         get

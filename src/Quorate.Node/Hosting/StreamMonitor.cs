@@ -97,12 +97,13 @@ internal sealed class StreamMonitor
             || Array.Exists(_conditions, condition => condition.NeedsUpdate(status));
     }
 
-    private static StreamEnd? FindMembershipFault(MemberStatus status) => status switch
+    private StreamEnd? FindMembershipFault(MemberStatus status) => status switch
     {
         { NodeState: NodeState.Removed } => StreamEnd.Removed,
         { NodeState: NodeState.Unconfigured } => StreamEnd.Unconfigured,
-        { NodeState: NodeState.WentBack } or { Corruption: not null } or { IsRejected: true } => StreamEnd.Withdrawn,
-        _ => null,
+        { NodeState: NodeState.WentBack } or { Corruption: not null } or { MissingPath: not null }
+            or { IsRejected: true } => StreamEnd.Withdrawn,
+        _ => _member.IsCutOff ? StreamEnd.LinkStalled : null,
     };
 
     private StreamEnd? FindLeaderFault(MemberStatus status)

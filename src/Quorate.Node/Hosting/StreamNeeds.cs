@@ -9,7 +9,9 @@ internal enum StreamNeeds
     /// </summary>
     None = 0,
 
-    /// <summary>The node is an active member of a cluster, and the same member as when the call began.</summary>
+    /// <summary>
+    /// The node is an active member that receives entries, and the same member as when the call began.
+    /// </summary>
     Membership = 1,
 
     /// <summary>
@@ -59,4 +61,7 @@ internal enum StreamEnd
 
     /// <summary>The member cannot write its log, so it applies nothing while the cluster continues.</summary>
     DiskStalled,
+
+    /// <summary>The member gets the leader's heartbeats but not its entries.</summary>
+    LinkStalled,
 }

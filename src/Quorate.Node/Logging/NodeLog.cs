@@ -218,6 +218,12 @@ internal static partial class NodeLog
         "Member \"{To}\" is caught up and stable, and its leader priority {Priority} is above this member's {Own}.")]
     public static partial void PrefersLeader(this ILogger logger, string to, int priority, int own);
 
+    [LoggerMessage(1025, LogLevel.Warning, "Member \"{Member}\" {Description}.")]
+    public static partial void MemberStalled(this ILogger logger, string member, string description);
+
+    [LoggerMessage(1026, LogLevel.Information, "Member \"{Member}\" is no longer stalled.")]
+    public static partial void MemberResumed(this ILogger logger, string member);
+
     [LoggerMessage(1019, LogLevel.Information, "Transferring leadership to \"{To}\".")]
     public static partial void HandsOver(this ILogger logger, string to);
 
@@ -278,6 +284,13 @@ internal static partial class NodeLog
         "This member's state is corrupt: {Finding}. It rejects requests until it is repaired, which happens "
         + "automatically once a majority is available without it. Check this machine's memory and disk.")]
     public static partial void StateIsCorrupt(this ILogger logger, string finding);
+
+    [LoggerMessage(
+        1091, LogLevel.Error, "{Path} was deleted or replaced, so this member accepts no more writes. {Steps}")]
+    public static partial void FilesMissing(this ILogger logger, string path, string steps);
+
+    [LoggerMessage(1092, LogLevel.Warning, "Failed to record the end of the WAL at shutdown: {Reason}")]
+    public static partial void WalPositionNotSaved(this ILogger logger, string reason);
 
     [LoggerMessage(
         1081, LogLevel.Error,

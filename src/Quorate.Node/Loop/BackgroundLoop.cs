@@ -12,7 +12,7 @@ namespace Quorate.Node;
 /// backoff; it never stops the node.
 /// </remarks>
 internal sealed class BackgroundLoop(
-    Wal wal, LogWriter log, DataDirectory directory, StorageLogger facts, int electionTicks)
+    Wal wal, LogWriter log, DataDirectory directory, DirectoryMonitor files, StorageLogger facts, int electionTicks)
 {
     private readonly BackOff _noteBackOff = new(electionTicks);
     private readonly Lock _gate = new();
@@ -31,7 +31,8 @@ internal sealed class BackgroundLoop(
         {
             lock (_gate)
             {
-                return _preparing || HasNote || Array.Exists(_groups, static group => group.HasWork);
+                return files.Missing is null
+                    && (_preparing || HasNote || Array.Exists(_groups, static group => group.HasWork));
             }
         }
     }
@@ -62,9 +63,10 @@ internal sealed class BackgroundLoop(
         Wake();
     }
 
-    /// <summary>Counts down the retry delay of writes that failed on a full disk.</summary>
+    /// <summary>Advances the timers by one tick.</summary>
     public void Tick()
     {
+        files.Tick();
         lock (_gate)
         {
             _noteBackOff.Tick();
@@ -86,9 +88,20 @@ internal sealed class BackgroundLoop(
     public int Pump(int max)
     {
         var done = 0;
-        while (done < max && _kinds?.Step() == true)
+        try
         {
-            done++;
+            while (done < max && files.Missing is null && _kinds?.Step() == true)
+            {
+                done++;
+            }
+        }
+        catch (StorageException)
+        {
+            // A member whose files are gone stays up, because it may hold the last copy of the data.
+            if (!files.HasLostFiles())
+            {
+                throw;
+            }
         }
 
         return done;
@@ -148,7 +161,8 @@ internal sealed class BackgroundLoop(
             _preparing = false;
         }
 
-        var more = wal.PumpBackground();
+        files.Step();
+        var more = files.Missing is null && wal.PumpBackground();
         facts.Log(wal.TakeFacts());
         log.SegmentsChanged();
         lock (_gate)

@@ -96,6 +96,9 @@ internal sealed partial class NodeLoop
                 var target = _health.Preference.Choose(asked.Target);
                 _membership.TransferAsked(asked.Callback, _core.TransferLeadership(target));
                 break;
+            case NodeInput.FilesMissing:
+                _health.Withdraw(false);
+                break;
             case NodeInput.Stopping:
                 OnStopping();
                 break;

@@ -165,9 +165,24 @@ internal sealed partial class NodeLoop
         if (_membership.TakesPart || _health.Corruption is not null)
         {
             _health.Tick(_turn.Proposals);
+            ActOnStalls();
         }
 
         _membership.PublishStatus();
+    }
+
+    private void ActOnStalls()
+    {
+        var stalls = _health.Progress.Current;
+        foreach (var voter in _core.Config.Config.Voters)
+        {
+            _core.PeerStalled(voter, stalls.CauseOf(voter) is StallCause.Link or StallCause.Disk);
+        }
+
+        if (_health.Progress.MustStepDown)
+        {
+            _core.StepDown("its entries reach no quorum, although its heartbeats do; check this host's network");
+        }
     }
 
     private void MeasureLines()
@@ -218,6 +233,10 @@ internal sealed partial class NodeLoop
         else if (!_membership.TakesPart || !PeerCodec.TryDecode(frame.Body, out var arrived))
         {
             _context.Metrics.FrameDropped();
+            if (PeerFrame.KindOf(body) == PeerFrameKind.HeartbeatRequest)
+            {
+                _health.Progress.OnHeartbeatIgnored();
+            }
         }
         else if (arrived.Message is Message.AppendRequest && _late.ArePutOff)
         {

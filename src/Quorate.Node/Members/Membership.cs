@@ -11,6 +11,7 @@ internal sealed class Membership
     private const string LeavingWords = "this node is joining a different cluster";
     private const string WentBackWords = "this node has lost writes that it had acknowledged; use another member";
     private const string CorruptWords = "this node's state is corrupt; use another member";
+    private const string MissingWords = "this node's files were deleted or replaced; use another member";
     private const string StoppingWords = "this node is stopping";
     private readonly GroupContext _context;
     private readonly CoreView _core;
@@ -30,6 +31,7 @@ internal sealed class Membership
     private bool _hasApplied;
     private bool _wentBack;
     private bool _isCorrupt;
+    private bool _isWithdrawn;
 
     public Membership(
         GroupContext context, CoreView core, MembershipState membership, StatusPublisher status,
@@ -56,8 +58,8 @@ internal sealed class Membership
     /// <summary>
     /// Whether this node participates in Raft. During bootstrap it first waits for the other members.
     /// </summary>
-    /// <remarks>A node that is corrupt or has lost acknowledged entries does not participate.</remarks>
-    public bool TakesPart => _bootstrap.IsOver && !_wentBack && !_isCorrupt;
+    /// <remarks>A node that is corrupt, or has lost its files or acknowledged entries, does not participate.</remarks>
+    public bool TakesPart => _bootstrap.IsOver && !_wentBack && !_isWithdrawn;
 
     /// <summary>The reason to reject proposals, or null if they are accepted.</summary>
     public RefusalReason? WhyNoProposals =>
@@ -77,6 +79,8 @@ internal sealed class Membership
 
     /// <summary>Whether this node participates in Raft and no membership change is pending.</summary>
     public bool IsIdle => WhyNoProposals is null && _queue.IsEmpty && !_core.IsChanging;
+
+    private string WithdrawnWords => _isCorrupt ? CorruptWords : MissingWords;
 
     // Whether the node has no data, still has its initial configuration, and is not adding a member.
     private bool IsEmpty => _core.Config.Index <= LogIndex.Zero.Next && !_queue.IsInviting && !_membership.HoldsData;
@@ -100,9 +104,9 @@ internal sealed class Membership
         {
             _context.Completions.Add(asked.Waiter, ChangeOutcome.NotDone(ChangeRefusal.Busy, LeavingWords));
         }
-        else if (_wentBack || _isCorrupt)
+        else if (_wentBack || _isWithdrawn)
         {
-            var words = _wentBack ? WentBackWords : CorruptWords;
+            var words = _wentBack ? WentBackWords : WithdrawnWords;
             _context.Completions.Add(asked.Waiter, ChangeOutcome.NotDone(ChangeRefusal.NoLeader, words));
         }
         else
@@ -191,12 +195,13 @@ internal sealed class Membership
     }
 
     /// <summary>
-    /// Stops participating in Raft because this member's state is corrupt. To its peers it then appears to be down.
+    /// Stops participating in Raft because this member's state is corrupt or its files are gone. To its peers it then
+    /// appears to be down.
     /// </summary>
-    public void FoundCorrupt()
+    public void Withdraw(bool isCorrupt)
     {
-        _isCorrupt = true;
-        _queue.RejectAll(ChangeRefusal.NoLeader, CorruptWords);
+        (_isWithdrawn, _isCorrupt) = (true, _isCorrupt || isCorrupt);
+        _queue.RejectAll(ChangeRefusal.NoLeader, WithdrawnWords);
         _transfers.Stop();
     }
 
@@ -205,7 +210,7 @@ internal sealed class Membership
     /// before the next call.
     /// </summary>
     public ConfigProposal? NextProposal() =>
-        _wentBack || _isCorrupt ? null : _reconciler.NextProposal() ?? _queue.NextProposal();
+        _wentBack || _isWithdrawn ? null : _reconciler.NextProposal() ?? _queue.NextProposal();
 
     /// <summary>
     /// Notifies the component that planned a configuration change of whether the Raft core accepted it.
@@ -240,11 +245,11 @@ internal sealed class Membership
         NoteApplied();
         _membership.State = ComputeState();
 
-        // A corrupt member's Raft core no longer runs, so its role is stale. Report it as a follower without a leader,
-        // so that clients do not mistake it for the leader.
+        // A withdrawn member's Raft core no longer runs, so its role is stale. Report it as a follower without a
+        // leader, so that clients do not mistake it for the leader.
         var status = _core.Status();
         _status.Publish(
-            _isCorrupt ? status with { Role = RaftRole.Follower, Leader = NodeId.None, Followers = [] } : status);
+            _isWithdrawn ? status with { Role = RaftRole.Follower, Leader = NodeId.None, Followers = [] } : status);
     }
 
     /// <summary>Rejects a request that was still queued when the node stopped.</summary>
@@ -389,7 +394,7 @@ internal sealed class Membership
             return NodeState.Removed;
         }
 
-        if (!TakesPart)
+        if (!_bootstrap.IsOver || _isCorrupt)
         {
             return NodeState.FirstStart;
         }

@@ -121,6 +121,9 @@ public sealed class GroupLink
     /// <inheritdoc cref="PeerHub.FeatureLevelOf"/>
     internal uint FeatureLevelOf(NodeId peer) => _hub.FeatureLevelOf(peer);
 
+    /// <inheritdoc cref="PeerHub.FailuresOf"/>
+    internal LinkFailures FailuresOf(NodeId peer) => _hub.FailuresOf(peer);
+
     /// <inheritdoc cref="PeerHub.IsReceivingFrom"/>
     internal bool IsReceivingFrom(NodeId peer) => _hub.IsReceivingFrom(peer);
 

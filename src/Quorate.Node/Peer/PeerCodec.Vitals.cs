@@ -9,6 +9,7 @@ namespace Quorate.Node;
 /// | head | applied entry id | corrupt bool | allows repair bool | low disk space bool | quota i64 |
 /// | entry hashes | compact revision i64 | record hashes | flags u8, omitted if 0 |
 /// | with flag 16: priority u32 | ready bool | yielding bool | count u8 | connected member u64 ... |
+/// | then, if any member is stalled: blocks quorum bool | count u8 | (member u64, cause u8) ... |
 /// </code>
 /// </content>
 public static partial class PeerCodec
@@ -45,6 +46,7 @@ public static partial class PeerCodec
         if (vitals.Candidacy is { } candidacy)
         {
             WriteCandidacy(target, candidacy);
+            WriteStalls(target, vitals.Stalls);
         }
 
         return PeerFrame.End(target, start);
@@ -76,6 +78,7 @@ public static partial class PeerCodec
             HasSetRetention = (flags & SetRetentionFlag) != 0,
             IsLowOnSpace = (flags & LowOnSpaceFlag) != 0,
             Candidacy = (flags & CandidacyFlag) != 0 ? ReadCandidacy(ref reader) : null,
+            Stalls = (flags & CandidacyFlag) != 0 && reader.Left > 0 ? ReadStalls(ref reader) : StallReport.None,
         };
         return !reader.Failed;
     }
@@ -102,6 +105,33 @@ public static partial class PeerCodec
         }
 
         return new Candidacy(priority, isReady, isYielding, connected);
+    }
+
+    private static void WriteStalls(PeerBuffer target, StallReport stalls)
+    {
+        if (stalls.Members.Count == 0)
+        {
+            return;
+        }
+
+        target.Bool(stalls.BlocksQuorum);
+        target.U8(byte.CreateSaturating(stalls.Members.Count));
+        foreach (var (member, cause) in stalls.Members.Take(byte.MaxValue))
+        {
+            target.U64(member.Value);
+            target.U8((byte)cause);
+        }
+    }
+
+    private static StallReport ReadStalls(ref PeerReader reader)
+    {
+        var (blocksQuorum, members) = (reader.Bool(), new StalledMember[reader.U8()]);
+        for (var i = 0; i < members.Length; i++)
+        {
+            members[i] = new StalledMember(new NodeId(reader.U64()), (StallCause)reader.U8());
+        }
+
+        return new StallReport(members, blocksQuorum);
     }
 
     private static void WriteMarks(PeerBuffer target, HashMarks marks)

@@ -38,6 +38,7 @@ public sealed record PeerHello(
     private const byte LargeFramesFlag = 8;
     private const byte LargeRepairsFlag = 16;
     private const byte LevelLimitFlag = 32;
+    private const byte BuildFlag = 64;
     private static readonly byte[] Magic = "QUORATE\n"u8.ToArray();
 
     /// <summary>Whether this is a probe: the sender only wants the receiver's identity, and then disconnects.</summary>
@@ -70,6 +71,9 @@ public sealed record PeerHello(
 
     /// <summary>The level above which the leader must not raise the cluster; null for no limit.</summary>
     internal uint? FeatureLevelMax { get; init; }
+
+    /// <summary>The sender's version and commit; empty if it does not report them.</summary>
+    internal string Build { get; init; } = "";
 
     /// <summary>A random number chosen at the sender's startup; 0 if not provided.</summary>
     public ulong BootNonce { get; init; }
@@ -109,6 +113,11 @@ public sealed record PeerHello(
             target.U32(limit);
         }
 
+        if (Build.Length > 0)
+        {
+            target.String(Build);
+        }
+
         Invariant.Holds(PeerFrame.End(target, start), "a hello fits its frame");
     }
 
@@ -134,6 +143,7 @@ public sealed record PeerHello(
             BootNonce = reader.U64(),
             TicksRun = reader.U64(),
             FeatureLevelMax = (flags & LevelLimitFlag) != 0 ? reader.U32() : null,
+            Build = (flags & BuildFlag) != 0 ? reader.String(1, NameBytesMax) : "",
         };
         if (reader.Failed || !magic.SequenceEqual(Magic) || hello.Member == NodeId.None)
         {
@@ -146,7 +156,7 @@ public sealed record PeerHello(
     private byte Flags => (byte)(
         (Damaged ? DamagedFlag : 0) | (IsInquiry ? InquiryFlag : 0) | (IsInvitation ? InvitationFlag : 0)
         | (AcceptsLargeFrames ? LargeFramesFlag : 0) | (AcceptsLargeRepairs ? LargeRepairsFlag : 0)
-        | (FeatureLevelMax is null ? 0 : LevelLimitFlag));
+        | (FeatureLevelMax is null ? 0 : LevelLimitFlag) | (Build.Length > 0 ? BuildFlag : 0));
 
     private static bool ReadFlags(ref PeerReader reader, out byte flags)
     {

@@ -337,6 +337,7 @@ public sealed partial class PeerHub
     private bool Unlink(PeerLink link, PeerSession session, bool wasUp, bool rejected)
     {
         var wasLinked = link.IsUp;
+        link.CountFailure(session, _options.SilenceTicksMax);
         link.Leave(session);
         if (session.IsDialed)
         {

@@ -147,6 +147,15 @@ public sealed partial class PeerHub
     /// <summary>Whether a frame from this peer has partly arrived, so that a response may still follow.</summary>
     internal bool IsReceivingFrom(NodeId peer) => SessionsWith(peer).Any(static session => session.IsMidFrame);
 
+    /// <inheritdoc cref="LinkFailures"/>
+    internal LinkFailures FailuresOf(NodeId peer)
+    {
+        lock (_gate)
+        {
+            return Find(peer)?.Failures ?? default;
+        }
+    }
+
     /// <summary>The handshake of a connected peer, or null.</summary>
     internal PeerHello? HelloOf(NodeId peer)
     {
@@ -222,6 +231,15 @@ public sealed partial class PeerHub
         lock (_gate)
         {
             return Find(peer)?.FeatureLevelMax <= level;
+        }
+    }
+
+    /// <summary>Whether a peer ran another build than this one when it was last connected.</summary>
+    internal bool RunsOtherBuild(NodeId peer)
+    {
+        lock (_gate)
+        {
+            return Find(peer)?.Build is { } build && build != _options.Build;
         }
     }
 

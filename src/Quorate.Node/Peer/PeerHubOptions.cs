@@ -62,6 +62,9 @@ public sealed class PeerHubOptions
     /// <inheritdoc cref="PeerHello.FeatureLevelMax"/>
     internal uint? FeatureLevelMax { get; init; }
 
+    /// <inheritdoc cref="PeerHello.Build"/>
+    internal string Build { get; init; } = "";
+
     /// <summary>Returns the cluster's feature level, as applied on this member. Called from any thread.</summary>
     public Func<uint> LevelInForce { get; init; } = static () => 1;
 
@@ -163,6 +166,9 @@ public sealed class PeerHubOptions
     /// </summary>
     internal int SuccessionTicks => KeepAliveTicks * 3 / 2;
 
+    /// <summary>A member's <see cref="SilenceTicksMax"/>.</summary>
+    internal static int SilenceTicksFor(int electionTicks) => Math.Max(UsualSilenceTicks, 2 * electionTicks);
+
     internal PeerHello HelloTo(NodeId expected) => new(
         ProtocolMin, ProtocolMax, FeatureLevel, ClusterId, Self, DirectoryId, expected, Damaged: false,
         (uint)HeartbeatInterval.TotalMilliseconds, (uint)ElectionTimeout.TotalMilliseconds, Name, AdvertisedPeerUrls)
@@ -172,6 +178,7 @@ public sealed class PeerHubOptions
         State = State(),
         LevelInForce = LevelInForce(),
         FeatureLevelMax = FeatureLevelMax,
+        Build = Build,
         BootNonce = BootNonce,
     };
 }

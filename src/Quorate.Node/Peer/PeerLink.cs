@@ -116,6 +116,11 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     /// <summary>Whether the peer ran a release that cannot receive large frames when it was last connected.</summary>
     public bool NeedsSmallFrames { get; private set; }
 
+    public LinkFailures Failures { get; private set; }
+
+    /// <summary>The build that the peer ran when it was last connected; null if it never was.</summary>
+    public string? Build { get; private set; }
+
     /// <summary>Whether this record can be dropped: the peer is neither configured nor connected.</summary>
     public bool IsForgettable => Info is null && Dialed is null && Accepted is null;
 
@@ -191,6 +196,7 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     public PeerSession? Enter(PeerSession session, PeerHello hello)
     {
         NeedsSmallFrames = !hello.AcceptsLargeFrames;
+        Build = hello.Build;
         MetDirectory ??= hello.DirectoryId;
 
         // Reset the reconnect backoff if the peer has restarted. We detect a peer's exit when reconnecting to it is
@@ -224,6 +230,18 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
         Dialed = Dialed == session ? null : Dialed;
         Accepted = Accepted == session ? null : Accepted;
         SendOn(_current != session ? _current : Dialed is { IsUp: true } ? Dialed : Accepted);
+    }
+
+    /// <summary>Counts a closed session in <see cref="Failures"/>. Call it before <see cref="Leave"/>.</summary>
+    public void CountFailure(PeerSession session, int silenceTicksMax)
+    {
+        var other = session == _current ? Control : session == Control ? _current : null;
+        if (2 * other?.SilentTicks < silenceTicksMax)
+        {
+            Failures = new LinkFailures(
+                Failures.Lost + (session == _current ? 1 : 0),
+                Failures.TimedOut + (session.SilentTicks > silenceTicksMax ? 1 : 0));
+        }
     }
 
     /// <summary>

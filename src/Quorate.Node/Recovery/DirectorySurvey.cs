@@ -24,6 +24,7 @@ public sealed class DirectorySurvey
         var newest = snapshots.Count > 0 ? snapshots[0] : null;
         _entries = isLogVoid ? [] : log.Entries;
         Before = isLogVoid ? newest!.Last : log.Before;
+        IsLogBehindSnapshot = isLogVoid;
         Committed = isLogVoid ? newest!.Last : NewestCommitted(log, newest);
         Config = ConfigOf(isLogVoid ? [] : log.Configs, newest);
     }
@@ -71,6 +72,9 @@ public sealed class DirectorySurvey
     /// The last entry that the member may have acknowledged before it lost its log; zero if it never lost its log.
     /// </summary>
     internal EntryId LastHeld { get; }
+
+    /// <summary>Whether the log lacks the newest snapshot's last entry, and so is ignored.</summary>
+    internal bool IsLogBehindSnapshot { get; }
 
     /// <summary>The segment files of its newest snapshot.</summary>
     internal IReadOnlyList<SegmentInfo> Segments { get; private init; } = [];

@@ -24,6 +24,9 @@ public sealed class MemberSeams
     /// <summary>The memory that the process may use; null if it is unknown.</summary>
     internal long? MemoryLimitBytes { get; init; }
 
+    /// <inheritdoc cref="PeerHello.Build"/>
+    internal string Build { get; init; } = "";
+
     /// <summary>Connections to other members.</summary>
     public required IPeerTransport Transport { get; init; }
 

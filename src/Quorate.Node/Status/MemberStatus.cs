@@ -71,6 +71,12 @@ public sealed record MemberStatus
     /// </summary>
     public bool IsCorrupt { get; init; }
 
+    /// <summary>A path in the data directory that was deleted or replaced while the member ran, or null.</summary>
+    internal string? MissingPath { get; init; }
+
+    /// <summary>The members that do not keep up with the log, according to the leader.</summary>
+    internal StallReport Stalls { get; init; } = StallReport.None;
+
     /// <summary>Whether free disk space is below the reserve.</summary>
     public bool IsShortOfRoom { get; init; }
 

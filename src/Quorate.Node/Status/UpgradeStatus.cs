@@ -8,6 +8,9 @@ namespace Quorate.Node;
 /// <param name="HeldBy">The members whose settings allow no higher level: this one, or connected peers.</param>
 internal sealed record UpgradeStatus(uint Level, uint Supported, IReadOnlyList<NodeId> HeldBy)
 {
+    /// <summary>Whether some member runs another build than this one.</summary>
+    public bool IsMixed { get; init; }
+
     /// <summary>The state in <c>GET /status</c>; see docs/operations/upgrade.md.</summary>
-    public string State => HeldBy.Count > 0 ? "held" : Level < Supported ? "pending" : "finalized";
+    public string State => HeldBy.Count > 0 ? "held" : Level < Supported ? "pending" : IsMixed ? "mixed" : "finalized";
 }

@@ -49,6 +49,9 @@ internal sealed class CheckpointStore
     /// <summary>The settings for a state machine that keeps its values here.</summary>
     public StateMachineOptions StateOptions { get; }
 
+    /// <summary>Called before a checkpoint's root is written.</summary>
+    public Action? Saving { get; set; }
+
     /// <summary>Whether <see cref="DeleteGarbage"/> may have something to do. Thread-safe.</summary>
     public bool MayHaveGarbage => Interlocked.Read(ref _cleanedAt) != Changes;
 
@@ -72,6 +75,7 @@ internal sealed class CheckpointStore
     /// <exception cref="DamageException">The disk has not stored what was written.</exception>
     public long Save(SnapshotMetadata metadata, CheckpointRoot root)
     {
+        Saving?.Invoke();
         Snapshots.Files.SyncDirectory(Snapshots.Location);
         using var writer = Snapshots.Create(metadata);
         foreach (var piece in root.Encode())
@@ -83,6 +87,14 @@ internal sealed class CheckpointStore
         Interlocked.Increment(ref _changes);
         return writer.BytesWritten + root.SegmentBytes;
     }
+
+    /// <summary>
+    /// Returns the newest root or an open segment if its file was deleted, or null. Call it on the thread that saves
+    /// checkpoints and deletes garbage.
+    /// </summary>
+    public string? FindDeleted() => Snapshots.Files is not RealFileSystem ? null : Snapshots.List().Take(1)
+        .Select(newest => Path.Join(Snapshots.Location, SnapshotFormat.NameOf(newest.Last)))
+        .Concat(Segments.ListOpenPaths()).FirstOrDefault(OpenPaths.IsMissing);
 
     /// <inheritdoc cref="SnapshotDirectory.Retain"/>
     public void Retain(int count, LogIndex upTo)

@@ -66,6 +66,15 @@ public static class TypedCommand
             : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
     }
 
+    /// <summary>Instructions for saving the data of a running node whose files are gone.</summary>
+    internal static string StepsToRescue(MemberOptions options)
+    {
+        var url = options.AdvertiseClientUrls is [var first, ..] ? Word(NodeUrl.ReplaceWildcard(first)) : NoUrl;
+        return "If it was only moved or unmounted, put it back and restart this member. Otherwise replace the member, "
+            + "provided that the others have a leader. If they have none, this may be the only copy of the data, so "
+            + $"save it before you stop the member: `quorate snapshot save rescued.db --endpoints {url}`";
+    }
+
     private static string StepsToBeTaken(string command, MemberOptions options)
     {
         var empty = options.InMemory ? "" : $"clear its data with `{Reset(options.DataDirectory)}`, ";

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Quorate.Node;
 
 namespace Quorate.Server;
 
@@ -16,7 +17,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
 
     private const int QueuedMax = 10_000, TextMax = 512;
 
-    private static readonly TimeSpan FlushInterval = TimeSpan.FromSeconds(1), CloseTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FlushInterval = TimeSpan.FromSeconds(1), CloseTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Channel<byte[]> _lines = Channel.CreateBounded<byte[]>(QueuedMax);
     private readonly Lock _gate = new();
@@ -29,24 +30,32 @@ internal sealed partial class AuditLog : IAsyncDisposable
     private long _second;
     private int _denials;
     private long _dropped;
+    private volatile string? _error;
 
     /// <summary>Creates the file if it is missing, and starts writing.</summary>
-    /// <exception cref="IOException">The file cannot be opened.</exception>
+    /// <exception cref="IOException">Access is denied. Any other error may be an outage of a share.</exception>
     public AuditLog(string path, TimeProvider time, ILogger logger, Supervisor? supervisor = null)
     {
         (_path, _time, _logger) = (Path.GetFullPath(path), time, logger);
         try
         {
-            Append([]);
+            SetError(OptionalPath.TryCheck(() => Append([])) ? null : $"{_path} does not respond");
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        catch (UnauthorizedAccessException error)
         {
             throw new IOException($"cannot open the audit log (--audit-log): {error.Message}", error);
+        }
+        catch (IOException error)
+        {
+            SetError(error.Message);
         }
 
         _writing = (supervisor ?? new(logger, time)).RunAsync("audit log", _ => WriteAllAsync(), default);
         _timer = time.CreateTimer(_ => FlushDropped(isFinal: false), null, FlushInterval, FlushInterval);
     }
+
+    /// <summary>Why the last write failed; null if it succeeded.</summary>
+    public string? Error => _error;
 
     /// <summary>
     /// Queues an event. If the event has to be dropped, a later log line reports the number of dropped events.
@@ -124,7 +133,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
 
     private async Task WriteAllAsync()
     {
-        var (batch, isFailing) = (new ArrayBufferWriter<byte>(), false);
+        var batch = new ArrayBufferWriter<byte>();
         while (await _lines.Reader.WaitToReadAsync())
         {
             var count = 0;
@@ -136,22 +145,27 @@ internal sealed partial class AuditLog : IAsyncDisposable
             try
             {
                 Append(batch.WrittenSpan);
-                isFailing = false;
+                SetError(null);
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
-                if (!isFailing)
-                {
-                    LogWriteFailed(_logger, error.Message);
-                }
-
-                isFailing = true;
+                SetError(error.Message);
                 lock (_gate)
                 {
                     _dropped += count;
                 }
             }
         }
+    }
+
+    private void SetError(string? error)
+    {
+        if (error is not null && _error is null)
+        {
+            LogWriteFailed(_logger, error);
+        }
+
+        _error = error;
     }
 
     // Reopens the file for each batch of lines, so that the file can be rotated by renaming it.

@@ -1,3 +1,4 @@
+using Quorate.Node;
 using Quorate.Storage;
 
 namespace Quorate.Server;
@@ -7,9 +8,12 @@ internal sealed class BackupDirectory(string path) : IBackupDestination
 {
     private const string PartialSuffix = ".partial";
 
+    private volatile bool _mustCreate;
+    private volatile bool _wasWritable;
+
     public bool IsShared => false;
 
-    /// <summary>Creates the directory if necessary, and checks that it is writable.</summary>
+    /// <summary>Validates the path, and tries to create the directory.</summary>
     /// <param name="path">The directory.</param>
     /// <param name="dataDirectory">The node's data directory, which must not contain it.</param>
     public static BackupDirectory Open(string path, string dataDirectory)
@@ -21,28 +25,59 @@ internal sealed class BackupDirectory(string path) : IBackupDestination
             throw new IOException($"--backup-dir {path} must be outside the data directory");
         }
 
-        try
+        // Only a wrong setting fails startup. Any other error may be an outage of a file share, and fails the backups.
+        var directory = new BackupDirectory(path) { _mustCreate = true };
+        _ = OptionalPath.TryCheck(() =>
         {
-            new RealFileSystem().CreateDirectory(path);
-            File.Create(Path.Combine(path, Path.GetRandomFileName()), 1, FileOptions.DeleteOnClose).Dispose();
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or StorageException)
-        {
-            throw new IOException($"cannot write to --backup-dir {path}: {error.Message}", error);
-        }
+            for (var part = path; part is not null; part = Path.GetDirectoryName(part))
+            {
+                if (File.Exists(part) && new FileInfo(part).LinkTarget is null)
+                {
+                    throw new IOException($"cannot write to --backup-dir {path}: {part} is not a directory");
+                }
+            }
 
-        return new BackupDirectory(path);
+            try
+            {
+                directory.List(CancellationToken.None);
+                directory.CheckWritable();
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException or StorageException)
+            {
+                // The first backup attempt reports this.
+            }
+        });
+        return directory;
     }
 
     public string PathOf(string name) => Path.Combine(path, name);
 
-    // Checks file.Exists, because another member that shares the directory may delete a file during the listing.
-    public IReadOnlyList<StoredFile> List(CancellationToken cancellationToken) =>
-    [
-        .. from file in new DirectoryInfo(path).EnumerateFiles()
-           where file.Exists && !file.Name.EndsWith(PartialSuffix, StringComparison.Ordinal)
-           select new StoredFile(file.Name, file.Length, file.LastWriteTimeUtc),
-    ];
+    public void CheckWritable()
+    {
+        if (!_wasWritable)
+        {
+            File.Create(PathOf(Path.GetRandomFileName()), 1, FileOptions.DeleteOnClose).Dispose();
+            _wasWritable = true;
+        }
+    }
+
+    public IReadOnlyList<StoredFile> List(CancellationToken cancellationToken)
+    {
+        // A directory that disappears later is not created again, because its share may have been unmounted.
+        if (_mustCreate)
+        {
+            new RealFileSystem().CreateDirectory(path);
+            _mustCreate = false;
+        }
+
+        // Check file.Exists, because another member that shares the directory may delete a file during the listing.
+        return
+        [
+            .. from file in new DirectoryInfo(path).EnumerateFiles()
+               where file.Exists && !file.Name.EndsWith(PartialSuffix, StringComparison.Ordinal)
+               select new StoredFile(file.Name, file.Length, file.LastWriteTimeUtc),
+        ];
+    }
 
     public long Save(string name, Action<Stream> write, Func<long> expectedBytes, CancellationToken cancellationToken)
     {

@@ -15,6 +15,11 @@ internal interface IBackupDestination : IDisposable
     /// <summary>The full path or URL of a file, or of the destination itself if the name is empty.</summary>
     string PathOf(string name);
 
+    /// <summary>Fails if the destination has been read-only since startup, even while no backup is due.</summary>
+    void CheckWritable()
+    {
+    }
+
     IReadOnlyList<StoredFile> List(CancellationToken cancellationToken);
 
     /// <summary>

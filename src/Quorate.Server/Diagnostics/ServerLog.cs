@@ -149,6 +149,12 @@ internal static partial class ServerLog
         "Local disk is stalled; sending clients to other members until the pending WAL write completes.")]
     public static partial void DiskStalled(this ILogger logger);
 
+    [LoggerMessage(
+        2296, LogLevel.Warning,
+        "The leader's heartbeats arrive, but its entries do not; sending clients to other members. Check the MTU and "
+        + "the firewalls between this host and the leader.")]
+    public static partial void LinkStalled(this ILogger logger);
+
     [LoggerMessage(2295, LogLevel.Information, "Enabled authentication with the configured root password.")]
     public static partial void AuthBootstrapped(this ILogger logger);
 

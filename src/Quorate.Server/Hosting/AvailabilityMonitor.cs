@@ -40,6 +40,10 @@ internal static class AvailabilityMonitor
             {
                 logger.DiskStalled();
             }
+            else if (member is { IsCutOff: true, HasLostFiles: false })
+            {
+                logger.LinkStalled();
+            }
             else if (next == Availability.Excluded)
             {
                 logger.GrpcClosed();
@@ -48,7 +52,7 @@ internal static class AvailabilityMonitor
     }
 
     private static Availability Compute(IHostedMember member) =>
-        member.DiskStall == DiskStall.Lasting || member.HasLeft
+        member.DiskStall == DiskStall.Lasting || member.IsCutOff || member.HasLeft
             || (member.Raft.Leader == NodeId.None && member.Status.IsRejected) ? Availability.Excluded
         : member.CatchUp == CatchUp.Done ? Availability.Serving
         : Availability.CatchingUp;

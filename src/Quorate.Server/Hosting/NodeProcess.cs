@@ -75,6 +75,7 @@ internal sealed class NodeProcess : IAsyncDisposable
             LogDisk = static listener => new LogThread(listener),
             MeasureDisk = settings.InMemory ? null : () => DiskRoom.Measure(settings.DataDirectory),
             MemoryLimitBytes = options.MemoryLimitBytes ?? ProcessMemory.FindLimitBytes(),
+            Build = ProductVersion.Build,
             Transport = options.WrapTransport?.Invoke(transport) ?? transport,
             AnswerToHttp = StrayClients.RespondAtPeerPort(settings),
             Random = new CryptoRandom(),

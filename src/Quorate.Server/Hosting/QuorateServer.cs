@@ -211,6 +211,13 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         stop => MustStop(stop.Exception!.GetBaseException()), CancellationToken.None,
         TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 
+    /// <summary>Waits until the node is first ready to serve requests. Returns false if it stops before that.</summary>
+    internal async Task<bool> WaitUntilReadyAsync()
+    {
+        await _ready;
+        return !_starting.IsCancellationRequested && !Stopped.IsCompleted;
+    }
+
     /// <summary>Returns a message for each invalid option.</summary>
     internal static string[] FindFaults(ServerOptions options, MemberOptions settings) =>
         [.. options.Validate(), .. settings.Validate(), .. AdvertisedUrls.FindFaults(settings)];

@@ -65,6 +65,10 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
     /// <summary>Diagnoses a status. Returns null if nothing is wrong or an election will fix it.</summary>
     public Outage? Of(MemberStatus status) => status.NodeState switch
     {
+        _ when status.MissingPath is { } path => new Outage(
+            "files_missing",
+            $"\"{status.Name}\" accepts no more writes, because {path} was deleted or replaced. "
+            + TypedCommand.StepsToRescue(settings)),
         NodeState.Removed => new Outage(
             "removed",
             $"\"{status.Name}\" was removed from its cluster; to add it again, "
@@ -84,11 +88,28 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             $"\"{status.Name}\" has damaged data and is waiting for a leader to restore it: start the other members; "
             + "if they cannot elect a leader, stop them, keep all data directories, and check each with `quorate db "
             + "verify DIR`"),
+        _ when status.Stalls.BlocksQuorum => OfStalls(status),
         _ when status.Raft.Leader == NodeId.None || status.Raft.Leader == status.Raft.Self => WithoutQuorum(status),
-        _ when member.CheckDisk() is { } stalled => new Outage(
-            stalled.Reason, $"the disk of \"{status.Name}\" is stalled: check that disk, and use another member"),
-        _ => null,
+        _ when member.DiskStall == DiskStall.Lasting => new Outage(
+            ServingGate.DiskStalled.Reason,
+            $"the disk of \"{status.Name}\" is stalled: check that disk, and use another member"),
+        _ => OfStalls(status),
     };
+
+    /// <summary>Diagnoses the stalls that make this member's writes fail, although its reads may succeed.</summary>
+    public static Outage? OfStalls(MemberStatus status)
+    {
+        return status.Stalls.BlocksQuorum
+            ? new Outage(
+                "quorum_stalled",
+                "new entries cannot be replicated to a quorum: "
+                + string.Join("; ", status.Stalls.Members.Select(Describe)))
+            : status.Stalls.CauseOf(status.Raft.Self) is { } cause and (StallCause.Link or StallCause.Forwarding)
+                ? new Outage(ServingGate.LinkStalled.Reason, Describe(new(status.Raft.Self, cause)))
+                : null;
+
+        string Describe(StalledMember one) => $"\"{LeaderInfo.NameOf(status, one.Id)}\" {one.Description}";
+    }
 
     private static string NoSpace(MemberStatus status) =>
         $"the disk of \"{status.Name}\" is full: free some space, or use another member";

@@ -47,7 +47,7 @@ internal sealed class Proposer(
     /// <summary>Authorizes a command, and waits until it can be proposed.</summary>
     public async ValueTask<Outcome<Proposal>> PrepareAsync(ValidCommand valid, CallOptions options)
     {
-        if ((await attempts.WaitUntilServingAsync(options) ?? member.CheckDisk()) is { } unavailable)
+        if ((await attempts.WaitUntilServingAsync(options) ?? member.CheckStall()) is { } unavailable)
         {
             return unavailable;
         }

@@ -21,9 +21,19 @@ internal static class ServingGate
         Reason = "disk_stalled",
     };
 
-    /// <summary>Returns an error if a write or a linearizable read would only wait for a disk that hangs.</summary>
-    public static Failure? CheckDisk(this IHostedMember member) =>
-        member.DiskStall == DiskStall.Lasting ? DiskStalled : null;
+    /// <summary>The error of a follower that receives no entries. The request has had no effect.</summary>
+    public static readonly Failure LinkStalled = new(
+        FailureCode.NoLeader, "this member gets the leader's heartbeats but not its entries; use another member")
+    {
+        Reason = "link_stalled",
+    };
+
+    /// <summary>Returns an error if a write or a linearizable read would wait in vain at this member.</summary>
+    public static Failure? CheckStall(this IHostedMember member) =>
+        member.HasLostFiles ? Failures.Of(RefusalReason.NoLeader)
+        : member.DiskStall == DiskStall.Lasting ? DiskStalled
+        : member.IsCutOff ? LinkStalled
+        : null;
 
     /// <summary>
     /// Returns null if this member has caught up and is still in the cluster, so that clients can rely on its keys,

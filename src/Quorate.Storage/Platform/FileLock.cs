@@ -15,9 +15,13 @@ internal sealed partial class FileLock : IDisposable
     private const int NonBlocking = 4;
     private const int Unlock = 8;
 
+    private readonly string _path;
     private readonly SafeFileHandle _file;
 
-    private FileLock(SafeFileHandle file) => _file = file;
+    private FileLock(string path, SafeFileHandle file) => (_path, _file) = (path, file);
+
+    /// <inheritdoc cref="OpenPaths.IsReplaced"/>
+    public bool IsReplaced => OpenPaths.IsReplaced(_path, _file);
 
     /// <summary>Locks a file, creating it if needed. Returns null if it is already locked.</summary>
     /// <exception cref="StorageException">The file system does not provide locks.</exception>
@@ -36,7 +40,7 @@ internal sealed partial class FileLock : IDisposable
 
         if (OperatingSystem.IsWindows() || Flock(file, Exclusive | NonBlocking) == 0)
         {
-            return new FileLock(file);
+            return new FileLock(path, file);
         }
 
         var errno = Marshal.GetLastPInvokeError();

@@ -22,6 +22,9 @@ internal sealed class RealFile : IFile, IUncachedFile, IResidentFile
 
     public long Length => SystemFault.Guard(Path, "measure", () => RandomAccess.GetLength(_handle));
 
+    /// <summary>Whether the file was deleted or replaced, so that what is written to it will be lost.</summary>
+    public bool IsUnlinked => OpenPaths.IsMissing(Path) || OpenPaths.IsReplaced(Path, _handle);
+
     /// <inheritdoc cref="DirectWriter.FallbackReason"/>
     public string? DirectIoFallback => _direct?.FallbackReason;
 

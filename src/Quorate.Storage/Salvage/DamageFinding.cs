@@ -12,7 +12,10 @@ internal sealed record DamageFinding(string Path, long Offset, string What)
     /// <summary>The revision of the damaged value; null for any other damage.</summary>
     public long? Revision { get; init; }
 
+    /// <summary>Whether <see cref="What"/> is a complete message, which names the path.</summary>
+    internal bool IsMessage { get; init; }
+
     public static DamageFinding Of(StorageException fault) => fault is DamageException damage
         ? new(damage.Path, damage.Offset, damage.What)
-        : new(fault.Path, 0, fault.Message);
+        : new(fault.Path, 0, fault.Message) { IsMessage = true };
 }

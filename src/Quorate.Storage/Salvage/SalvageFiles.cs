@@ -13,6 +13,13 @@ internal sealed class SalvageFiles(IFileSystem files)
     /// <summary>The damage reported so far, without duplicates.</summary>
     public IReadOnlyList<DamageFinding> Findings => _findings;
 
+    /// <inheritdoc cref="WalVolumes.RequireLog"/>
+    public void RequireWalVolume(string directory, DirectoryLife life)
+    {
+        using var volumes = new WalVolumes(files, directory);
+        volumes.RequireLog(life);
+    }
+
     /// <summary>
     /// Creates a file system that reads the real files but keeps all writes in memory. Code that modifies files when it
     /// opens them can then run without changing the disk.

@@ -14,11 +14,18 @@ internal sealed class WalSalvage
     private LogIndex _committed;
     private ulong _lastComplete;
     private ulong? _tornAtStartup;
+    private bool _isOutdated;
 
     /// <summary>Reads the WAL, and reports its damage.</summary>
     public WalSalvage(SalvageSource source)
     {
         _source = source;
+        if (!IsPresent())
+        {
+            IsEndUnknown = true;
+            return;
+        }
+
         var (slot, frames) = (ReadSlot(), ReadFrames());
         CheckAsAtStartup();
         if (frames is [.., var last] && last.Header.Number > slot?.Number && !IsCutOff(last) && IsTorn(last))
@@ -34,7 +41,7 @@ internal sealed class WalSalvage
             ContinueAfter(group.Last, followsDamage: true);
         }
 
-        IsEndUnknown = frames.Count == 0 || source.LastHeld > Last
+        IsEndUnknown = frames.Count == 0 || source.LastHeld > Last || _isOutdated
             || (AtStartup is null && MayContinue(frames[^1], slot?.Number));
     }
 
@@ -57,6 +64,20 @@ internal sealed class WalSalvage
     public bool HasTornTail { get; private set; }
 
     private SalvageFiles Files => _source.Files;
+
+    // A WAL without any file is reported once, and in the same words as at startup.
+    private bool IsPresent()
+    {
+        var isPresent = false;
+        Files.Check(() =>
+        {
+            Files.RequireWalVolume(_source.Directory, _source.Generation);
+            isPresent = Files.List(_source.WalPath).All(WalVolumes.IsIgnored)
+                ? throw DataDirectory.LogIsGone(_source.WalPath)
+                : true;
+        });
+        return isPresent;
+    }
 
     private SlotState? ReadSlot()
     {
@@ -108,7 +129,7 @@ internal sealed class WalSalvage
     {
         if (_segments.Count == 0)
         {
-            throw new DamageException(_source.WalPath, 0, "the WAL is missing");
+            throw DataDirectory.LogIsGone(_source.WalPath);
         }
 
         var overlay = Files.CreateOverlay();
@@ -138,6 +159,12 @@ internal sealed class WalSalvage
                 Files.Report(DamageFinding.Of(skipped.Damage));
             }
         }
+
+        // This stays set if the check throws.
+        _isOutdated = true;
+        new WalPosition(overlay, _source.WalPath, _source.SnapshotPath, _source.Identity)
+            .Require(wal, _source.LastHeld);
+        _isOutdated = false;
     });
 
     private void Replay(SalvagedFrame frame)

@@ -299,7 +299,7 @@ public sealed class SnapshotDirectory
         else if (SnapshotFormat.LastOf(name) is not { } last)
         {
             if (!DamagedFiles.IsOne(name) && SnapshotFormat.SegmentIdOf(name) is null
-                && name is not (ScrubProgress.FileName or ErasedPurges.FileName))
+                && name is not (ScrubProgress.FileName or ErasedPurges.FileName or WalPosition.FileName))
             {
                 _facts.Add(new StorageFact.UnknownFile(path));
             }

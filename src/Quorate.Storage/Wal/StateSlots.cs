@@ -54,6 +54,8 @@ internal sealed class StateSlots : IDisposable
         Newest = newest;
     }
 
+    public IFile File => _file;
+
     /// <summary>The content of the newest valid slot at the time the file was opened.</summary>
     public SlotState Newest { get; }
 

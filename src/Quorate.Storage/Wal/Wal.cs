@@ -29,6 +29,7 @@ public sealed class Wal : IDisposable
     private volatile bool _isFrameStalled;
     private bool _isFallbackReported;
     private long _writtenBytes;
+    private ulong _writtenFrame;
 
     private Wal(RecoveredLog log, SegmentMaker maker, FactList facts, LogSegments segments, LogIdentity identity)
     {
@@ -41,7 +42,7 @@ public sealed class Wal : IDisposable
         _position = Math.Max(log.Position, _segment.FirstFrame);
         _end = log.End;
         _postponed = log.Postponed;
-        HasFrames = log.End.Number > 0;
+        RecoveredFrame = log.End.Number;
         RecoveryFacts = log.Facts;
         foreach (var group in log.Groups)
         {
@@ -53,7 +54,7 @@ public sealed class Wal : IDisposable
     /// Whether recovery found any frame. A frame is written when a log is created, so an existing log without frames
     /// has lost its data.
     /// </summary>
-    public bool HasFrames { get; }
+    public bool HasFrames => RecoveredFrame > 0;
 
     /// <summary>The events that occurred during recovery.</summary>
     public IReadOnlyList<StorageFact> RecoveryFacts { get; }
@@ -93,6 +94,12 @@ public sealed class Wal : IDisposable
 
     /// <summary>The size of all frames written since the log was opened. Thread-safe.</summary>
     internal long WrittenBytes => Volatile.Read(ref _writtenBytes);
+
+    /// <summary>The number of the last frame that recovery found.</summary>
+    internal ulong RecoveredFrame { get; }
+
+    /// <summary>The number of the last frame made durable since the log was opened, or 0. Thread-safe.</summary>
+    internal ulong WrittenFrame => Volatile.Read(ref _writtenFrame);
 
     /// <summary>Opens and recovers the log in a directory, or creates one if there is none. This call blocks.</summary>
     /// <exception cref="DamageException">Acknowledged data is damaged or cannot be read.</exception>
@@ -197,6 +204,7 @@ public sealed class Wal : IDisposable
             write.Plan is not null && write.Plan == _outstanding, "the frame that was written is the outstanding one");
         _segments.Apply(write.Plan);
         _outstanding = null;
+        Volatile.Write(ref _writtenFrame, write.Plan.Header.Number);
         Volatile.Write(ref _writtenBytes, _writtenBytes + write.Bytes);
         SealNeeded = write.Plan.Slot is null;
         if (_isFrameStalled)
@@ -287,6 +295,18 @@ public sealed class Wal : IDisposable
     /// </summary>
     internal void Limit(long? growthBytesMax, bool shedsPrepared) =>
         (_maker.GrowthBytesMax, _maker.ShedsPrepared) = (growthBytesMax, shedsPrepared && growthBytesMax is not null);
+
+    /// <summary>Returns a file in use that was deleted or replaced, or null. Background thread only.</summary>
+    internal string? FindUnlinked()
+    {
+        IFile newest;
+        lock (_segments.Gate)
+        {
+            newest = _segments.Get(_segments.Newest).File;
+        }
+
+        return Array.Find([_slots.File, newest], static file => file is RealFile { IsUnlinked: true })?.Path;
+    }
 
     /// <summary>Returns the storage events since the last call.</summary>
     public IReadOnlyList<StorageFact> TakeFacts() => _facts.Take();

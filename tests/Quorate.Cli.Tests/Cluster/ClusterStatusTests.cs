@@ -61,6 +61,38 @@ public sealed class ClusterStatusTests : IAsyncLifetime
             "\nQuorum at risk: 2 of 3 voters are up (2 needed); the leader is n1; down: n3.\n", shown.Out);
     }
 
+    [Theory]
+    [InlineData(1, "quorum=ok voters=3 up=2 stalled=n3", "Quorum at risk", "n3")]
+    [InlineData(6, "quorum=stalled voters=3 up=1 stalled=n2,n3", "Quorum stalled", "n2", "n3")]
+    public async Task Stalled_member_is_named_and_does_not_count_as_up(
+        int exitCode, string line, string title, params string[] stalled)
+    {
+        var list = stalled.Select(name => $$"""{"id":"{{name}}","cause":"link","description":"gets no data"}""");
+        _fields[0] = $"\"stalled\":[{string.Join(',', list)}],";
+
+        var (piped, check) = (await RunAsync(), await RunAsync("--check"));
+
+        Assert.Equal((exitCode, exitCode), (piped.ExitCode, check.ExitCode));
+        Assert.EndsWith($"\ncluster {line}\n", piped.Out);
+        Assert.Matches($"{title}: .* n3 gets no data", check.Out);
+    }
+
+    [Fact]
+    public async Task Upgrade_is_not_finalized_while_any_member_knows_of_another_build()
+    {
+        foreach (var (i, state) in ((string[])["finalized", "finalized", "mixed"]).Index())
+        {
+            _fields[i] = $$"""
+                "featureLevel":{"current":8,"supported":8,"state":"{{state}}"},
+                """;
+        }
+
+        var (piped, shown) = (await RunAsync(), await RunAsync("-o", "wide"));
+
+        Assert.DoesNotContain("finalized", piped.Out + shown.Out);
+        Assert.Contains("the members run different builds", shown.Out);
+    }
+
     [Fact]
     public async Task Status_with_the_cluster_flag_off_queries_only_the_given_endpoints()
     {

@@ -72,6 +72,36 @@ public sealed class SalvageCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Damaged_old_value_is_left_out_of_the_history_instead_of_becoming_a_delete()
+    {
+        Flip("outdated");
+
+        var run = await TestRun.OfAsync(["db", "salvage", Data, Backup]);
+        await TestRun.OfAsync(["snapshot", "restore", Backup, "--data-dir", _made.PathOf("new")]);
+
+        Assert.Equal(0, run.ExitCode);
+        using var file = new RealFileSystem().Open(Backup, writable: false);
+        Assert.DoesNotContain(new BackupFile(file).ToState().Versions, static version => version.IsDelete);
+        Assert.Equal(("grüße=current other=1", 3), await LoadAsync(_made.PathOf("new")));
+    }
+
+    [FactNeeding(Needs.Unix)]
+    public async Task Commands_agree_that_the_WAL_volume_is_not_mounted_and_an_empty_salvage_fails()
+    {
+        Directory.Move(Path.Join(Data, "wal"), _made.PathOf("disk"));
+        Directory.CreateSymbolicLink(Path.Join(Data, "wal"), _made.PathOf("unmounted"));
+
+        var verified = await TestRun.OfAsync(["db", "verify", Data]);
+        var recovered = await TestRun.OfAsync(["recover", "--data-dir", Data, "--yes"]);
+        var salvaged = await TestRun.OfAsync(["db", "salvage", Data, Backup]);
+
+        Assert.All([verified, recovered, salvaged], static run =>
+            Assert.Equal((1, true), (run.ExitCode, (run.Out + run.Error).Contains("Mount its volume"))));
+        Assert.Contains("--keep-uncertain saves 2 keys", salvaged.Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await TestRun.OfAsync(["db", "salvage", Data, Backup, "--keep-uncertain"])).ExitCode);
+    }
+
+    [Fact]
     public async Task Salvage_rejects_an_existing_output_file_or_a_data_directory_that_is_in_use()
     {
         File.WriteAllText(Backup, "an earlier backup");

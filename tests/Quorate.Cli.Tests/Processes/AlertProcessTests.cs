@@ -159,11 +159,12 @@ public sealed class AlertProcessTests : IDisposable
         from target in panel!["targets"]!.AsArray()
         select $"{target!["expr"]}".Replace("$job", "kv").Replace("$__rate_interval", "5m").Replace(" > 0", "");
 
-    // Lists the metrics that must exist, because a rule with a misspelled metric would never fire. The alarm and
-    // certificate metrics are excluded, since this cluster has neither.
+    // Lists the metrics that must exist, because a rule with a misspelled metric would never fire. The alarm,
+    // certificate and stalled member metrics are excluded, since this cluster has none of these.
     private static IEnumerable<string> MetricsOfRules() =>
         Regex.Matches(Read("alerts.yaml"), @"\b(etcd|quorate|grpc_server)_\w+").Select(match => match.Value)
-            .Except(["etcd_debugging_server_alarms", "quorate_tls_certificate_expiry_timestamp_seconds"]);
+            .Except(["etcd_debugging_server_alarms", "quorate_tls_certificate_expiry_timestamp_seconds"])
+            .Except(["quorate_raft_member_stalled"]);
 
     // Fills the node toward the named limit, a few percent per Prometheus scrape, until its NearlyFull alert fires.
     // Then keeps writing until puts are rejected.

@@ -10,6 +10,7 @@ public sealed class SystemdProcessTests : IDisposable
 {
     private readonly TempFolder _directory = new();
     private readonly int _clients = Ports.Take();
+    private readonly string[] _peers = [.. Enumerable.Range(0, 3).Select(_ => $"http://127.0.0.1:{Ports.Take()}")];
 
     private string NotifySocket => Path.Combine(_directory, "notify");
 
@@ -30,6 +31,28 @@ public sealed class SystemdProcessTests : IDisposable
         Assert.True(live.IsSuccessStatusCode);
     }
 
+    [TheoryNeeding(Needs.Linux)]
+    [InlineData("quorate", "serve", "--notify-ready=quorum")]
+    [InlineData("etcd")]
+    public async Task Member_reports_ready_only_with_a_quorum_if_it_is_set_to_or_named_etcd(
+        string name, params string[] arguments)
+    {
+        using var systemd = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        systemd.Bind(new UnixDomainSocketEndPoint(NotifySocket));
+        var link = Path.Combine(_directory, name);
+        File.CreateSymbolicLink(link, Path.ChangeExtension(Build.UnderTest.Executable, null));
+
+        using var first = new ChildProcess(
+            [link, .. arguments, .. FlagsOf(0, _clients)], [("NOTIFY_SOCKET", NotifySocket)]);
+        first.AwaitLine("Serving clients");
+        using var second = QuorateProcess.Start(["serve", .. FlagsOf(1, Ports.Take())]);
+        second.AwaitLine("Serving clients");
+        Assert.Equal(0, systemd.Available);
+        using var third = QuorateProcess.Start(["serve", .. FlagsOf(2, Ports.Take())]);
+
+        await Wait.UntilAsync(() => systemd.Available > 0);
+    }
+
     [FactNeeding(Needs.Linux)]
     public void A_warning_is_logged_if_the_systemd_notification_socket_is_missing()
     {
@@ -40,13 +63,13 @@ public sealed class SystemdProcessTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    private QuorateProcess ServeFirstMember()
-    {
-        string[] peers = [.. Enumerable.Range(0, 3).Select(_ => $"http://127.0.0.1:{Ports.Take()}")];
-        return QuorateProcess.StartWith(
-            [("NOTIFY_SOCKET", NotifySocket)],
-            "serve", "--name", "n1", "--data-dir", Path.Combine(_directory, "data"),
-            "--listen-client-urls", $"http://127.0.0.1:{_clients}", "--listen-peer-urls", peers[0],
-            "--initial-cluster", $"n1={peers[0]},n2={peers[1]},n3={peers[2]}");
-    }
+    private QuorateProcess ServeFirstMember() =>
+        QuorateProcess.StartWith([("NOTIFY_SOCKET", NotifySocket)], ["serve", .. FlagsOf(0, _clients)]);
+
+    private string[] FlagsOf(int member, int clients) =>
+    [
+        "--name", $"n{member}", "--data-dir", Path.Combine(_directory, $"n{member}"),
+        "--listen-client-urls", $"http://127.0.0.1:{clients}", "--listen-peer-urls", _peers[member],
+        "--initial-cluster", $"n0={_peers[0]},n1={_peers[1]},n2={_peers[2]}",
+    ];
 }

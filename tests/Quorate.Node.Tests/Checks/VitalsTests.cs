@@ -62,6 +62,25 @@ public sealed class VitalsTests
             Enumerable.Range(1, added.Length), cut => PeerCodec.TryReadVitals(body.AsSpan(..^cut), out _));
     }
 
+    [Fact]
+    public void Stalled_members_follow_the_fields_that_the_previous_release_reads()
+    {
+        var (plain, extended) = (new PeerBuffer(), new PeerBuffer());
+        var vitals = Sample with { Candidacy = new Candidacy(Priority: 0, IsReady: true, IsYielding: false, []) };
+        var stalls = new StallReport([new(new NodeId(3), StallCause.Link)], BlocksQuorum: true);
+
+        Assert.True(PeerCodec.TryWriteVitals(plain, new NodeId(2), vitals));
+        Assert.True(PeerCodec.TryWriteVitals(extended, new NodeId(2), vitals with { Stalls = stalls }));
+
+        var body = extended.Written[PeerFrame.EnvelopeBytes..].ToArray();
+        byte[] added = [1, 1, 3, 0, 0, 0, 0, 0, 0, 0, 2];
+        Assert.Equal([.. plain.Written[PeerFrame.EnvelopeBytes..], .. added], body);
+        Assert.True(PeerCodec.TryReadVitals(body, out var read));
+        Assert.Equal(stalls, read.Stalls);
+        Assert.DoesNotContain(
+            Enumerable.Range(1, added.Length - 1), cut => PeerCodec.TryReadVitals(body.AsSpan(..^cut), out _));
+    }
+
     // Each character stands for one voter, starting with the local member. A letter is that voter's state hash. '?'
     // means that the voter has no hash for the compared log index, and '-' that it has sent no report.
     [Theory]

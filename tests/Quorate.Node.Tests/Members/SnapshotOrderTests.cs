@@ -20,7 +20,7 @@ public sealed class SnapshotOrderTests
 
         node.Stop();
 
-        var unfinished = Assert.Single(Files(""));
+        var unfinished = Assert.Single(Files("").Except(Files("wal-position")));
         Assert.EndsWith(".seg", unfinished, StringComparison.Ordinal);
         node.Start();
         cluster.Until(() => !node.Files.FileExists(unfinished));

@@ -15,6 +15,8 @@ public sealed class HandshakeTests
             Damaged = true,
             Expected = new NodeId(7),
             Name = "nöde",
+            FeatureLevelMax = 3,
+            Build = "1.2.3+abc",
             PeerUrls = ["http://[::1]:2380", "http://b:1"],
         };
         var body = Samples.BodyOf(Samples.Written(hello.Write));

@@ -81,6 +81,39 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
         Assert.Contains(message, (await Assert.ThrowsAsync<IOException>(_node.StartAsync)).Message);
     }
 
+    [FactNeeding(Needs.Unix)]
+    public async Task Node_starts_without_its_backup_share_and_takes_backups_once_that_is_back()
+    {
+        var share = Path.Combine(_node.Root, "share");
+        Directory.CreateSymbolicLink(Backups, share);
+
+        await _node.StartAsync();
+        await _node.PostAsync("/key?wait=1m", """{"a":"1"}""");
+        await Wait.UntilAsync(async () => await MetricAsync("quorate_backup_failing") == "1");
+        Directory.CreateDirectory(share);
+
+        await Wait.UntilAsync(() => Directory.GetFiles(Backups, "*-r2.db").Length > 0);
+    }
+
+    [FactNeeding(Needs.Unix)]
+    public async Task Node_starts_and_warns_if_its_backup_destination_and_its_audit_log_hang()
+    {
+        using var hanging = new HangingDestination();
+        _node.Backup = new BackupOptions { Directory = "s3://bucket", OpenRemote = () => hanging };
+
+        // Opening a named pipe blocks until it has a reader.
+        _node.AuditLogFile = Path.Combine(_node.Root, "audit");
+        await Checkout.RunAsync("mkfifo", _node.AuditLogFile);
+
+        await _node.StartAsync();
+
+        await Wait.UntilAsync(async () => await MetricAsync("quorate_backup_failing") == "1");
+        var status = await _node.Client.GetStringAsync("/status");
+        Assert.Contains("has not responded", status);
+        Assert.Contains("The audit log is losing events", status);
+        await File.OpenRead(_node.AuditLogFile).DisposeAsync();
+    }
+
     [Fact]
     public async Task Embedded_node_rejects_a_url_as_its_backup_directory()
     {
@@ -127,4 +160,33 @@ public sealed class ScheduledBackupTests : IAsyncLifetime
     private async Task<string> MetricAsync(string name) =>
         (await _node.Client.GetStringAsync("/metrics")).Split('\n')
         .Single(line => line.StartsWith($"{name} ", StringComparison.Ordinal))[(name.Length + 1)..];
+
+    private sealed class HangingDestination : IBackupDestination
+    {
+        public bool IsShared => false;
+
+        public string PathOf(string name) => name;
+
+        public IReadOnlyList<StoredFile> List(CancellationToken cancellationToken)
+        {
+            cancellationToken.WaitHandle.WaitOne();
+            throw new OperationCanceledException();
+        }
+
+        public long Save(
+            string name, Action<Stream> write, Func<long> expectedBytes, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public void Verify(string name, long bytes, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public void Delete(string name, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public void DeleteUnfinished(Func<string, bool> isAbandoned, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
+        public void Dispose()
+        {
+        }
+    }
 }

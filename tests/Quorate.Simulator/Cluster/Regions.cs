@@ -26,8 +26,16 @@ internal sealed class Regions(SimCluster cluster, SimRandom random)
         {
             for (var to = 0; to < cluster.Plan.Machines; to++)
             {
-                links[from, to] = new SimLink(random.Between(shortestUs, longestUs), random.Pick([2, 20, 200]));
+                links[from, to] = new SimLink(random.Between(shortestUs, longestUs), random.Pick([2, 20, 200]))
+                {
+                    IsShared = cluster.Plan.Has(FaultKind.BandwidthShared),
+                };
             }
+        }
+
+        if (links[0, 0].IsShared)
+        {
+            cluster.Table.Count(FaultKind.BandwidthShared);
         }
 
         cluster.Network.Links = (from, to) => links[from, to];

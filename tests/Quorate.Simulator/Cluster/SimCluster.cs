@@ -445,6 +445,9 @@ internal sealed class SimCluster : IDisposable
             () => _clients.All(client => client.IsIdle) && HasOneCommit(core) && MembersAmong(core).All(HasAppliedAll),
             20 * timeoutUs,
             "end of the work");
+        RunUntil(
+            () => MembersAmong(core).All(static node => node.Member!.Status().Stalls.Members.Count == 0),
+            Math.Max(12_000_000, 12 * timeoutUs), "end of the stall reports");
         Upgrader.DemandTally(core);
         foreach (var node in MembersAmong(core))
         {

@@ -114,7 +114,8 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         or FaultKind.Star or FaultKind.Chain or FaultKind.Bridge or FaultKind.OneWayCut or FaultKind.Flapping
         or FaultKind.Kill or FaultKind.PowerFailure or FaultKind.CrashAtSeamCall or FaultKind.CrashOfAll
         or FaultKind.Pause or FaultKind.NoSpace or FaultKind.DiskHang or FaultKind.WallJump
-        or FaultKind.FalseLeaderGone or FaultKind.SuspendOfAll || IsRot(kind) || StoreRot.Kinds.Contains(kind);
+        or FaultKind.FalseLeaderGone or FaultKind.SuspendOfAll or FaultKind.LargePacketsLost
+        or FaultKind.ConnectionStalled || IsRot(kind) || StoreRot.Kinds.Contains(kind);
 
     private static bool IsRot(FaultKind kind) => kind
         is FaultKind.BitFlipped or FaultKind.SectorZeroed or FaultKind.WriteLost or FaultKind.WriteMisdirected;
@@ -213,6 +214,13 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
             case FaultKind.ConnectionReset:
                 cluster.Network.ResetAny();
                 break;
+            case FaultKind.LargePacketsLost:
+                DropLargePackets(node.Host);
+                break;
+            case FaultKind.ConnectionStalled when cluster.Network.Connections.Count > 0:
+                cluster.Table.Count(kind);
+                random.Pick(cluster.Network.Connections).IsStalled = true;
+                break;
             case FaultKind.Flapping when Plan.Machines > 1:
                 Flap(random.Between(3, 10));
                 break;
@@ -254,6 +262,16 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
         var from = random.Below(Plan.Machines);
         var to = (from + 1 + random.Below(Plan.Machines - 1)) % Plan.Machines;
         cluster.Network.Clog(from, to, random.Below(5_000_000));
+    }
+
+    // The limit is below a real MTU, because the clients' values are small. It lasts for several reconnections.
+    private void DropLargePackets(int host)
+    {
+        cluster.Table.Count(FaultKind.LargePacketsLost);
+        var (bytesMax, isEverywhere) = (random.Between(400, 1400), random.Chance(0.2));
+        cluster.Network.LimitPackets(
+            (from, to) => isEverywhere || from == host || to == host ? bytesMax : int.MaxValue);
+        After(random.Between(1_000_000, 15_000_000), () => cluster.Network.LimitPackets(null));
     }
 
     private void Partition(FaultKind kind)

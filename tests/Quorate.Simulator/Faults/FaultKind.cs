@@ -167,4 +167,7 @@ internal enum FaultKind
     HistoryPurged,
     StampsCorrected,
     ShareExceeded,
+    LargePacketsLost,
+    ConnectionStalled,
+    BandwidthShared,
 }

@@ -36,6 +36,11 @@ internal sealed class SeedPlan
             kinds.Add(FaultKind.OddRequest);
         }
 
+        if (random.Fork("partial links").Chance(workload.PartialChance))
+        {
+            kinds.UnionWith([FaultKind.LargePacketsLost, FaultKind.ConnectionStalled, FaultKind.BandwidthShared]);
+        }
+
         FaultKinds = kinds;
         Spares = random.Fork("spares").Below(3) + 1;
         WatchClients = workload.WatchClients ?? random.Fork("watch clients").Below(4);

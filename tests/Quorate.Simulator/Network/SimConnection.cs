@@ -21,6 +21,9 @@ internal sealed class SimConnection
     /// <summary>The side of the connection that belongs to the listening process.</summary>
     public SimConnectionEnd Accepted { get; }
 
+    /// <summary>Whether nothing passes any more in either direction, as when a firewall has forgotten it.</summary>
+    public bool IsStalled { get; set; }
+
     /// <summary>Closes both ends at once and drops the data in flight.</summary>
     public void Reset(string why)
     {

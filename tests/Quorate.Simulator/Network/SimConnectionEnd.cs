@@ -14,6 +14,7 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
     private const byte LastHandshakeKind = 3;
     private const int PacketBytes = 16 * 1024;
     private readonly Queue<Parcel> _stalled = new();
+    private readonly Queue<Parcel> _unsent = new();
     private byte[] _received = [];
     private int _receivedCount;
     private long _lastArrivalUs;
@@ -97,14 +98,15 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
     /// <summary>Resumes delivery after the link or the process was blocked.</summary>
     public void Resume()
     {
-        while (_stalled.Count > 0 && !IsStopped)
+        while (_stalled.Count > 0 && !IsStopped(_stalled.Peek()))
         {
             Hand(_stalled.Dequeue());
         }
     }
 
-    private bool IsStopped => network.IsBlocked(Other!.Transport.Host, transport.Host)
-        || network.HostAt(transport.Host).IsPaused;
+    private bool IsStopped(in Parcel parcel) => network.IsBlocked(Other!.Transport.Host, transport.Host)
+        || network.HostAt(transport.Host).IsPaused || connection.IsStalled
+        || network.Drops(Other.Transport.Host, transport.Host, parcel.Bytes.Length);
 
     // Sends frames, and randomly drops, duplicates or reorders some. Consecutive unaffected frames are delivered
     // together, as in one TCP segment.
@@ -168,9 +170,40 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
             return;
         }
 
-        var sentAt = Math.Max(network.Events.Now, network.HostAt(Other!.Transport.Host).SentAtUs);
-        var link = network.LinkOf(Other.Transport.Host, transport.Host);
+        _bytesOnTheWay += parcel.Bytes.Length;
+        var link = network.LinkOf(Other!.Transport.Host, transport.Host);
+        if (link.IsShared || _unsent.Count > 0)
+        {
+            _unsent.Enqueue(parcel);
+            if (_unsent.Count == 1)
+            {
+                TransmitNext();
+            }
+
+            return;
+        }
+
+        var sentAt = Math.Max(network.Events.Now, network.HostAt(Other.Transport.Host).SentAtUs);
         _transmittedUs = Math.Max(sentAt, _transmittedUs) + link.TransmitUs(parcel.Bytes.Length);
+        Propagate(parcel, link);
+    }
+
+    // A connection has one packet at a time in the queue of a shared link.
+    private void TransmitNext()
+    {
+        var (from, to) = (Other!.Transport.Host, transport.Host);
+        network.Events.At(_transmittedUs = network.Transmit(from, to, _unsent.Peek().Bytes.Length), () =>
+        {
+            Propagate(_unsent.Dequeue(), network.LinkOf(from, to));
+            if (_unsent.Count > 0 && !IsEnded)
+            {
+                TransmitNext();
+            }
+        });
+    }
+
+    private void Propagate(Parcel parcel, SimLink link)
+    {
         var arrival = _transmittedUs + link.DelayUs + network.DrawDelay();
         if (network.Faults.DelayMeanUs > 1000)
         {
@@ -182,7 +215,6 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
             arrival = _lastArrivalUs = Math.Max(arrival, _lastArrivalUs);
         }
 
-        _bytesOnTheWay += parcel.Bytes.Length;
         network.Events.At(arrival, () => Arrive(parcel));
     }
 
@@ -193,7 +225,7 @@ internal sealed class SimConnectionEnd(SimNetwork network, SimConnection connect
             return;
         }
 
-        if (_stalled.Count > 0 || IsStopped)
+        if (_stalled.Count > 0 || IsStopped(parcel))
         {
             _stalled.Enqueue(parcel);
         }

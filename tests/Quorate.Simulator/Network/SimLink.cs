@@ -5,5 +5,8 @@ namespace Quorate.Simulator;
 /// <param name="Megabits">The bandwidth of each connection, in Mbit/s; 0 for unlimited.</param>
 internal readonly record struct SimLink(long DelayUs, int Megabits)
 {
+    /// <summary>Whether all connections on the path share <see cref="Megabits"/>, and take turns by packet.</summary>
+    public bool IsShared { get; init; }
+
     public long TransmitUs(int bytes) => Megabits == 0 ? 0 : 8L * bytes / Megabits;
 }

@@ -17,6 +17,8 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
     private readonly List<SimTransport?> _listeners = [];
     private readonly List<ISimHost> _hosts = [];
     private readonly List<SimConnection> _open = [];
+    private readonly Dictionary<(int From, int To), long> _busyUntilUs = [];
+    private Func<int, int, int>? _packetBytesMax;
     private bool[,] _cut = new bool[0, 0];
     private long[,] _cloggedUntilUs = new long[0, 0];
 
@@ -29,6 +31,8 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
 
     /// <summary>Returns the path from one machine to another; null while all machines are in one rack.</summary>
     public Func<int, int, SimLink>? Links { get; set; }
+
+    public IReadOnlyList<SimConnection> Connections => _open;
 
     public EventQueue Events => events;
 
@@ -73,6 +77,22 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
         ResumeAll();
     }
 
+    /// <summary>
+    /// Drops large packets, as a wrong MTU does. The first one stalls its connection until the limit is lifted.
+    /// </summary>
+    /// <param name="bytesMax">Returns the limit from one machine to another; null for no limits.</param>
+    public void LimitPackets(Func<int, int, int>? bytesMax)
+    {
+        _packetBytesMax = bytesMax;
+        ResumeAll();
+    }
+
+    public bool Drops(int from, int to, int bytes) => bytes > _packetBytesMax?.Invoke(from, to);
+
+    /// <summary>Queues a packet on a shared link, and returns when it will have been sent.</summary>
+    public long Transmit(int from, int to, int bytes) => _busyUntilUs[(from, to)] =
+        Math.Max(events.Now, _busyUntilUs.GetValueOrDefault((from, to))) + LinkOf(from, to).TransmitUs(bytes);
+
     /// <summary>Temporarily blocks one direction of a link.</summary>
     public void Clog(int from, int to, long forUs)
     {
@@ -86,6 +106,8 @@ internal sealed class SimNetwork(EventQueue events, SimRandom random, FaultTable
     {
         Faults.Heal();
         Array.Clear(_cloggedUntilUs);
+        _packetBytesMax = null;
+        _open.ForEach(static connection => connection.IsStalled = false);
         SetCuts((_, _) => false);
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 
 namespace Quorate.TestKit;
@@ -14,12 +15,12 @@ public sealed class FaultyLink : IDisposable
     private const int PiecesInFlightMax = 512;
     private static readonly TimeSpan QueueTime = TimeSpan.FromMilliseconds(20), PieceGap = TimeSpan.FromMilliseconds(3);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly Stopwatch Clock = Stopwatch.StartNew();
     private readonly CancellationTokenSource _disposed = new();
     private readonly ConcurrentDictionary<Socket, Socket> _connections = new();
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private readonly TimeSpan[] _sharedBusyUntil = new TimeSpan[2];
     private readonly Random _seeds = new(0);
     private readonly bool _isWan;
+    private StrongBox<TimeSpan>[] _sharedBusyUntil = [new(), new()];
     private volatile CancellationTokenSource _redirected = new();
     private volatile string _target = "";
     private int _steps, _held;
@@ -52,6 +53,9 @@ public sealed class FaultyLink : IDisposable
     /// <summary>While this is set, traffic stalls silently, as with an unplugged cable.</summary>
     public bool IsCut { get; set; }
 
+    /// <summary>A larger piece stalls its connection until this is raised, as with a wrong MTU.</summary>
+    public int PacketBytesMax { get; set; } = int.MaxValue;
+
     /// <summary>How many pieces of data arrived while the link was cut.</summary>
     public int Held => Volatile.Read(ref _held);
 
@@ -77,6 +81,10 @@ public sealed class FaultyLink : IDisposable
     /// <summary>Relays connections to the same port on 127.0.0.1, where they arrive from the source address.</summary>
     public void Listen(IPAddress address, int port, IPAddress source) =>
         Listen(new(address, port), source, () => new(IPAddress.Loopback, port));
+
+    /// <summary>Shares the bandwidth with the link that carries the other host's connections to this one.</summary>
+    public void ShareBandwidthWith(FaultyLink reverse) =>
+        _sharedBusyUntil = [reverse._sharedBusyUntil[1], reverse._sharedBusyUntil[0]];
 
     /// <summary>Closes every connection, drops the data in flight, ends a cut, and relays to a new target.</summary>
     public void Reconnect(string target)
@@ -142,7 +150,7 @@ public sealed class FaultyLink : IDisposable
                 // Small buffers keep a backlog at the sender, where it would be on a real link.
                 near.ReceiveBufferSize = far.ReceiveBufferSize = 4 * PieceBytesMax;
                 far.Bind(new IPEndPoint(source, 0));
-                await WaitUntilAsync(_clock.Elapsed + RoundTrip, closed.Token);
+                await WaitUntilAsync(Clock.Elapsed + RoundTrip, closed.Token);
             }
 
             if (StepResets())
@@ -169,7 +177,7 @@ public sealed class FaultyLink : IDisposable
             await foreach (var piece in inFlight.Reader.ReadAllAsync(token))
             {
                 await WaitUntilAsync(piece.Arrival, token);
-                while (stalls?.Invoke(piece.Bytes) == true)
+                while (piece.Bytes.Length > PacketBytesMax || stalls?.Invoke(piece.Bytes) == true)
                 {
                     await Task.Delay(QueueTime, token);
                 }
@@ -189,21 +197,21 @@ public sealed class FaultyLink : IDisposable
 
     private async Task ReceiveAsync(Socket from, ChannelWriter<Piece> inFlight, int direction, CancellationToken closed)
     {
-        var (buffer, random, sent) = (new byte[PieceBytesMax], ForkRandom(), _clock.Elapsed);
-        var busyUntil = _isWan ? _sharedBusyUntil : new TimeSpan[2];
+        var (buffer, random, sent) = (new byte[PieceBytesMax], ForkRandom(), Clock.Elapsed);
+        var busyUntil = _isWan ? _sharedBusyUntil[direction] : new();
         try
         {
             while (await from.ReceiveAsync(buffer, closed) is var length and > 0)
             {
                 // A write after a pause often begins a burst, such as a round of lease renewals.
-                if (ResetsOnWrite && direction == 0 && (_clock.Elapsed - sent > Pause || random.Next(20) == 0))
+                if (ResetsOnWrite && direction == 0 && (Clock.Elapsed - sent > Pause || random.Next(20) == 0))
                 {
                     from.Close(timeout: 0);
                     return;
                 }
 
                 Interlocked.Add(ref _held, IsCut ? 1 : 0);
-                sent = ReserveBandwidth(busyUntil, direction, length);
+                sent = ReserveBandwidth(busyUntil, length);
                 var arrival = sent + (RoundTrip / 2);
                 var split = _isWan && random.Next(4) == 0 ? random.Next(length) + 1 : length;
                 await inFlight.WriteAsync(new Piece(buffer[..split], arrival), closed);
@@ -235,18 +243,18 @@ public sealed class FaultyLink : IDisposable
     }
 
     // Returns when the last of these bytes leaves the sender.
-    private TimeSpan ReserveBandwidth(TimeSpan[] busyUntil, int direction, int bytes)
+    private TimeSpan ReserveBandwidth(StrongBox<TimeSpan> busyUntil, int bytes)
     {
         lock (busyUntil)
         {
-            var start = TimeSpan.FromTicks(Math.Max(_clock.Elapsed.Ticks, busyUntil[direction].Ticks));
-            return busyUntil[direction] = start + TimeSpan.FromSeconds(bytes / BytesPerSecond);
+            var start = TimeSpan.FromTicks(Math.Max(Clock.Elapsed.Ticks, busyUntil.Value.Ticks));
+            return busyUntil.Value = start + TimeSpan.FromSeconds(bytes / BytesPerSecond);
         }
     }
 
     private async ValueTask WaitUntilAsync(TimeSpan time, CancellationToken closed)
     {
-        if (time - _clock.Elapsed is { Ticks: > 0 } delay)
+        if (time - Clock.Elapsed is { Ticks: > 0 } delay)
         {
             await Task.Delay(delay, closed);
         }

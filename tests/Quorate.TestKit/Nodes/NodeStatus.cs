@@ -19,6 +19,9 @@ public sealed record NodeStatus(
 {
     public bool IsLeader => Role == "leader";
 
+    /// <summary>The names of the stalled members.</summary>
+    public string[] Stalled { get; init; } = [];
+
     public static NodeStatus From(JsonElement json) => new(
         json.GetProperty("me").GetProperty("id").GetString()!,
         json.TryGetProperty("leader", out var leader) && leader.ValueKind == JsonValueKind.Object
@@ -35,5 +38,10 @@ public sealed record NodeStatus(
         json.TryGetProperty("damaged", out var damaged) && damaged.ValueKind == JsonValueKind.Object
             ? damaged.GetProperty("files").GetInt64()
             : 0,
-        json.GetProperty("term").GetInt64());
+        json.GetProperty("term").GetInt64())
+    {
+        Stalled = json.TryGetProperty("stalled", out var stalled)
+            ? [.. stalled.EnumerateArray().Select(static one => one.GetProperty("id").GetString()!)]
+            : [],
+    };
 }

@@ -70,6 +70,21 @@ test('an alarm shows a command that clears it', async ({ page, cluster }) => {
   }
 });
 
+test('a stalled member is named with its cause, and does not count as up', async ({ page, cluster }) => {
+  // The test cluster has no link that can be broken, so the report is added to each status that the page receives.
+  await page.addInitScript(() => {
+    const { parse } = JSON;
+    const stalled = [{ id: 'n3', cause: 'link', description: 'receives no <b>data</b>' }];
+    JSON.parse = (text) => parse(text, (key, value) => (key === 'stalled' ? stalled : value));
+  });
+  await open(page, cluster.nodes[0]);
+
+  await expect(verdict(page)).toHaveText('Degraded: n3 is stalled; tolerates no failures');
+  await expect(memberRow(page, 'n3')).toContainText('Stalled');
+  await expect(page.getByText('It receives no <b>data</b>.')).toBeVisible();
+  await expectAccessible(page);
+});
+
 test('the page follows failures, and points to another member when its node dies', async ({ page, cluster }) => {
   const [n1, n2, n3] = cluster.nodes;
   await open(page, n1);

@@ -148,6 +148,11 @@ internal static class ClusterJson
         }
 
         json.WriteEndArray();
+        if (quorum.Stalled.Count > 0)
+        {
+            EtcdJson.WriteTexts(json, "stalled", [.. quorum.Stalled.Select(one => one.Name ?? "")]);
+        }
+
         json.WriteEndObject();
     }
 

@@ -26,9 +26,9 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
     /// <summary>Failures to get a member list.</summary>
     public IReadOnlyList<QuorateException> ListFaults => _listFaults;
 
-    /// <summary>What <c>--wait</c> waits for: a quorum, and no member that is still starting up.</summary>
+    /// <summary>What <c>--wait</c> waits for: a quorum, and no member that is starting up or stalled.</summary>
     public bool IsAvailable => _nodes.Any(node => node.Status is not null)
-        && _quorums.All(quorum => quorum.HasQuorum)
+        && _quorums.All(quorum => quorum is { HasQuorum: true, Stalled: [] })
         && !_nodes.Any(node => node is { Member: not null, Status.Leader.Name: null or "" }
             or { HasFailed: true, Member.ClientUrls: [] });
 
@@ -36,7 +36,7 @@ internal sealed class ClusterSurvey(IAdminClient admin, TimeProvider time)
         _nodes.Where(node => node.IsGiven).Select(node => node.Fault).Concat(_listFaults)
             .FirstOrDefault(fault => fault is not null)?.ExitCode
         ?? (_quorums.Any(quorum => !quorum.HasQuorum) ? ExitCodes.NoQuorum
-            : _quorums.Any(quorum => quorum.Down.Count > 0) ? ExitCodes.Error
+            : _quorums.Any(quorum => quorum.IsDegraded) ? ExitCodes.Error
             : ExitCodes.Ok);
 
     public async Task RunAsync(IReadOnlyList<string> endpoints, bool findsMembers, CancellationToken cancellationToken)

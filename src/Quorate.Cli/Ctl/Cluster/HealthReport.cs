@@ -22,7 +22,7 @@ internal sealed class HealthReport
         _problems =
         [
             .. outages,
-            .. from quorum in survey.Quorums where quorum is { HasQuorum: true, Down: not [] } select quorum.Verdict,
+            .. from quorum in survey.Quorums where quorum.HasQuorum && quorum.IsDegraded select quorum.Verdict,
             .. survey.ListFaults.Select(fault => fault.Message),
             .. from node in survey.Nodes
                from problem in node.HasFailed ? [node.Fault!.Message] : FindProblems(node.Status, now)
@@ -97,6 +97,7 @@ internal sealed class HealthReport
             (status.Damaged is not null, "damaged files were found since startup; check the disk"),
             (status.NoSpace, "the disk is full"),
             (status.Backup?.IsFailing == true, "backups are failing or overdue; run `quorate status` for the cause"),
+            (status.AuditFailing, "the audit log is losing events; run `quorate status` for the cause"),
             (quota > NearlyFull, $"the store uses {quota * 100:F0}% of its quota"),
             (memory > NearlyFull, $"the store uses {memory * 100:F0}% of the memory at which puts are rejected"),
             (headroom < AmpleDiskBytes && headroom < (1 - NearlyFull) * status.DiskSizeBytes,

@@ -94,7 +94,7 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
         UpgradeReport.Print(output, survey.Nodes);
         foreach (var quorum in survey.Quorums)
         {
-            var style = quorum is { HasQuorum: true, Down: [] } ? LineStyle.Good : LineStyle.Bad;
+            var style = quorum is { HasQuorum: true, IsDegraded: false } ? LineStyle.Good : LineStyle.Bad;
             output.WriteLine();
             output.WriteLine(new ScreenLine(quorum.Verdict, style).Painted(call.Context.HasColor));
         }
@@ -110,8 +110,11 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
         foreach (var quorum in survey.Quorums)
         {
             var down = quorum.Down.Count > 0 ? $" down={Word(string.Join(',', quorum.Down))}" : "";
-            call.Context.Out.WriteLine($"cluster quorum={quorum.State} voters={quorum.Voters} up={quorum.Up}{down}");
-            if (quorum is not { HasQuorum: true, Down: [] })
+            var stalled = string.Join(',', quorum.Stalled.Select(one => one.Name));
+            call.Context.Out.WriteLine(
+                $"cluster quorum={quorum.State} voters={quorum.Voters} up={quorum.Up}{down}"
+                + (stalled is "" ? "" : $" stalled={Word(stalled)}"));
+            if (quorum is not { HasQuorum: true, IsDegraded: false })
             {
                 Notes.WriteLine(quorum.Verdict);
             }
@@ -176,14 +179,14 @@ internal sealed class StatusPrinter(ClientCall call, ClusterSurvey survey)
         };
 
     // The endpoint, then one name=value word for each field.
-    private static string Line(NodeReport node) => node.Status is not { } status
+    private string Line(NodeReport node) => node.Status is not { } status
         ? $"{Word(node.Endpoint)} {Absence(node, "error")}{(node.Member is null ? "" : $" name={Word(node.Name)}")}"
         : $"{node.Endpoint} name={Word(status.Me?.Name)} role={Word(status.Role)} leader={Word(status.Leader?.Name)}"
             + $" term={status.Term} commit={status.Commit} applied={status.Applied} revision={status.Revision}"
             + $" version={Word(status.Version)} id={Word(status.MemberId)} cluster={Word(status.ClusterId)}"
             + $" size={status.StateBytes} quota={status.QuotaBytes?.ToString(Plain) ?? "none"}"
             + $" compacted={status.CompactRevision}"
-            + UpgradeReport.Fields(status.FeatureLevel)
+            + UpgradeReport.Fields(status, survey.Nodes)
             + PeerReport.Fields(status)
             + (status.Alarms.Count > 0 ? $" alarms={Word(string.Join(',', status.Alarms))}" : "")
             + (status.Damaged is { } damaged ? $" damaged={damaged.Files}" : "")

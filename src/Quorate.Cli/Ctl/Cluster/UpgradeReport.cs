@@ -7,28 +7,38 @@ namespace Quorate.Cli.Ctl.Cluster;
 internal static class UpgradeReport
 {
     /// <summary>Prints a line for each cluster, from its most up-to-date node.</summary>
-    public static void Print(TextWriter output, IEnumerable<NodeReport> nodes)
+    public static void Print(TextWriter output, IReadOnlyList<NodeReport> nodes)
     {
-        var clusters = from node in nodes
-                       where node.Status?.FeatureLevel is not null
-                       group node.Status!.FeatureLevel! by node.Status!.ClusterId;
-        foreach (var levels in clusters)
+        var clusters = nodes.Select(node => node.Status).OfType<NodeStatus>()
+            .Where(status => status.FeatureLevel is not null).GroupBy(status => status.ClusterId);
+        foreach (var cluster in clusters)
         {
+            var newest = cluster.MaxBy(status =>
+                (status.FeatureLevel!.Current, status.FeatureLevel.HeldBy.Count, status.FeatureLevel.Supported))!;
             output.WriteLine();
-            output.WriteLine(Describe(levels.MaxBy(level => (level.Current, level.HeldBy.Count, level.Supported))!));
+            output.WriteLine($"feature level {newest.FeatureLevel!.Current}: {Describe(newest, nodes)}");
         }
     }
 
     /// <summary>The fields for a node's line, each with a leading space.</summary>
-    public static string Fields(FeatureLevelStatus? level) =>
-        level is null ? "" : $" feature-level={level.Current} upgrade={TablePrinter.Word(level.State)}";
+    public static string Fields(NodeStatus status, IReadOnlyList<NodeReport> nodes) =>
+        status.FeatureLevel is { } level
+            ? $" feature-level={level.Current} upgrade={TablePrinter.Word(StateOf(status, nodes))}"
+            : "";
 
-    private static string Describe(FeatureLevelStatus level) => $"feature level {level.Current}: " + level.State switch
+    // An old member does not know that others have been upgraded, so their reports override its "finalized".
+    private static string? StateOf(NodeStatus status, IReadOnlyList<NodeReport> nodes) =>
+        nodes.Select(node => node.Status).Where(other => other?.ClusterId == status.ClusterId).Prepend(status)
+            .Select(other => other?.FeatureLevel).Where(level => level?.Current == status.FeatureLevel!.Current)
+            .Select(level => level!.State).FirstOrDefault(state => state != "finalized", "finalized");
+
+    private static string Describe(NodeStatus status, IReadOnlyList<NodeReport> nodes) => StateOf(status, nodes) switch
     {
-        "held" => $"held by {TablePrinter.Printable(string.Join(", ", level.HeldBy))}, so a rollback is possible; to "
-            + "finalize, restart without --max-feature-level",
-        "pending" => $"rises to {level.Supported} once all members are upgraded and running; until then a rollback is "
-            + "possible",
+        "held" => $"held by {TablePrinter.Printable(string.Join(", ", status.FeatureLevel!.HeldBy))}, so a rollback is "
+            + "possible; to finalize, restart without --max-feature-level",
+        "pending" => $"rises to {status.FeatureLevel!.Supported} once all members are upgraded and running; until then "
+            + "a rollback is possible",
+        "mixed" => "the members run different builds, so the upgrade is not complete",
         _ => "finalized; releases below this level cannot run",
     };
 }

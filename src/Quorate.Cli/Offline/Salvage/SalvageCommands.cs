@@ -39,12 +39,14 @@ internal sealed class SalvageCommands(CliContext context)
                 : throw CommandException.Usage("give one data directory");
             using var run = Open(parsed, directory);
             var report = run.Report(backup: null, keepsUncertain: false);
-            string[] generation = parsed.GetValue(_generation) is > 0 and var n ? [$"--generation={n}"] : [];
+            string[] flags = parsed.GetValue(_generation) is > 0 and var n ? [$"--generation={n}"] : [];
+            flags = report is { Keys: 0, Uncertain.Count: > 0 } ? [.. flags, "--keep-uncertain"] : flags;
             Print(parsed, report, report.Intact
                 ? [$"No damage found: {report.Keys} keys at revision {report.Revision}."]
+                : run.State.CountKeys(keepsUncertain: true) == 0 ? [$"No key can be saved; {Summarize(report)}."]
                 : [
                     $"{report.Keys} keys are intact; {Summarize(report)}. If this is the only copy, save them with:",
-                    $"  {ShellLine.Of(context.Called, ["db", "salvage", directory, "salvaged.db", .. generation])}",
+                    $"  {ShellLine.Of(context.Called, ["db", "salvage", directory, "salvaged.db", .. flags])}",
                 ]);
             return report.Intact ? ExitCodes.Ok : ExitCodes.Error;
         });
@@ -75,8 +77,14 @@ internal sealed class SalvageCommands(CliContext context)
 
             RequireNewFile(backup, directory);
             using var run = Open(parsed, directory);
-            Save(run, backup, parsed.GetValue(keep));
             var report = run.Report(backup, parsed.GetValue(keep));
+            if (report.Keys == 0 && !run.State.Losses.IsEmpty)
+            {
+                Print(parsed, report with { Backup = null }, []);
+                throw NothingSaved(report, run.State.CountKeys(keepsUncertain: true));
+            }
+
+            Save(run, backup, parsed.GetValue(keep));
             Print(parsed, report, DescribeBackup(report, run.NodeName, parsed.GetValue(keep)));
             return ExitCodes.Ok;
         });
@@ -91,6 +99,10 @@ internal sealed class SalvageCommands(CliContext context)
             : $"damaged values: {current} current, {report.Lost.Count - current} old; gaps in the history: "
                 + $"{report.Gaps.Count}; uncertain keys: {report.Uncertain.Count}";
     }
+
+    private static CommandException NothingSaved(SalvageReport report, long uncertain) => new(
+        $"no key could be saved, so {report.Backup} was not created"
+        + (uncertain > 0 ? $"; --keep-uncertain saves {Plural.Of(uncertain, "key")} that may be outdated" : ""));
 
     private static void RequireNewFile(string backup, string directory)
     {
@@ -108,6 +120,7 @@ internal sealed class SalvageCommands(CliContext context)
 
     private static void Save(SalvageRun run, string backup, bool keepsUncertain)
     {
+        run.State.DiscardDamagedHistory();
         try
         {
             DurableFile.CreateAsync(backup, target =>
@@ -125,7 +138,12 @@ internal sealed class SalvageCommands(CliContext context)
 
     private IEnumerable<string> DescribeBackup(SalvageReport report, string? name, bool keepsUncertain)
     {
-        yield return $"Saved {report.Keys} keys to {report.Backup}; {Summarize(report)}.";
+        yield return $"Saved {Plural.Of(report.Keys, "key")} to {report.Backup}; {Summarize(report)}.";
+        if (report.Lost.Any(static lost => lost.SupersededAt is not null))
+        {
+            yield return "The history of each key with a damaged old value begins after that value.";
+        }
+
         if (report.Uncertain.Count > 0)
         {
             yield return keepsUncertain

@@ -9,9 +9,10 @@ namespace Quorate.Cli.Offline.Salvage;
 /// <summary>The output of <c>db verify</c> and <c>db salvage</c>. JSON has keys in base64, as etcdctl's does.</summary>
 internal static class SalvagePrinter
 {
-    public static string Describe(DamageFinding finding) =>
-        $"{finding.Path} is damaged at offset {finding.Offset}: {finding.What}"
-        + (finding.Key is { } key ? $" of key {GoText.Quote(key)} at revision {finding.Revision}" : "");
+    public static string Describe(DamageFinding finding) => finding.IsMessage
+        ? finding.What.TrimEnd('.')
+        : $"{finding.Path} is damaged at offset {finding.Offset}: {finding.What}"
+            + (finding.Key is { } key ? $" of key {GoText.Quote(key)} at revision {finding.Revision}" : "");
 
     public static string ToJson(SalvageReport report) =>
         JsonSerializer.Serialize(report, SalvageJson.Default.SalvageReport);

@@ -53,6 +53,9 @@ internal sealed record ServeSettings
 
     public required bool LogsToStdout { get; init; }
 
+    /// <summary>Whether systemd is notified only once there is a quorum; null to go by the program's name.</summary>
+    public bool? NotifiesOnQuorum { get; init; }
+
     /// <summary>Informational messages about the settings, for the log.</summary>
     public required IReadOnlyList<string> Notes { get; init; }
 

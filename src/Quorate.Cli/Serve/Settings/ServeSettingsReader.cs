@@ -49,6 +49,7 @@ internal sealed class ServeSettingsReader(
             LogLevel = ReadLogLevel(),
             LogFormat = _values.LogFormat == "json" ? LogFormat.Json : LogFormat.Simple,
             LogsToStdout = _values.LogsToStdout,
+            NotifiesOnQuorum = _values.NotifyReady == "auto" ? null : _values.NotifyReady == "quorum",
             Notes = [.. draft.Notes, .. _values.Notes],
         };
     }

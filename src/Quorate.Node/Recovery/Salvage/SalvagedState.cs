@@ -58,6 +58,17 @@ internal sealed record SalvagedState(StateMachine Machine, SalvageLosses Losses)
         byte[] BySystem() => new Stamp(unixMs, AuthorKind.System, []).ToBytes();
     }
 
+    /// <summary>
+    /// Compacts each key that has a damaged old version to its next version. Otherwise the history would show a delete
+    /// in its place, which an undo would repeat.
+    /// </summary>
+    public void DiscardDamagedHistory() => Machine.DiscardHistoryOf(
+    [
+        .. from lost in Losses.Lost
+           where lost.SupersededAt is not null
+           select new FloorRange(lost.Key.ToArray(), lost.SupersededAt!.Value, UnixMs: 0),
+    ]);
+
     /// <summary>The number of keys that exist at the last revision that <c>ReadHistory</c> returns.</summary>
     public long CountKeys(bool keepsUncertain) => Machine.Stats.Keys
         - Losses.Lost.Count(static lost => lost.SupersededAt is null)

@@ -158,7 +158,8 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
     }
 
     private static bool IsServed(Task<Outcome<LeaseFound>> local) =>
-        local.IsCompleted && !(local.IsCompletedSuccessfully && local.Result.Rejected == ServingGate.DiskStalled);
+        local.IsCompleted && !(local.IsCompletedSuccessfully && local.Result.Rejected is { } failure
+            && (failure == ServingGate.DiskStalled || failure == ServingGate.LinkStalled));
 
     // Forwards the renewal to the leader, which also helps a client that knows no other member. Returns null if only
     // the local attempt completes in time. If neither does, the stream ends, and its client continues elsewhere.
@@ -166,7 +167,8 @@ internal sealed class LeaseService(ServiceLayer services, GrpcCalls calls, Leade
         long id, Task<Outcome<LeaseFound>> local, ServerCallContext context)
     {
         // Not "no leader", on which etcd's Go client gives up the leases of callers that require a leader.
-        var stalled = GrpcErrors.Of(ServingGate.DiskStalled with { Code = FailureCode.ShuttingDown });
+        var cause = (local.IsCompletedSuccessfully ? local.Result.Rejected : null) ?? ServingGate.DiskStalled;
+        var stalled = GrpcErrors.Of(cause with { Code = FailureCode.ShuttingDown });
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         limit.CancelAfter(services.ElectionTimeout / 2);
         try

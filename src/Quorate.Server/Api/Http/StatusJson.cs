@@ -84,6 +84,9 @@ internal sealed class StatusJson
     public long RequestTimeoutMs => (long)_services.UsualTimeout.TotalMilliseconds;
     public bool NoSpace => _status.NoSpace;
     public bool DiskStalled => _services.Cluster.IsDiskStalled;
+    public IEnumerable<StalledJson> Stalled => _status.Stalls.Members.Select(
+        one => new StalledJson(NameOf(one.Id), $"{one.Cause}".ToLowerInvariant(), one.Description));
+    public bool FilesMissing => _status.MissingPath is not null;
     public bool Corrupt => _status.IsCorrupt;
     public bool InsecureAdmin { get; }
     public bool InMemory => _status.InMemory;
@@ -93,6 +96,7 @@ internal sealed class StatusJson
         note.Last.Term.Value, note.KnownCommitted.Value, note.Doubts, note.Program);
     public DamageReport? Damaged => _status.Damage;
     public string? Trouble => _services.Cluster.OutageOf(_status)?.Words;
+    public bool AuditFailing => _services.Audit?.Error is not null;
     public IEnumerable<string> WaitingFor => _status.WaitingFor;
     public BackupStatusJson? Backup => _services.Backups is { } backups ? BackupStatusJson.Of(backups) : null;
     public IEnumerable<CertificateJson> Certificates => (_security?.Tls.Expiries ?? [])
@@ -109,7 +113,7 @@ internal sealed class StatusJson
         upgrade.Level, upgrade.Supported, upgrade.State, upgrade.HeldBy.Select(NameOf).Order(StringComparer.Ordinal));
 
     public IEnumerable<string> Warnings =>
-        new[] { MemoryWarning(), RoundTripWarning(), BackupStatusJson.WarningOf(_services.Backups) }
+        new[] { MemoryWarning(), RoundTripWarning(), BackupStatusJson.WarningOf(_services.Backups), AuditWarning() }
             .OfType<string>().Concat(_security?.Warnings ?? []);
 
     private string NameOf(NodeId id) => LeaderInfo.NameOf(_status, id);
@@ -139,6 +143,9 @@ internal sealed class StatusJson
         : $"The store uses {memory.UsedBytes >> 20} MiB of memory, and puts are rejected at {memory.AlarmBytes >> 20} "
             + $"MiB to stay within the memory limit of {memory.LimitBytes >> 20} MiB: {StoreMemory.Remedy}.";
 
+    private string? AuditWarning() =>
+        _services.Audit?.Error is { } error ? $"The audit log is losing events: {error.TrimEnd('.')}." : null;
+
     private string? RoundTripWarning() =>
         ConnectedPeers().MaxBy(peer => peer.RecentRoundTrip) is { RecentRoundTrip: { } roundTrip } farthest
         && RoundTripsMin * roundTrip > _settings.ElectionTimeout
@@ -165,6 +172,8 @@ internal sealed class StatusJson
         ulong KnownCommitted, IEnumerable<string> Doubts, string Program);
 
     public sealed record CertificateJson(string Flag, string Subject, string NotAfter);
+
+    public sealed record StalledJson(string Id, string Cause, string Description);
 
     public sealed record PeerJson(
         string Id, int LeaderPriority,

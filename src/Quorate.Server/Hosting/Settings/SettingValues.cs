@@ -54,6 +54,8 @@ internal sealed class SettingValues(EmbeddedNodeOptions node)
 
     public bool LogsToStdout { get; set; }
 
+    public string NotifyReady { get; set; } = "auto";
+
     public bool IsDebug { get; set; }
 
     public bool IsTracing { get; set; }

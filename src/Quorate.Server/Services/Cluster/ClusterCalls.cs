@@ -17,7 +17,7 @@ internal sealed class ClusterCalls(
     public RaftStatus Raft => member.Raft;
 
     /// <summary>Whether this member sends its clients elsewhere because its disk hangs.</summary>
-    public bool IsDiskStalled => member.CheckDisk() is not null;
+    public bool IsDiskStalled => member.DiskStall == DiskStall.Lasting;
 
     /// <inheritdoc cref="IHostedMember.FindFigures"/>
     public MemberFigures? FindFigures() => member.FindFigures();

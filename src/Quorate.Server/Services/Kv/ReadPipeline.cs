@@ -52,7 +52,7 @@ internal sealed class ReadPipeline(
     /// </summary>
     public ValueTask<ReadOutcome> RequestReadIndexAsync(CallOptions options) =>
         options.Level == ReadLevel.Stale || options.IsConfirmed ? new(Confirmed)
-        : member.CheckDisk() is not null ? new(Skipped)
+        : member.CheckStall() is not null ? new(Skipped)
         : attempts.FirstAsync<ReadIndexRequest, ReadOutcome>(default, options);
 
     /// <summary>
@@ -64,7 +64,7 @@ internal sealed class ReadPipeline(
     {
         if (!readIndex.Confirmed)
         {
-            if (member.CheckDisk() is { } stalled)
+            if (member.CheckStall() is { } stalled)
             {
                 return stalled;
             }

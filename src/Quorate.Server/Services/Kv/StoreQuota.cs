@@ -68,7 +68,7 @@ internal sealed class StoreQuota(
                 isCurrent = error is not null;
                 if (isCurrent && await member.ReadIndexAsync(options.Deadline.Left) is { Confirmed: false } read)
                 {
-                    return member.CheckDisk() ?? Failures.Of(read.Refused ?? RefusalReason.NoLeader);
+                    return member.CheckStall() ?? Failures.Of(read.Refused ?? RefusalReason.NoLeader);
                 }
 
                 if (!isCurrent && !await attempts.PauseAsync(options))

@@ -32,8 +32,8 @@ internal sealed partial class BackupCatalog(
     /// <summary>The number of failed saves whose files may still exist.</summary>
     public int Unverified => _unverified.Count + _damaged.Count;
 
-    /// <summary>Returns null if backups are off. An unreachable remote destination does not fail startup.</summary>
-    /// <exception cref="IOException">A local directory cannot be used.</exception>
+    /// <summary>Returns null if backups are off. An unavailable destination does not fail startup.</summary>
+    /// <exception cref="IOException">The path of a local directory is invalid.</exception>
     public static BackupCatalog? Open(BackupOptions options, MemberOptions settings, ILogger logger) => options switch
     {
         { OpenRemote: { } open } => new(open(), space: null, options, logger),

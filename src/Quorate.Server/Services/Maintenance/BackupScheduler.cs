@@ -20,8 +20,12 @@ internal sealed partial class BackupScheduler(
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ResponseTimeMax = TimeSpan.FromSeconds(5);
     private readonly long _started = time.GetTimestamp();
     private volatile string? _error;
+
+    // When a call to the destination began that should take only a moment; 0 if none is in progress.
+    private long _calledAt;
     private long _failures;
 
     public IBackupDestination Destination => catalog.Destination;
@@ -40,8 +44,12 @@ internal sealed partial class BackupScheduler(
     /// <summary>How many attempts have failed since startup.</summary>
     public long Failures => Interlocked.Read(ref _failures);
 
-    /// <summary>Why the last attempt failed; null if it succeeded.</summary>
-    public string? Error => _error;
+    /// <summary>Why the last attempt failed, or that the destination hangs; null if neither is the case.</summary>
+    public string? Error =>
+        Volatile.Read(ref _calledAt) is not 0 and var at && time.GetElapsedTime(at) is var waited
+        && waited > ResponseTimeMax
+            ? $"{Destination.PathOf("")} has not responded for {waited.TotalSeconds:F0} s"
+            : _error;
 
     /// <summary>
     /// Whether two scheduled backups in a row were missed. There is a grace period, because a follower sees the
@@ -78,7 +86,7 @@ internal sealed partial class BackupScheduler(
                     next = Attempt(stopping) + Uptime;
                 }
 
-                catalog.YieldSpace(stopping);
+                CallBriefly(() => catalog.YieldSpace(stopping));
             }
             catch (Exception error)
             {
@@ -95,10 +103,24 @@ internal sealed partial class BackupScheduler(
         Destination.Dispose();
     }
 
+    private void CallBriefly(Action call)
+    {
+        Volatile.Write(ref _calledAt, time.GetTimestamp());
+        try
+        {
+            call();
+        }
+        finally
+        {
+            Volatile.Write(ref _calledAt, 0);
+        }
+    }
+
     // Returns how long to wait until the next attempt.
     private TimeSpan Attempt(CancellationToken stopping)
     {
-        catalog.Refresh(member.Status, time.GetUtcNow(), stopping);
+        CallBriefly(() => catalog.Refresh(member.Status, time.GetUtcNow(), stopping));
+        CallBriefly(Destination.CheckWritable);
         if (!IsStandby && IsDue(member.Status.Revision.Value))
         {
             try

@@ -59,8 +59,10 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
                 return outages.Explain(unavailable).Message;
             case HealthCheck.SerializableRead or HealthCheck.Liveness:
                 return FindReadFailure(allowsStartup: check == HealthCheck.Liveness);
-            case HealthCheck.LinearizableRead when member.CheckDisk() is { } stalled:
-                return stalled.Message;
+            case HealthCheck.LinearizableRead when member.CheckStall() is { } stalled:
+                return outages.Explain(stalled).Message;
+            case HealthCheck.LinearizableRead when Outages.OfStalls(member.Status) is { } outage:
+                return outage.Words;
             case HealthCheck.LinearizableRead:
                 return Failures.Of(await member.ReadIndexAsync(timeout)) is { } rejected
                     ? outages.Explain(rejected).Message
@@ -101,7 +103,7 @@ internal enum HealthCheck
     /// </summary>
     Liveness,
 
-    /// <summary>A linearizable read, which needs a quorum, succeeds.</summary>
+    /// <summary>A linearizable read, which needs a quorum, succeeds, and writes are not stalled.</summary>
     LinearizableRead,
 
     /// <summary>The member is a voter.</summary>

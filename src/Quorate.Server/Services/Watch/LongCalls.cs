@@ -70,6 +70,7 @@ internal sealed class LongCall(List<StreamSignal> signals, CancellationToken sto
         StreamEnd.Removed => Failures.Of(RefusalReason.Removed),
         StreamEnd.Unconfigured => Failures.Of(RefusalReason.Unconfigured),
         StreamEnd.DiskStalled => ServingGate.DiskStalled,
+        StreamEnd.LinkStalled => ServingGate.LinkStalled,
         _ => Failures.Of(RefusalReason.NoLeader),
     };
 }

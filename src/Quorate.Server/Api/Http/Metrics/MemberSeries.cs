@@ -1,5 +1,6 @@
 using Quorate.Node;
 using Quorate.Raft;
+using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http.Metrics;
 
@@ -13,6 +14,7 @@ internal static class MemberSeries
     {
         WriteIdentity(page, status);
         WriteRaft(page, status.Raft);
+        WriteStalls(page, status);
         WriteLoops(page, node);
         WriteStore(page, status);
         CapacitySeries.Write(page, status);
@@ -61,6 +63,22 @@ internal static class MemberSeries
             page.Gauge(
                 "quorate_raft_follower_lag_bytes", "Bytes of log that a follower has not acknowledged. Leader only.",
                 follower.LagBytes, ("member", Hex(follower.Id)));
+        }
+    }
+
+    private static void WriteStalls(MetricsPage page, MemberStatus status)
+    {
+        page.Gauge(
+            "quorate_storage_files_missing", "1 if the data directory or the WAL was deleted or replaced.",
+            status.MissingPath is not null);
+        page.Gauge(
+            "quorate_raft_quorum_stalled", "1 if the leader cannot replicate new entries to a quorum.",
+            status.Stalls.BlocksQuorum);
+        foreach (var member in status.Stalls.Members)
+        {
+            page.Gauge(
+                "quorate_raft_member_stalled", "1 for each member that responds to heartbeats but is stalled.", 1,
+                ("name", LeaderInfo.NameOf(status, member.Id)), ("cause", $"{member.Cause}".ToLowerInvariant()));
         }
     }
 

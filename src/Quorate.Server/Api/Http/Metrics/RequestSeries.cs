@@ -35,6 +35,8 @@ internal static class RequestSeries
         page.Counter(
             "etcd_server_proposals_failed_total",
             "Number of proposals that were rejected or whose outcome is unknown.", monitor.FailedProposals);
+        page.Gauge(
+            "quorate_audit_log_failing", "1 if the audit log cannot be written.", services.Audit?.Error is not null);
         page.Counter("etcd_mvcc_range_total", "Number of range reads.", reads.All);
         page.Counter(
             "etcd_server_read_indexes_failed_total",

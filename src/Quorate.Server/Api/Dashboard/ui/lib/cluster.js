@@ -28,6 +28,8 @@ import { onEvent } from './stream.js';
  * @property {boolean} changing
  * @property {boolean} noSpace
  * @property {boolean} [diskStalled]
+ * @property {boolean} [filesMissing]
+ * @property {{id: string, cause: string, description: string}[]} [stalled]
  * @property {string} version
  * @property {string} clusterId
  * @property {string} memberId
@@ -49,6 +51,7 @@ import { onEvent } from './stream.js';
  * @property {string} label The name, or the id of a member that has not started yet.
  * @property {boolean} isSelf Whether it serves this page.
  * @property {boolean} isUp Whether it takes part in Raft, as far as this node can tell.
+ * @property {{cause: string, description: string} | null} stall Why it is stalled although it is up.
  * @property {Status | null} status Its own report, if this node can get one.
  * @property {string | null} error Why there is no report.
  * @property {number | null} match The last index that the leader knows it to have.
@@ -131,6 +134,7 @@ function describe(member, { self, members, reports }) {
     label: member.name || member.id,
     isSelf,
     isUp: isSelf || (Boolean(isUp) && member.state !== 'announced'),
+    stall: (leader ?? self).stalled?.find(({ id }) => id === (member.name || member.id)) ?? null,
     status: statusOf(member.id),
     error: report?.error ?? null,
     match: member.leader ? leader?.last ?? null : progress?.match ?? null,

@@ -9,13 +9,14 @@ export function isVoter(member) {
 }
 
 /**
- * Counts the voters. `tolerates` is negative if fewer than a majority are up.
- * @param {Pick<import('./cluster.js').Member, 'state' | 'isUp'>[]} members
+ * Counts the voters. One that stores no entries is not up. `tolerates` is negative if fewer than a majority are up.
+ * @param {(Pick<import('./cluster.js').Member, 'state' | 'isUp'> & {stall?: {cause: string} | null})[]} members
  * @returns {Quorum}
  */
 export function quorumOf(members) {
   const voters = members.filter(isVoter);
-  const [up, needed] = [voters.filter((member) => member.isUp).length, Math.floor(voters.length / 2) + 1];
+  const up = voters.filter(({ isUp, stall }) => isUp && (!stall || stall.cause === 'forwarding')).length;
+  const needed = Math.floor(voters.length / 2) + 1;
   return { voters: voters.length, up, needed, tolerates: up - needed };
 }
 
@@ -44,6 +45,11 @@ export function assess({ self, members, leader, alarms }) {
   // Another member may still report through its client port.
   const distant = members.find(({ isUp, status }) => !isUp && status?.role === 'leader' && status.term >= self.term);
   if (tolerates < 0 && distant) return danger('Isolated', `this node cannot reach the leader, ${distant.label}`);
+  const stalled = members.filter((member) => member.isUp && member.stall);
+  if (tolerates < 0 && stalled.length > 0) {
+    return danger('Stalled', `${up} of ${voters} voters store new entries, ${needed} needed`);
+  }
+
   if (tolerates < 0) return danger('No quorum', `${up} of ${voters} voters reachable, ${needed} needed`);
   if (!leader) return danger('No leader', 'writes wait until an election succeeds');
   if (alarms.some(({ alarm }) => alarm === 'CORRUPT')) return danger('Alarm', 'data corruption was detected');
@@ -51,6 +57,11 @@ export function assess({ self, members, leader, alarms }) {
   if (down.length > 0) {
     const who = down.length === 1 ? `${down[0].label} is` : `${down.length} members are`;
     return { tone: 'warn', label: 'Degraded', summary: `${who} unreachable; ${tolerance}` };
+  }
+
+  if (stalled.length > 0) {
+    const who = stalled.length === 1 ? `${stalled[0].label} is` : `${stalled.length} members are`;
+    return { tone: 'warn', label: 'Degraded', summary: `${who} stalled; ${tolerance}` };
   }
 
   const troubled = members.find(({ status }) => status?.noSpace || status?.diskStalled);

@@ -19,6 +19,7 @@ export function nameCell(member, detail) {
 export function roleBadge(member) {
   if (member.state === 'announced') return badge('Not started', 'neutral');
   if (!member.isUp) return badge('Unreachable', 'danger', { dot: true, title: member.error });
+  if (member.stall) return badge('Stalled', 'danger', { dot: true, title: `It ${member.stall.description}.` });
   if (member.state === 'learner') return badge('Learner', 'warn', { dot: true });
   if (member.state === 'leaving') return badge('Leaving', 'warn', { dot: true });
   if (member.leader) return badge('Leader', 'info', { icon: 'crown' });

@@ -15,7 +15,9 @@ export function alarmNotices(cluster) {
   return [
     noSpace && noSpaceNotice(cluster, noSpace.memberId),
     alarms.filter(({ alarm }) => alarm === 'CORRUPT').map((alarm) => corruptNotice(cluster, alarm.memberId)),
-    members.map(({ label, status }) => [
+    members.map(({ label, stall, status }) => [
+      stall && !status?.noSpace && !status?.diskStalled
+        && notice('warn', `${label} is stalled`, h('p', {}, `It ${stall.description}.`)),
       status?.noSpace && notice('warn', `The disk of ${label} is full`,
         h('p', {}, 'Free up space in its data directory. The member then catches up by itself.')),
       status?.diskStalled && notice('warn', `The disk of ${label} is stalled`,
@@ -23,6 +25,8 @@ export function alarmNotices(cluster) {
       status?.damaged && notice('warn', `${label} has found ${plural(status.damaged.files, 'damaged file')}`,
         h('p', {}, `Check its disk. The latest was ${status.damaged.latest}.`)),
     ]),
+    self.filesMissing && notice('danger', `The files of ${self.me.id} are gone`,
+      h('p', {}, sentence(self.trouble ?? ''))),
     self.warnings.map((warning) => notice('warn', `Warning from ${self.me.id}`, h('p', {}, sentence(warning)))),
   ];
 }

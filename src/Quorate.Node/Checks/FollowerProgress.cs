@@ -1,0 +1,55 @@
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>Decides from a leader's observations whether one follower is stalled; see docs/raft/stalls.md.</summary>
+/// <param name="silenceTicks">How long a connection may carry no data before its receiver closes it.</param>
+internal sealed class FollowerProgress(int silenceTicks)
+{
+    // One failure is repaired by reconnecting. A slow link causes none, because its data keeps arriving.
+    private const int FailuresMin = 2;
+
+    // Data from the follower is not sent again, so only its clients' retries can show that the fault is still there.
+    private const int RememberedSilences = 5;
+
+    private LinkFailures _seen;
+    private int _lost, _timeouts;
+    private LogIndex _match, _goal;
+    private long _movedAt, _goalSetAt, _timedOutAt;
+    private bool _wasSlow;
+
+    /// <summary>Starts over, because the follower has not responded or this member has just become leader.</summary>
+    public void Reset(LinkFailures failures, long now) =>
+        (_seen, _lost, _timeouts, _goal, _wasSlow, _movedAt, _goalSetAt) = (failures, 0, 0, default, false, now, now);
+
+    /// <summary>Returns why the follower is stalled, or null.</summary>
+    public StallCause? Update(in FollowerStatus follower, RaftStatus leader, LinkFailures failures, long now)
+    {
+        _lost += failures.Lost - _seen.Lost;
+        if (follower.Match > _match || follower.Match >= leader.Last.Index)
+        {
+            (_lost, _match, _movedAt) = (0, follower.Match, now);
+        }
+
+        _timeouts = now - _timedOutAt < RememberedSilences * silenceTicks ? _timeouts : 0;
+        if (failures.TimedOut > _seen.TimedOut)
+        {
+            (_timeouts, _timedOutAt) = (_timeouts + 1, now);
+        }
+
+        _seen = failures;
+        var isSlow = now - _goalSetAt >= StallDetector.PatienceTicks(silenceTicks);
+        if (follower.Match >= _goal)
+        {
+            (_wasSlow, _goal, _goalSetAt) = (isSlow && follower.Match < leader.Commit, leader.Commit, now);
+            isSlow = false;
+        }
+
+        var (waited, timesOut) = (now - _movedAt, _timeouts >= FailuresMin);
+        return (_lost >= FailuresMin && waited >= silenceTicks) || (timesOut && waited >= 2 * silenceTicks)
+            ? StallCause.Link
+            : (isSlow || _wasSlow) && !follower.IsLearner ? StallCause.Behind
+            : timesOut ? StallCause.Forwarding
+            : null;
+    }
+}

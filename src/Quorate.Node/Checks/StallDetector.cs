@@ -1,0 +1,188 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Finds the members that respond to heartbeats but do not keep up with the log, and makes a leader whose entries reach
+/// no quorum step down. Owned by the node loop; see docs/raft/stalls.md.
+/// </summary>
+/// <remarks>
+/// Invariants: the leader decides, and its followers repeat its report; slowness alone never causes an election; and
+/// each further leader that fails in the same way waits twice as long before it steps down.
+/// </remarks>
+internal sealed class StallDetector(
+    GroupContext context, CoreView core, StatusPublisher status, GroupLink link, ILogger logger)
+{
+    // In election timeouts: the second failed leader's wait, how long the cluster must work until its failed leaders
+    // are forgotten, and how long a member that has stepped down is not chosen for its priority.
+    private const int BackoffElections = 10, ForgetElections = 30, DistrustElections = 300;
+    private const int DoublingsMax = 6;
+
+    private readonly int _electionTicks = context.Options.ElectionTicks;
+    private readonly int _silenceTicks = PeerHubOptions.SilenceTicksFor(context.Options.ElectionTicks);
+    private readonly List<(NodeId Id, Term Term, FollowerProgress Progress)> _followers = [];
+    private StallReport _own = StallReport.None, _reported = StallReport.None;
+    private volatile StallReport _current = StallReport.None;
+    private volatile bool _isCutOff;
+    private (int Count, Term Term, long Since, long SeenAt) _failedLeaders;
+    private long _nextTick, _distrustedUntil, _leaderHeardUntil;
+
+    /// <summary>The leader's latest report, or this member's own if there is no leader. Thread-safe.</summary>
+    public StallReport Current => _current;
+
+    /// <summary>Whether the cluster continues without this member because its link is stalled. Thread-safe.</summary>
+    public bool IsCutOff => _isCutOff;
+
+    /// <summary>Whether the other members have a leader, while this one has withdrawn. Thread-safe.</summary>
+    public bool IgnoresLeader => Now < Volatile.Read(ref _leaderHeardUntil);
+
+    /// <summary>Whether peers need a new health report now.</summary>
+    public bool HasNews => !ReferenceEquals(_own, _reported);
+
+    /// <summary>Whether this member has recently stepped down, so that its own link is suspect.</summary>
+    public bool IsDistrusted => Now < _distrustedUntil;
+
+    /// <summary>Whether this member leads and must step down in this iteration of the node loop.</summary>
+    public bool MustStepDown { get; private set; }
+
+    private long Now => context.Clock.Now;
+
+    /// <summary>How long a member may lag or wait for its disk. It outlasts one connection that times out.</summary>
+    public static int PatienceTicks(int silenceTicks) => 3 * silenceTicks / 2;
+
+    /// <summary>Returns this member's part of the health report that is about to be sent.</summary>
+    public StallReport Report() => _reported = _own;
+
+    /// <summary>Records a peer's health report.</summary>
+    public void OnVitals(Vitals vitals)
+    {
+        if (vitals.Member == core.Leader)
+        {
+            CountFailedLeader(vitals.Stalls);
+        }
+    }
+
+    /// <summary>Called when a member that does not take part in Raft receives a heartbeat.</summary>
+    public void OnHeartbeatIgnored() => Volatile.Write(ref _leaderHeardUntil, Now + (2 * _electionTicks));
+
+    /// <summary>Updates the reports, once per heartbeat interval.</summary>
+    /// <param name="diskTicks">How long this member's WAL write has been pending.</param>
+    /// <param name="vitalsOf">Returns a peer's recent health report, or null.</param>
+    public void Tick(long diskTicks, Func<NodeId, Vitals?> vitalsOf)
+    {
+        MustStepDown = false;
+        if (Now < _nextTick)
+        {
+            return;
+        }
+
+        _nextTick = Now + context.Options.HeartbeatTicks;
+        var raft = status.Raft;
+        var leads = core.Leader == context.Self && raft.Role == RaftRole.Leader;
+        List<StalledMember> stalled =
+            diskTicks >= PatienceTicks(_silenceTicks) ? [new(context.Self, StallCause.Disk)] : [];
+        var own = leads ? CheckFollowers(raft, stalled, vitalsOf) : new StallReport(stalled, BlocksQuorum: false);
+        if (!own.Equals(_own))
+        {
+            LogChanges(own, leads);
+            _own = own;
+        }
+
+        var leader = leads ? null : vitalsOf(core.Leader);
+        _current = leader?.Stalls ?? _own;
+        _isCutOff = leader is { Stalls.BlocksQuorum: false } && leader.Stalls.CauseOf(context.Self) == StallCause.Link
+            && leader.Applied.Index > raft.Last.Index;
+        if (leads && CountFailedLeader(_own) && HasWaitedForBackoff() && CanOthersLead(raft))
+        {
+            (MustStepDown, _distrustedUntil) = (true, Now + ((long)DistrustElections * _electionTicks));
+        }
+    }
+
+    private StallReport CheckFollowers(RaftStatus raft, List<StalledMember> stalled, Func<NodeId, Vitals?> vitalsOf)
+    {
+        _followers.RemoveAll(known => known.Term != raft.HardState.Term || !raft.Config.Contains(known.Id));
+        foreach (var follower in raft.Followers)
+        {
+            if (CheckFollower(follower, raft, vitalsOf(follower.Id)) is { } cause)
+            {
+                stalled.Add(new StalledMember(follower.Id, cause));
+            }
+        }
+
+        return stalled.Count == 0 ? StallReport.None : new StallReport(
+            stalled, stalled.Exists(Blocks) && !ClusterVitals.IsQuorum(raft.Config, Counts));
+
+        bool Counts(NodeId id) =>
+            (id == context.Self || Responds(raft, id)) && !stalled.Exists(one => one.Id == id && Blocks(one));
+
+        static bool Blocks(StalledMember member) => member.Cause != StallCause.Forwarding;
+    }
+
+    private StallCause? CheckFollower(FollowerStatus follower, RaftStatus raft, Vitals? vitals)
+    {
+        var failures = link.FailuresOf(follower.Id);
+        var progress = _followers.Find(known => known.Id == follower.Id).Progress;
+        if (progress is null)
+        {
+            _followers.Add((follower.Id, raft.HardState.Term, progress = new FollowerProgress(_silenceTicks)));
+        }
+        else if (Responds(follower))
+        {
+            var cause = progress.Update(follower, raft, failures, Now);
+            return vitals?.Stalls.CauseOf(follower.Id) == StallCause.Disk
+                || (cause == StallCause.Behind && vitals is { IsShortOfSpace: true })
+                ? StallCause.Disk
+                : cause;
+        }
+
+        progress.Reset(failures, Now);
+        return null;
+    }
+
+    private bool Responds(FollowerStatus follower) =>
+        follower.TicksSinceContact >= 0 && follower.TicksSinceContact < _electionTicks;
+
+    private bool Responds(RaftStatus raft, NodeId id) => raft.Followers.Any(one => one.Id == id && Responds(one));
+
+    // Returns whether stalled links separate the leader from a quorum. Every member counts the terms in which that has
+    // happened, because any of them may be the next leader.
+    private bool CountFailedLeader(StallReport report)
+    {
+        if (!report.Members.Any(member => HasBadLink(member.Id))
+            || (!report.BlocksQuorum && ClusterVitals.IsQuorum(core.Config.Config, id => !HasBadLink(id))))
+        {
+            return false;
+        }
+
+        var (count, term, since, seenAt) = _failedLeaders;
+        count = Now - seenAt < (long)ForgetElections * _electionTicks ? count : 0;
+        _failedLeaders = count > 0 && term == core.Term ? (count, term, since, Now) : (count + 1, core.Term, Now, Now);
+        return true;
+
+        bool HasBadLink(NodeId id) => report.CauseOf(id) is StallCause.Link or StallCause.Forwarding;
+    }
+
+    private bool HasWaitedForBackoff() => _failedLeaders.Count < 2 || Now - _failedLeaders.Since
+        >= ((long)BackoffElections * _electionTicks) << Math.Min(_failedLeaders.Count - 2, DoublingsMax);
+
+    // If the others are no quorum by themselves, stepping down would only stop the reads too.
+    private bool CanOthersLead(RaftStatus raft) =>
+        ClusterVitals.IsQuorum(raft.Config, id => Responds(raft, id) && _own.CauseOf(id) != StallCause.Disk);
+
+    private void LogChanges(StallReport next, bool leads)
+    {
+        foreach (var member in next.Members.Except(_own.Members))
+        {
+            logger.MemberStalled(context.Facts.NameOf(member.Id), member.Description);
+        }
+
+        foreach (var (id, _) in _own.Members.Where(one => leads && next.CauseOf(one.Id) is null))
+        {
+            if (id == context.Self || Responds(status.Raft, id))
+            {
+                logger.MemberResumed(context.Facts.NameOf(id));
+            }
+        }
+    }
+}
