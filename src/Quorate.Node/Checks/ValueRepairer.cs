@@ -38,6 +38,9 @@ internal sealed class ValueRepairer(
     private volatile string? _fullCopyReason;
     private volatile int _missingValues;
 
+    // The applied index after which no full copy is needed, because apply was waiting for a value that has arrived.
+    private ulong _stuckAt;
+
     /// <summary>Returns the current configuration.</summary>
     public required Func<ClusterConfig> Config { get; init; }
 
@@ -51,7 +54,8 @@ internal sealed class ValueRepairer(
     public int MissingValues => _missingValues;
 
     /// <summary>Describes damage that only a copy of the whole state can repair, if any. Thread-safe.</summary>
-    public string? FullCopyReason => _fullCopyReason;
+    public string? FullCopyReason =>
+        _fullCopyReason is { } reason && state.Root.Applied.Index <= Volatile.Read(ref _stuckAt) ? reason : null;
 
     /// <summary>Whether there is no damage to repair. Thread-safe.</summary>
     public bool IsIdle => segments.Damaged.Count == 0 && _missingValues == 0;
@@ -236,6 +240,7 @@ internal sealed class ValueRepairer(
         }
 
         var hasOldPeer = ListPeers().Any(peer => link.FeatureLevelOf(peer) is > 0 and < ValueMessage.Level);
+        Volatile.Write(ref _stuckAt, hasOldPeer ? ulong.MaxValue : state.Root.Applied.Index);
         foreach (var search in searches.Where(static search => search.Value.IsMissing))
         {
             search.Value.NeedsFullCopy = hasOldPeer || (search.IsCompactedOnPeer && state.IsStuck);
