@@ -89,12 +89,12 @@ internal sealed class CheckpointStore
     }
 
     /// <summary>
-    /// Returns the newest root or an open segment if its file was deleted, or null. Call it on the thread that saves
-    /// checkpoints and deletes garbage.
+    /// Returns the newest root if its file was deleted, or null. A deleted segment is not reported, because the
+    /// scrubber has it rewritten from its open file. Call this on the thread that saves checkpoints.
     /// </summary>
     public string? FindDeleted() => Snapshots.Files is not RealFileSystem ? null : Snapshots.List().Take(1)
         .Select(newest => Path.Join(Snapshots.Location, SnapshotFormat.NameOf(newest.Last)))
-        .Concat(Segments.ListOpenPaths()).FirstOrDefault(OpenPaths.IsMissing);
+        .FirstOrDefault(OpenPaths.IsMissing);
 
     /// <inheritdoc cref="SnapshotDirectory.Retain"/>
     public void Retain(int count, LogIndex upTo)

@@ -152,15 +152,6 @@ internal sealed class SegmentStore : IRecordStore
     public List<ulong> ListFiles() =>
         [.. Files.List(_directory.Location).Select(SnapshotFormat.SegmentIdOf).OfType<ulong>().Distinct()];
 
-    /// <summary>The paths of the files that are open.</summary>
-    public List<string> ListOpenPaths()
-    {
-        lock (_gate)
-        {
-            return [.. _open.Keys.Select(PathOf)];
-        }
-    }
-
     /// <summary>The ids of the files that nothing has open.</summary>
     public List<ulong> ListClosed()
     {

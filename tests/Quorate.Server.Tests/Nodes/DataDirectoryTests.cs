@@ -14,7 +14,6 @@ public sealed class DataDirectoryTests
     [InlineData("wal", false)]
     [InlineData("snapshots", false)]
     [InlineData("*.snap", false)]
-    [InlineData("*.seg", false)]
     [InlineData("", true)]
     [InlineData("wal", true)]
     public async Task Lone_member_whose_files_are_gone_rejects_writes_but_its_data_can_be_saved(
