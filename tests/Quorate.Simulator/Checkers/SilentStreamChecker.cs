@@ -91,7 +91,7 @@ internal sealed class SilentStreamChecker : IWatchOwner
     private void CheckMembership()
     {
         var member = _host.Member;
-        var isGone = member != _member || member.Corruption is not null || _host.Status.IsRejected
+        var isGone = member != _member || member.Corruption is not null || _host.Status.IsRejected || member.IsCutOff
             || member.NodeState is NodeState.Removed or NodeState.WentBack or NodeState.Unconfigured;
         Demand(!isGone || HasEnded(_stream), "is no active member and keeps a stream open");
         if (HasEnded(_stream))
