@@ -58,7 +58,6 @@ internal sealed class RaftGroup : IDisposable
             IsWalStalled = () => process.Log.NoSpace,
             UnappliedBytes = () => Apply!.QueuedBytes,
         };
-        process.Files.Open(start.Checkpoints, _context.Inbox);
         var eraser = new PurgeEraser(start.Checkpoints, state, process.Wal, options.ElectionTicks, process.Logger);
         var linker = new ValueLinker(start.Checkpoints, process.Wal, Log.Log.Store);
         var snapshots = new SnapshotCoordinator(
@@ -68,6 +67,7 @@ internal sealed class RaftGroup : IDisposable
         var time = new MemberTime(process.Seams.Clock ?? process.Seams.Stopwatch, Clock, options.TickInterval);
         var scrubs = new ScrubSchedule(options, time, process.Identity.ClusterId);
         _scrubber = new Scrubber(options, process.Logger, Clock, scrubs, state, start, snapshots.Want);
+        process.Files.Open(start.Checkpoints, _scrubber, _context.Inbox);
         var values = new ValueExchange(state, ranges, link, process.Background.Wake);
         Repairer = new ValueRepairer(_context, state, start.Checkpoints.Segments, values, link, process.Logger)
         {

@@ -9,7 +9,7 @@ namespace Quorate.Node;
 /// </summary>
 internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberOptions options, ILogger logger)
 {
-    private readonly List<(CheckpointStore Checkpoints, Inbox Inbox)> _groups = [];
+    private readonly List<(Scrubber Scrubber, Inbox Inbox)> _groups = [];
     private ulong _savedFrame;
     private int _ticks;
     private volatile string? _missing;
@@ -18,10 +18,10 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
     public string? Missing => _missing;
 
     /// <summary>Includes a group's checkpoints in the checks, and notifies its node loop if files are lost.</summary>
-    public void Open(CheckpointStore checkpoints, Inbox inbox)
+    public void Open(CheckpointStore checkpoints, Scrubber scrubber, Inbox inbox)
     {
         checkpoints.Saving = SaveWalPosition;
-        _groups.Add((checkpoints, inbox));
+        _groups.Add((scrubber, inbox));
     }
 
     /// <summary>Advances the time by one tick. Thread-safe.</summary>
@@ -33,7 +33,10 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
         if (Volatile.Read(ref _ticks) >= options.Ticks(TimeSpan.FromSeconds(1)))
         {
             Volatile.Write(ref _ticks, 0);
-            _ = HasLostFiles();
+            if (!HasLostFiles())
+            {
+                _groups.ForEach(static group => group.Scrubber.RewriteDeletedCheckpoint());
+            }
         }
 
         if (_savedFrame == 0)
@@ -45,7 +48,7 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
     /// <summary>Checks the files now.</summary>
     public bool HasLostFiles()
     {
-        if (_missing is null && FindMissing() is { } path)
+        if (_missing is null && directory.FindUnlinked(wal) is { } path)
         {
             _missing = path;
             logger.FilesMissing(path, TypedCommand.StepsToRescue(options));
@@ -86,7 +89,4 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
             logger.WalPositionNotSaved(fault.Message);
         }
     }
-
-    private string? FindMissing() => directory.FindUnlinked(wal)
-        ?? _groups.Select(static group => group.Checkpoints.FindDeleted()).OfType<string>().FirstOrDefault();
 }

@@ -40,6 +40,7 @@ internal sealed class Scrubber : IDisposable
     private readonly (IEnumerator<long> Steps, long Due)[] _walks;
     private volatile RecordAudit? _audit;
     private volatile bool _hasFoundChange;
+    private string? _deletedRoot;
     private volatile ScrubProgress _progress = new(Next: 0, Last: 0, CompletedAt: 0);
     private bool _isSaved;
     private long _quietUntil;
@@ -88,6 +89,27 @@ internal sealed class Scrubber : IDisposable
 
     /// <inheritdoc cref="ScrubProgress.CompletedAt"/>
     public long CompletedAt => _progress.CompletedAt;
+
+    /// <summary>If the newest checkpoint was deleted, has it written again from memory and the open files.</summary>
+    public void RewriteDeletedCheckpoint()
+    {
+        if (_snapshots.Files is not RealFileSystem || _snapshots.List() is not [var newest, ..]
+            || Path.Join(_snapshots.Location, SnapshotFormat.NameOf(newest.Last)) is var path
+                && !OpenPaths.IsMissing(path))
+        {
+            return;
+        }
+
+        if (_deletedRoot != path)
+        {
+            _deletedRoot = path;
+            _snapshots.Report(new StorageFact.DamageFound(path, "the file is missing"));
+        }
+
+        // Its segments may be gone too, and the new root must not list those.
+        _ = VerifySegments(readsIndexes: false).Count();
+        _wantSnapshot();
+    }
 
     /// <summary>The tick at which the next step is due.</summary>
     public long DueTick => Math.Min(Volatile.Read(ref _walks[0].Due), Volatile.Read(ref _walks[1].Due));

@@ -88,14 +88,6 @@ internal sealed class CheckpointStore
         return writer.BytesWritten + root.SegmentBytes;
     }
 
-    /// <summary>
-    /// Returns the newest root if its file was deleted, or null. A deleted segment is not reported, because the
-    /// scrubber has it rewritten from its open file. Call this on the thread that saves checkpoints.
-    /// </summary>
-    public string? FindDeleted() => Snapshots.Files is not RealFileSystem ? null : Snapshots.List().Take(1)
-        .Select(newest => Path.Join(Snapshots.Location, SnapshotFormat.NameOf(newest.Last)))
-        .FirstOrDefault(OpenPaths.IsMissing);
-
     /// <inheritdoc cref="SnapshotDirectory.Retain"/>
     public void Retain(int count, LogIndex upTo)
     {

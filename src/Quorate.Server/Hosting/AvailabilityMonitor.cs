@@ -44,7 +44,7 @@ internal static class AvailabilityMonitor
             {
                 logger.LinkStalled();
             }
-            else if (next == Availability.Excluded)
+            else if (next == Availability.Excluded && !member.HasLostFiles)
             {
                 logger.GrpcClosed();
             }
