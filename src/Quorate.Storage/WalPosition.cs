@@ -28,8 +28,8 @@ internal sealed class WalPosition(IFileSystem files, string walPath, string snap
         var saved = (ulong)NumberFile.Load(files, snapshotPath, FileName, identity.CrcStart());
         var evidence = saved > wal.RecoveredFrame
             ? $"it ends at batch {wal.RecoveredFrame}, but this member had already written batch {saved}"
-            : saved > 0 || lastHeld != EntryId.Zero ? null
-            : FindOwnSnapshotAfter(wal.OpenGroup(GroupId.First).Recovered.Mark.Index);
+            : lastHeld != EntryId.Zero ? null
+            : FindOwnSnapshotAfter(wal.OpenGroup(GroupId.First).Recovered.Mark.Index, hasPosition: saved > 0);
         if (evidence is not null)
         {
             throw new StorageException(
@@ -40,9 +40,10 @@ internal sealed class WalPosition(IFileSystem files, string walPath, string snap
         }
     }
 
-    // Earlier releases saved no position. One snapshot may be ahead of the WAL if it came from a leader and its
-    // installation was interrupted. Two are not, and the only member of a cluster has taken its snapshots itself.
-    private string? FindOwnSnapshotAfter(LogIndex last)
+    // Earlier releases neither save nor update the position. A snapshot may be ahead of the WAL if it came from a
+    // leader and its installation was interrupted, but the only member of a cluster has taken its snapshots itself. Two
+    // such snapshots are so unlikely that they count as the member's own, unless a position shows otherwise.
+    private string? FindOwnSnapshotAfter(LogIndex last, bool hasPosition)
     {
         if (SnapshotDirectory.PeekNewest(files, snapshotPath) <= last)
         {
@@ -51,8 +52,8 @@ internal sealed class WalPosition(IFileSystem files, string walPath, string snap
 
         var ahead = SnapshotDirectory.Open(new OverlayFileSystem(files), snapshotPath, identity).List()
             .Where(snapshot => snapshot.Last.Index > last).ToList();
-        return ahead.Count > 1
-            || (ahead is [{ Config: { IsJoint: false, Voters: [var only], Learners: [] } }] && only == identity.Member)
+        return (ahead.Count > 1 && !hasPosition) || ahead.Exists(snapshot =>
+            snapshot.Config is { IsJoint: false, Voters: [var only], Learners: [] } && only == identity.Member)
             ? $"it ends at entry {last}, but this member's own checkpoint includes entry {ahead[0].Last.Index}"
             : null;
     }

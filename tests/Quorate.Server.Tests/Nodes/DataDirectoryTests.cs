@@ -13,7 +13,6 @@ public sealed class DataDirectoryTests
     [InlineData("", false)]
     [InlineData("wal", false)]
     [InlineData("snapshots", false)]
-    [InlineData("*.snap", false)]
     [InlineData("", true)]
     [InlineData("wal", true)]
     public async Task Lone_member_whose_files_are_gone_rejects_writes_but_its_data_can_be_saved(
@@ -25,22 +24,10 @@ public sealed class DataDirectoryTests
         var path = Path.Join(node.MemberOptions.DataDirectory, folder);
         await Wait.UntilAsync(() => Directory.GetFiles(PathOf(node, "snapshots"), "*.snap").Length > 0);
 
-        if (folder.StartsWith('*'))
-        {
-            // Deleting again covers a checkpoint that was still being written.
-            await Wait.UntilAsync(() =>
-            {
-                Array.ForEach(Directory.GetFiles(PathOf(node, "snapshots"), folder), File.Delete);
-                return node.Server.Member.HasLostFiles;
-            });
-        }
-        else
-        {
-            var moved = Path.Join(node.Root, "moved");
-            Directory.Move(path, moved);
-            await (isReplaced ? Checkout.RunAsync("cp", "-a", moved, path) : Task.CompletedTask);
-            Directory.Delete(moved, recursive: true);
-        }
+        var moved = Path.Join(node.Root, "moved");
+        Directory.Move(path, moved);
+        await (isReplaced ? Checkout.RunAsync("cp", "-a", moved, path) : Task.CompletedTask);
+        Directory.Delete(moved, recursive: true);
 
         await Wait.UntilAsync(async () => (await node.GetAsync("/readyz")).Status != HttpStatusCode.OK);
         var rejected = await node.PostAsync("/key", """{"late":"1"}""");
@@ -55,6 +42,30 @@ public sealed class DataDirectoryTests
 
         using var file = new RealFileSystem().Open(Path.Join(node.Root, "rescued.db"), writable: false);
         Assert.Equal(25, new BackupFile(file).CountKeys());
+    }
+
+    [TheoryNeeding(Needs.Linux)]
+    [InlineData("*.snap")]
+    [InlineData("*.snap", "*.seg")]
+    public async Task Deleted_checkpoint_is_written_again(params string[] patterns)
+    {
+        await using var node = new RunningNode { SnapshotCount = 10 };
+        await node.StartAsync();
+        await PutAsync(node, count: 25);
+        await Wait.UntilAsync(() => Directory.GetFiles(PathOf(node, "snapshots"), "*.snap").Length > 0);
+
+        // After a restart with a high count, no checkpoint is due or in progress.
+        await node.StopAsync();
+        node.SnapshotCount = 100_000;
+        await node.StartAsync();
+        patterns.SelectMany(one => Directory.GetFiles(PathOf(node, "snapshots"), one)).ToList().ForEach(File.Delete);
+
+        await Wait.UntilAsync(() => node.Server.Member.Status().Damage is not null
+            && Directory.GetFiles(PathOf(node, "snapshots"), "*.snap").Length > 0);
+        await PutAsync(node, count: 1);
+        await node.StopAsync();
+        using var salvage = new SalvageRun(new RealFileSystem(), node.MemberOptions.DataDirectory, generation: null);
+        Assert.Equal((true, 25), (salvage.Report(null, false).Intact, salvage.Report(null, false).Keys));
     }
 
     [TheoryNeeding(Needs.Linux)]
@@ -78,12 +89,13 @@ public sealed class DataDirectoryTests
     }
 
     [TheoryNeeding(Needs.Unix)]
-    [InlineData(1, 100_000, true)]
-    [InlineData(1, 10, true)]
-    [InlineData(1, 10, false)]
-    [InlineData(3, 100_000, true)]
+    [InlineData(1, 100_000, "current")]
+    [InlineData(1, 10, "current")]
+    [InlineData(1, 10, "missing")]
+    [InlineData(1, 10, "old")]
+    [InlineData(3, 100_000, "current")]
     public async Task Startup_and_the_offline_commands_reject_an_outdated_WAL_and_accept_the_right_one_again(
-        int members, int snapshotCount, bool keepsPosition)
+        int members, int snapshotCount, string position)
     {
         var nodes = RunningNode.Cluster([.. Enumerable.Range(1, members).Select(static n => $"n{n}")]);
         try
@@ -95,6 +107,8 @@ public sealed class DataDirectoryTests
             await PutAsync(node, count: 1);
             await node.StopAsync();
             await Checkout.RunAsync("cp", "-a", wal, old);
+            var positionFile = PathOf(node, "snapshots", WalPosition.FileName);
+            var oldPosition = await File.ReadAllBytesAsync(positionFile);
             await node.StartAsync();
             await PutAsync(node, count: 25);
             await Wait.UntilAsync(
@@ -102,9 +116,15 @@ public sealed class DataDirectoryTests
             await node.StopAsync();
             Directory.Move(wal, current);
             Directory.Move(old, wal);
-            if (!keepsPosition)
+
+            // An earlier release writes no position, and leaves an existing one unchanged.
+            if (position == "missing")
             {
-                File.Delete(PathOf(node, "snapshots", WalPosition.FileName));
+                File.Delete(positionFile);
+            }
+            else if (position == "old")
+            {
+                await File.WriteAllBytesAsync(positionFile, oldPosition);
             }
 
             var fault = await Assert.ThrowsAsync<StorageException>(node.StartAsync);

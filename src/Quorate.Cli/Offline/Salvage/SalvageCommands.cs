@@ -9,6 +9,9 @@ namespace Quorate.Cli.Offline.Salvage;
 /// <summary><c>quorate db verify</c> and <c>quorate db salvage</c>. Neither changes the data directory.</summary>
 internal sealed class SalvageCommands(CliContext context)
 {
+    // A longer list of keys scrolls the diagnosis away, which may say that a volume only needs to be mounted.
+    private const int RepeatsDiagnosisAbove = 10;
+
     private readonly Argument<string?> _path = new("DIR")
     {
         Description = "The data directory of a stopped node. It is only read.",
@@ -45,6 +48,8 @@ internal sealed class SalvageCommands(CliContext context)
                 ? [$"No damage found: {report.Keys} keys at revision {report.Revision}."]
                 : run.State.CountKeys(keepsUncertain: true) == 0 ? [$"No key can be saved; {Summarize(report)}."]
                 : [
+                    .. report.Damage.Where(one => one.IsMessage && report.Uncertain.Count > RepeatsDiagnosisAbove)
+                        .Select(static one => one.What),
                     $"{report.Keys} keys are intact; {Summarize(report)}. If this is the only copy, save them with:",
                     $"  {ShellLine.Of(context.Called, ["db", "salvage", directory, "salvaged.db", .. flags])}",
                 ]);
