@@ -17,7 +17,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
 
     private const int QueuedMax = 10_000, TextMax = 512;
 
-    private static readonly TimeSpan FlushInterval = TimeSpan.FromSeconds(1), CloseTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FlushInterval = TimeSpan.FromSeconds(1), WriteTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Channel<byte[]> _lines = Channel.CreateBounded<byte[]>(QueuedMax);
     private readonly Lock _gate = new();
@@ -31,6 +31,9 @@ internal sealed partial class AuditLog : IAsyncDisposable
     private int _denials;
     private long _dropped;
     private volatile string? _error;
+
+    // When the write in progress began; null if there is none.
+    private long? _writingSince;
 
     /// <summary>Creates the file if it is missing, and starts writing.</summary>
     /// <exception cref="IOException">Access is denied. Any other error may be an outage of a share.</exception>
@@ -51,10 +54,10 @@ internal sealed partial class AuditLog : IAsyncDisposable
         }
 
         _writing = (supervisor ?? new(logger, time)).RunAsync("audit log", _ => WriteAllAsync(), default);
-        _timer = time.CreateTimer(_ => FlushDropped(isFinal: false), null, FlushInterval, FlushInterval);
+        _timer = time.CreateTimer(_ => OnTimer(), null, FlushInterval, FlushInterval);
     }
 
-    /// <summary>Why the last write failed; null if it succeeded.</summary>
+    /// <summary>Why the last write failed or hangs; null if it succeeded.</summary>
     public string? Error => _error;
 
     /// <summary>
@@ -82,7 +85,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
         _timer.Dispose();
         FlushDropped(isFinal: true);
         _lines.Writer.TryComplete();
-        await _writing.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _writing.WaitAsync(WriteTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!_writing.IsCompleted)
         {
             LogWriteFailed(_logger, "the write timed out");
@@ -117,6 +120,24 @@ internal sealed partial class AuditLog : IAsyncDisposable
     [LoggerMessage(2260, LogLevel.Error, "Cannot write the audit log; events are lost until this is fixed: {Reason}")]
     private static partial void LogWriteFailed(ILogger logger, string reason);
 
+    private void OnTimer()
+    {
+        lock (_gate)
+        {
+            if (_writingSince is { } since && _time.GetElapsedTime(since) >= WriteTimeout)
+            {
+                SetError($"{_path} does not respond");
+            }
+            else if (_writingSince is null && _error is not null)
+            {
+                // An empty write shows when the file works again, even if no event follows.
+                _lines.Writer.TryWrite([]);
+            }
+        }
+
+        FlushDropped(isFinal: false);
+    }
+
     // Reports the events that were dropped from the audit log, by writing the latest one with a count of the rest.
     // Normally the next event's line carries the count, but there may never be a next event.
     private void FlushDropped(bool isFinal)
@@ -137,23 +158,31 @@ internal sealed partial class AuditLog : IAsyncDisposable
         while (await _lines.Reader.WaitToReadAsync())
         {
             var count = 0;
-            for (batch.ResetWrittenCount(); count < QueuedMax && _lines.Reader.TryRead(out var line); count++)
+            for (batch.ResetWrittenCount(); count < QueuedMax && _lines.Reader.TryRead(out var line);)
             {
                 batch.Write(line);
+                count += Math.Sign(line.Length);
             }
 
+            lock (_gate)
+            {
+                _writingSince = _time.GetTimestamp();
+            }
+
+            string? failure = null;
             try
             {
                 Append(batch.WrittenSpan);
-                SetError(null);
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
-                SetError(error.Message);
-                lock (_gate)
-                {
-                    _dropped += count;
-                }
+                failure = error.Message;
+            }
+
+            lock (_gate)
+            {
+                (_writingSince, _dropped) = (null, _dropped + (failure is null ? 0 : count));
+                SetError(failure);
             }
         }
     }

@@ -31,6 +31,35 @@ public sealed class AuditLogTests : IDisposable
         Assert.Equal("admin 50", $"{lines[^1].GetProperty("action")} {lines[^1].GetProperty("dropped")}");
     }
 
+    [FactNeeding(Needs.Unix)]
+    public async Task File_that_starts_to_hang_or_fail_is_reported_until_it_works_again()
+    {
+        var (time, folder) = (new FakeTimeProvider(), Directory.CreateDirectory(Path.Join(_directory.Path, "share")));
+        var path = Path.Join(folder.FullName, "audit.log");
+        await using var log = new AuditLog(path, time, NullLogger.Instance);
+
+        // Opening a named pipe blocks until it has a reader.
+        File.Delete(path);
+        await Checkout.RunAsync("mkfifo", path);
+        log.Record(Denial);
+        await UntilAsync(() => log.Error?.EndsWith("does not respond", StringComparison.Ordinal) == true);
+        await using (File.OpenRead(path))
+        {
+            folder.Delete(recursive: true);
+        }
+
+        log.Record(Denial);
+        await UntilAsync(() => log.Error?.Contains("Could not find", StringComparison.Ordinal) == true);
+        folder.Create();
+        await UntilAsync(() => log.Error is null);
+
+        Task UntilAsync(Func<bool> holds) => Wait.UntilAsync(() =>
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            return holds();
+        });
+    }
+
     [Fact]
     public void Error_names_the_audit_log_flag_if_the_file_cannot_be_opened()
     {
