@@ -176,6 +176,9 @@ public sealed record NodeStatus
     /// <summary>The members that the node is connected to.</summary>
     public IReadOnlyList<PeerStatus> Peers { get => field ?? []; init; }
 
+    /// <summary>Whether the node's data directory or WAL was deleted or replaced.</summary>
+    public bool FilesMissing { get; init; }
+
     /// <summary>Whether the node has an audit log that it cannot write.</summary>
     public bool AuditFailing { get; init; }
 

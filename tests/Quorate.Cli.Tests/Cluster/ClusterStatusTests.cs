@@ -78,6 +78,15 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Members_without_their_files_do_not_count_as_up_while_there_is_no_leader()
+    {
+        Array.Fill(_leaders, "");
+        _fields[1] = _fields[2] = "\"filesMissing\":true,";
+
+        Assert.Contains("\ncluster quorum=lost voters=3 up=1", (await RunAsync()).Out);
+    }
+
+    [Fact]
     public async Task Upgrade_is_not_finalized_while_any_member_knows_of_another_build()
     {
         foreach (var (i, state) in ((string[])["finalized", "finalized", "mixed"]).Index())

@@ -23,9 +23,11 @@ internal sealed class QuorumReport
         (Voters, Up) = (voters.Length, voters.Count(IsUp) - _stalledVoters);
         Down = [.. members.Where(member => !IsUp(member) && !member.IsUnstarted).Select(member => member.Name)];
 
-        // If the cluster has a leader, a member that reports no leader is partitioned, so it counts as down.
+        // If the cluster has a leader, a member that reports no leader is partitioned, so it counts as down. So does
+        // one without its files, which no longer votes.
         bool IsUp(NodeReport member) => member.IsAliveIndirectly
-            || (member.Status is { } status && (leader is null || !string.IsNullOrEmpty(status.Leader?.Name)));
+            || (member.Status is { FilesMissing: false } status
+                && (leader is null || !string.IsNullOrEmpty(status.Leader?.Name)));
     }
 
     public string? Leader { get; }
