@@ -95,7 +95,9 @@ public sealed class PartialFailureTests : IDisposable
         _ = _cluster[leader].ChangeAsync(new MemberChange.Remove(healthy), force: false, TimeSpan.FromMinutes(1));
         _cluster.RunFor(ms: 5000);
 
-        Assert.True(_cluster[leader].Raft.Config.IsVoter(healthy));
+        // A joint configuration would still list the member, but could commit nothing.
+        Assert.True(_cluster[leader].Raft.Config is { IsJoint: false } config && config.IsVoter(healthy));
+        AssertWrites(bytes: 10, [leader]);
     }
 
     [Theory]
