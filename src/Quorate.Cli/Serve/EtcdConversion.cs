@@ -44,13 +44,20 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
         const string login = "If authentication is on, add --user root to the commands that connect.";
         yield return $"{_source} is an etcd data directory, which must be converted first. Run these commands as its "
             + "owner, then start this node again with the same settings. They keep etcd's files.";
+        var members = FindMembers(out var doubt);
+        if (members is null)
+        {
+            yield return $"The directory does not show the cluster's members for certain: {doubt}. Set the variable "
+                + "MEMBERS to NAME=PEER_URL,... with every member that `etcdctl member list` shows.";
+        }
+
         if (state == EtcdState.Unknown)
         {
             yield return "Stop the clients. Keep etcd running, or start its members again, because the database file "
                 + $"alone may lack the latest writes. {login} On one member, run:";
             yield return Chain(Save(ClientFlags()));
             yield return "Stop all etcd members. If there are several, copy that snapshot to the same place on each, "
-                + "and restore it with the same --initial-cluster, which must list them all.";
+                + "and restore it with the same --initial-cluster and --initial-cluster-token.";
         }
         else if (state == EtcdState.NeedsReplay)
         {
@@ -64,14 +71,15 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
                 $"({ShellLine.Of("cd", [Member])} || exit; {ShellLine.Of("env -i PATH=\"$PATH\" etcd", flags)} & "
                 + $"trap 'kill $!; wait' EXIT; {Save(["--endpoints", Socket, "--wait", "2m"])})");
         }
-        else if (_node.InitialCluster.Count > 1)
+        else if (members is not [_])
         {
             yield return "Convert every member. All must have been restored from the same snapshot.";
         }
 
         string[] file =
             state == EtcdState.Complete ? [EtcdDirectory.DatabaseIn(_source), "--skip-hash-check"] : [Saved];
-        yield return Chain([.. MoveWal(file[0]), Restore(file), MoveAside]);
+        string[] guard = members is null ? [": \"${MEMBERS:?must list every member}\""] : [];
+        yield return Chain([.. guard, .. MoveWal(file[0]), Restore(file, members), MoveAside]);
     }
 
     // A failed save must not leave an earlier snapshot to restore. The read makes a lagging member catch up.
@@ -111,15 +119,28 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
         ];
     }
 
-    private string Restore(string[] file)
+    // A lone member takes its name and URL from the settings, which may have changed since a restore.
+    private List<StartMember>? FindMembers(out string doubt)
     {
-        var members = _node.InitialCluster.SelectMany(
-            static member => member.PeerUrls, static (member, url) => $"{member.Name}={url}");
+        var members = EtcdMembers.Read(_source, _wal, out doubt);
+        if (members is { Count: > 1 } && !members.Exists(member => member.Name == settings.Name))
+        {
+            doubt = "none of them has this node's name";
+            return null;
+        }
+
+        return members is [_] ? [new StartMember(settings.Name, _node.AdvertisePeerUrls)] : members;
+    }
+
+    private string Restore(string[] file, List<StartMember>? members)
+    {
+        var list = members?.SelectMany(static one => one.PeerUrls, static (one, url) => $"{one.Name}={url}");
         string[] arguments =
         [
             "snapshot", "restore", .. file, "--name", settings.Name, "--data-dir", _target, .. Flag("--wal-dir", _wal),
-            "--initial-cluster", string.Join(',', members), "--initial-cluster-token", _node.InitialClusterToken,
+            "--initial-cluster-token", _node.InitialClusterToken, "--initial-cluster",
         ];
-        return ShellLine.Of(called, arguments);
+        return $"{ShellLine.Of(called, arguments)} "
+            + (list is null ? "\"$MEMBERS\"" : ShellLine.Quoted(string.Join(',', list)));
     }
 }

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using Google.Protobuf;
 using Quorate.Storage;
+using static Quorate.Cli.Serve.EtcdLog;
 
 namespace Quorate.Cli.Serve;
 
@@ -20,10 +20,8 @@ internal enum EtcdState
 /// <summary>Recognizes and inspects an etcd data directory, without changing it.</summary>
 internal static class EtcdDirectory
 {
-    private const int RecordBytesMax = 256 << 20;
-
-    // Field numbers and values in etcd's walpb.Record, raftpb.Entry and v2 Request.
-    private const int TypeField = 1, RecordData = 3, EntryRecord = 2, EntryIndex = 3, EntryData = 4, V2Method = 2;
+    // The number of the field in etcd's v2 Request.
+    private const int V2Method = 2;
 
     public static bool IsAt(string path) =>
         File.Exists(DatabaseIn(path))
@@ -42,7 +40,7 @@ internal static class EtcdDirectory
             var index = buckets["meta"].SelectMany(static bucket => bucket.Entries)
                 .FirstOrDefault(static entry => entry.Key.Span.SequenceEqual("consistent_index"u8)).Value;
             _ = BinaryPrimitives.TryReadUInt64BigEndian(index.Span, out var applied);
-            var logs = Directory.GetFiles(walDirectory ?? Path.Join(path, "member", "wal"), "*.wal");
+            var logs = ListFiles(path, walDirectory);
             var isAlone = buckets["members"].Sum(static bucket => bucket.Entries.Count()) <= 1;
 
             // A restore writes a Raft snapshot, and a WAL with nothing but membership changes.
@@ -52,8 +50,7 @@ internal static class EtcdDirectory
                 : logs.Any(log => HasWritesAfter(log, applied)) ? EtcdState.NeedsReplay
                 : EtcdState.Complete;
         }
-        catch (Exception e)
-            when (e is IOException or StorageException or InvalidDataException or UnauthorizedAccessException)
+        catch (Exception e) when (IsUnreadable(e))
         {
             return EtcdState.Unknown;
         }
@@ -63,41 +60,4 @@ internal static class EtcdDirectory
     private static bool HasWritesAfter(string log, ulong applied) => ReadProposals(log).Any(entry =>
         Find(entry, EntryIndex).Number > applied && Find(entry, EntryData).Bytes is { IsEmpty: false } request
         && !Find(request, V2Method).Bytes.Span.SequenceEqual("PUT"u8));
-
-    // Returns the entries other than membership changes. A frame starts with 7 bytes for its length, and one whose low
-    // bits give its padding. The rest of the file is zero.
-    private static IEnumerable<ByteString> ReadProposals(string log)
-    {
-        using var reader = new BinaryReader(File.OpenRead(log));
-        for (var end = reader.BaseStream.Length;
-            reader.BaseStream.Position < end && reader.ReadUInt64() is > 0 and var head;)
-        {
-            var length = head << 8 >> 8;
-            var bytes = length <= RecordBytesMax ? new byte[length] : throw new InvalidDataException();
-            reader.BaseStream.ReadExactly(bytes);
-            reader.BaseStream.Position += (long)(head >> 56) & 7;
-            var record = UnsafeByteOperations.UnsafeWrap(bytes);
-            if (Find(record, TypeField).Number == EntryRecord && Find(record, RecordData).Bytes is var entry
-                && Find(entry, TypeField).Number == 0)
-            {
-                yield return entry;
-            }
-        }
-    }
-
-    private static (ulong Number, ByteString Bytes) Find(ByteString message, int field)
-    {
-        using var input = message.CreateCodedInput();
-        for (; input.ReadTag() is > 0 and var tag; input.SkipLastField())
-        {
-            if (WireFormat.GetTagFieldNumber(tag) == field)
-            {
-                return WireFormat.GetTagWireType(tag) == WireFormat.WireType.Varint
-                    ? (input.ReadUInt64(), ByteString.Empty)
-                    : (0, input.ReadBytes());
-            }
-        }
-
-        return (0, ByteString.Empty);
-    }
 }

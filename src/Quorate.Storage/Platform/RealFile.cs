@@ -8,7 +8,7 @@ internal sealed class RealFile : IFile, IUncachedFile, IResidentFile
     private readonly SafeFileHandle _handle;
     private readonly DirectWriter? _direct;
 
-    private RealFile(string path, SafeFileHandle handle, FileAccess access)
+    public RealFile(string path, SafeFileHandle handle, FileAccess access)
     {
         Path = path;
         _handle = handle;

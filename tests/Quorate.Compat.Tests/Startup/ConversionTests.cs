@@ -28,4 +28,49 @@ public sealed class ConversionTests
 
         Assert.True(output.Contains(advice) && output.Contains("all converted"), output);
     }
+
+    // The members restart without --initial-cluster, or with the partial list that they joined with.
+    [TheoryNeeding(Needs.Etcd, Needs.Namespaces)]
+    [InlineData("")]
+    [InlineData("--initial-cluster n$i=http://127.0.0.$i:2380 --snapshot-count 2")]
+    public async Task Printed_commands_keep_the_members_together(string later)
+    {
+        var output = await Sandbox.RunAsync($$"""
+            flags() {
+              echo --name n$i --listen-client-urls http://127.0.0.$i:2379 --advertise-client-urls http://127.0.0.$i:2379
+              echo --listen-peer-urls http://127.0.0.$i:2380 --initial-advertise-peer-urls http://127.0.0.$i:2380
+              echo --data-dir n$i.etcd {{later}} $first
+            }
+            start_all() {
+              for i in 1 2 3; do "$@" $(flags) >log$i 2>&1 & pid="$pid $!"; done
+              for i in 1 2 3; do
+                until etcdctl --endpoints 127.0.0.$i:2379 put key$i value >/dev/null 2>&1; do kill -0 $pid; done
+              done
+            }
+            first="--initial-cluster n1=http://127.0.0.1:2380,n2=http://127.0.0.2:2380,n3=http://127.0.0.3:2380"
+            start_all etcd; stop; first=; start_all etcd; etcdctl put old value
+            for i in 1 2 3; do {{Sandbox.Serve}} $(flags) 2>advice || grep '^    ' advice >commands$i; done
+            sh -c "$(head -n 1 commands1)"; stop
+            for i in 2 3; do cp n1.etcd/member/final-snapshot n$i.etcd/member; done
+            for i in 1 2 3; do sh -c "$(tail -n 1 commands$i)"; done
+            start_all {{Sandbox.Serve}}
+            echo "members: $(etcdctl member list | grep -c ' started'), old: $(etcdctl get old --print-value-only)"
+            """);
+
+        Assert.True(output.Contains("members: 3, old: value"), output);
+    }
+
+    [FactNeeding(Needs.Etcd, Needs.Namespaces)]
+    public async Task Printed_commands_change_nothing_while_the_members_are_uncertain()
+    {
+        var output = await Sandbox.RunAsync($$"""
+            start etcd --data-dir d --wal-dir fast
+            etcdctl member add late --peer-urls http://127.0.0.2:2380; stop KILL
+            {{Sandbox.Serve}} --data-dir d --wal-dir fast 2>advice || cat advice
+            cp d/member/snap/db d/member/final-snapshot; find d fast >before
+            sh -c "$(tail -n 1 advice)" || find d fast | diff before - && echo nothing changed
+            """);
+
+        Assert.Matches("(?s)one of them has never started.*MEMBERS: must list every member.*nothing changed", output);
+    }
 }
