@@ -31,6 +31,19 @@ public sealed class BackupRetentionTests : IAsyncLifetime
 
     public Task DisposeAsync() => Task.CompletedTask;
 
+    [Fact]
+    public void Each_deleted_backup_is_logged_with_the_retention()
+    {
+        using var log = new TestLog();
+        var catalog = new BackupCatalog(_destination, space: null, new BackupOptions { Keep = 1 }, log.CreateLogger());
+        Save(catalog, revision: 1, bytes: 1);
+        var first = _destination.Files.Keys.Single();
+
+        Save(catalog, revision: 2, bytes: 1);
+
+        Assert.Contains(log.Lines, line => line.Contains(first) && line.Contains("--backup-keep-daily 0"));
+    }
+
     // The test tracks which writes each backup holds. Every simulated restore produces the same member and cluster ids,
     // as happens when an operator repeats the same restore command.
     [Fact]

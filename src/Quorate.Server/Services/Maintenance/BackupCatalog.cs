@@ -11,7 +11,7 @@ namespace Quorate.Server.Services;
 /// <param name="destination">Where the backups are.</param>
 /// <param name="space">Decides which backups to delete to free disk space; null for a remote destination.</param>
 /// <param name="options">The schedule and retention.</param>
-/// <param name="logger">Logs saved backups, backups deleted to free space, and failed cleanups.</param>
+/// <param name="logger">Logs saved and deleted backups, and failed cleanups.</param>
 internal sealed partial class BackupCatalog(
     IBackupDestination destination, BackupSpace? space, BackupOptions options, ILogger logger)
 {
@@ -92,7 +92,9 @@ internal sealed partial class BackupCatalog(
 
         // The new backup is not the latest if another member's clock is ahead, but only it is known to be readable.
         var expired = _history.Beyond(options.Keep, options.KeepDaily, options.KeepWeekly);
-        CleanUp(() => Delete(expired.Where(backup => backup != saved), cancellationToken));
+        var reason = $"the retention is --backup-keep {options.Keep}, --backup-keep-daily {options.KeepDaily} and "
+            + $"--backup-keep-weekly {options.KeepWeekly}";
+        CleanUp(() => Delete(expired.Where(backup => backup != saved), reason, cancellationToken));
 
         bool IsAbandoned(string unfinished) => BackupName.Parse(unfinished) is { } other
             && (other.Member == status.Raft.Self || IsOwn(other, status) || now - other.TakenAt > AbandonedAfter);
@@ -159,17 +161,18 @@ internal sealed partial class BackupCatalog(
     {
         if (backups.Count > 0)
         {
-            Delete(backups, cancellationToken);
+            Delete(backups, "the disk is filling up", cancellationToken);
             LogEvicted(logger, backups.Count);
         }
     }
 
-    private void Delete(IEnumerable<SavedBackup> backups, CancellationToken cancellationToken)
+    private void Delete(IEnumerable<SavedBackup> backups, string reason, CancellationToken cancellationToken)
     {
         foreach (var backup in backups)
         {
             destination.Delete(backup.Name.ToString(), cancellationToken);
             _history = _history.Without(backup);
+            LogDeleted(logger, destination.PathOf(backup.Name.ToString()), reason);
         }
     }
 
@@ -188,6 +191,9 @@ internal sealed partial class BackupCatalog(
 
     [LoggerMessage(2270, LogLevel.Information, "Saved the backup {Path} (revision {Revision}, {Bytes} bytes).")]
     private static partial void LogSaved(ILogger logger, string path, long revision, long bytes);
+
+    [LoggerMessage(2275, LogLevel.Information, "Deleted the backup {Path}, because {Reason}.")]
+    private static partial void LogDeleted(ILogger logger, string path, string reason);
 
     [LoggerMessage(2272, LogLevel.Warning, "Failed to delete old or unfinished backups: {Reason}.")]
     private static partial void LogNotPruned(ILogger logger, string reason);
