@@ -248,6 +248,13 @@ internal sealed class SegmentMaker : IDisposable
             return true;
         }
 
+        // Segments leave in order, so on a full disk one that cannot be reused must go before anything is allocated.
+        if (NoSpace && _segments.DetachOldest(spares: 0, length: 0) is { } unusable)
+        {
+            Remove(unusable);
+            return true;
+        }
+
         if (bytes > GrowthBytesMax)
         {
             return false;

@@ -1,3 +1,5 @@
+using Quorate.Raft;
+
 namespace Quorate.Storage.Tests;
 
 /// <summary>The WAL on a copy-on-write file system, where any write or sync can fail with ENOSPC.</summary>
@@ -35,6 +37,29 @@ public sealed class WalFullDiskTests
         Assert.False(log.Wal.NoRoom);
         log.Disk.CrashTearingPages();
         Assert.Equal(WalHarness.Id(2, 1), log.Reopen().Mark);
+    }
+
+    // The first entry needs a segment of an unusual size, which cannot be reused.
+    [Fact]
+    public void Trimmed_segment_that_cannot_be_reused_is_deleted_to_make_space_for_a_new_one()
+    {
+        var log = new WalHarness();
+        log.WriteOne(1, 1, payloadLength: 9000);
+        for (ulong index = 2; index <= 20; index++)
+        {
+            log.WriteOne(index, 1, payloadLength: 1500);
+        }
+
+        log.Disk.Room = log.Disk.Paths.Sum(path => log.Disk.Open(path, writable: false).Length);
+        for (ulong index = 21; index <= 40; index++)
+        {
+            log.Group.TrimPrefix(new LogIndex(index - 2));
+            log.PumpAll();
+            log.PumpAll();
+            log.WriteOne(index, 1, payloadLength: 1500);
+        }
+
+        log.ReopenAndCheck();
     }
 
     // The WAL syncs a frame and then marks it as durable in the hard state. That second write can reach the disk even
