@@ -19,7 +19,7 @@ public sealed class StateMachine : IDisposable
     private readonly List<long> _pins = [];
     private HashMarks _marks = HashMarks.None;
     private long _lastBatch;
-    private long _restoredCompactRevision = Revision.NeverCompacted.Value;
+    private HistoryFloors _restoredFloors = HistoryFloors.None;
     private long _checkpointedCompactedBytes;
     private bool _isBroken;
 
@@ -355,7 +355,7 @@ public sealed class StateMachine : IDisposable
         _table.EndRestore();
         _batch.Restore(meta, tables);
         _table.Usage.Track(tables.Policies, _batch.Reader, _batch.Floors);
-        _restoredCompactRevision = _batch.CompactRevision.Value;
+        _restoredFloors = _batch.Floors;
         _marks = HashMarks.None.With(meta.Applied.Index, meta.Hash);
         if (tables.Leases.Leases.Count > 0)
         {
@@ -385,9 +385,7 @@ public sealed class StateMachine : IDisposable
             Applied = _batch.Applied,
             Revision = _batch.Revision,
             CompactRevision = _batch.CompactRevision,
-            HistoryStart = Math.Max(
-                _table.Segments?.Current.Floors.Compact ?? long.MinValue,
-                Math.Max(_restoredCompactRevision, _compactor.ReclaimedUpTo)),
+            Dropped = new(_restoredFloors, _compactor.Reclaimed, _table.Segments?.Current.Floors ?? HistoryFloors.None),
             Hash = _batch.Hash,
             Marks = _marks,
             FeatureLevel = _batch.FeatureLevel,

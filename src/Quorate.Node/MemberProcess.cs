@@ -30,7 +30,7 @@ internal sealed class MemberProcess : IDisposable
         Notes = notes;
         QuotaBytes = !options.HasDefaultQuota ? options.QuotaBytes
             : options.InMemory ? DefaultQuota.InMemory(seams.MemoryLimitBytes)
-            : DefaultQuota.OnDisk(seams.MeasureDisk?.Invoke());
+            : DefaultQuota.OnDisk(seams.MeasureDisk?.Invoke()?.TotalBytes);
         Identity = IdentityOf(directory, seams.Random);
         Recovered = directory.Recovery;
         Logger = seams.Loggers.CreateLogger("Quorate.Node");
@@ -52,7 +52,7 @@ internal sealed class MemberProcess : IDisposable
     /// <summary>The external dependencies, which the simulator replaces.</summary>
     public MemberSeams Seams { get; }
 
-    /// <summary>The quota in use; null for none.</summary>
+    /// <summary>The quota at startup; null for none.</summary>
     public long? QuotaBytes { get; }
 
     /// <summary>The highest feature level that this member both supports and allows.</summary>

@@ -59,7 +59,7 @@ internal sealed class RaftGroup : IDisposable
             UnappliedBytes = () => Apply!.QueuedBytes,
         };
         var eraser = new PurgeEraser(start.Checkpoints, state, process.Wal, options.ElectionTicks, process.Logger);
-        var linker = new ValueLinker(start.Checkpoints, process.Wal, Log.Log.Store);
+        var linker = new ValueLinker(start.Checkpoints, process.Wal, Log.Log.Store, process.HasWalDisk);
         var snapshots = new SnapshotCoordinator(
             _context, start.Checkpoints, state, _space, eraser, linker, sender, process.Facts, process.Background.Wake,
             process.FreeSpaceFor);
@@ -100,10 +100,9 @@ internal sealed class RaftGroup : IDisposable
         var reconciler = new MemberReconciler(_context, view, queue, hub, process.Notes, membership, cameBack);
         var entries = new EntryRecords(_context, view);
         Membership = new Membership(_context, view, membership, Status, Bootstrap, link, queue, reconciler);
-        var spaceMonitor = new SpaceMonitor(options, process.QuotaBytes);
+        var executor = new SpaceExecutor(_context, process.Logger);
         var own = new InternalProposals(
-            _context, view, state, process.AllowedLevel, hub.AllowedLevelOf, Leases, time, process.ClusterClock,
-            spaceMonitor, new PinRevoker(process.Logger));
+            _context, view, state, process.AllowedLevel, hub.AllowedLevelOf, Leases, time, process.ClusterClock);
         own.TickClock();
         var requests = new RequestRouter(_context, view, waiters, Membership, state, Log, link);
         _ready = new ReadyExecutor(
@@ -111,14 +110,16 @@ internal sealed class RaftGroup : IDisposable
         HealthMonitor = new HealthMonitor(
             _context, view, state, _scrubber, Repairer, link, start.LastHeld, process.Logger)
         {
-            QuotaBytes = process.QuotaBytes,
-            Disk = _space,
-            Space = spaceMonitor,
+            Space = new SpaceMonitor(_context, view, state, process.ClusterClock, executor, process.QuotaBytes)
+            {
+                Disk = _space,
+                Memory = new MemoryMonitor(options, process.Seams.MemoryLimitBytes, process.Logger),
+                IsReclaimingDisk = () => Apply.IsReclaimingDisk,
+            },
             Stalls = new DiskStallDetector(
                 _context, Status, () => (process.Log.Syncs, process.Log.WritingBytes, process.Log.NoSpace)),
             Progress = new StallDetector(_context, view, Status, link, process.Logger),
             Preference = new LeaderPreference(_context, view, Status, link, process.Logger),
-            Memory = new MemoryMonitor(options, process.Seams.MemoryLimitBytes, process.Logger),
             Withdraw = isCorrupt =>
             {
                 Membership.Withdraw(isCorrupt);

@@ -13,6 +13,7 @@ public sealed class NodeLayersTests
         ["Peer"],
         ["Logging", "Status"],
         ["Group"],
+        ["Space"],
         ["Wal", "Requests", "Snapshots", "Leases", "Transactions", "Checks"],
         ["Members", "Maintenance", "Startup"],
         ["Loop", "Recovery"],

@@ -27,7 +27,7 @@ public sealed class FeatureLevelTests
         var stopped = Assert.Throws<UnknownCommandException>(store.Flush);
 
         Assert.Contains(
-            "feature level 9, but this node supports only level 8", stopped.Message, StringComparison.Ordinal);
+            "feature level 10, but this node supports only level 9", stopped.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class FeatureLevelTests
         var receiving = Assert.Throws<StateFormatException>(() => new StateInspector(Tiny).Feed(bytes));
 
         Assert.Contains(
-            "feature level 9, but this node supports only level 8", loading.Message, StringComparison.Ordinal);
+            "feature level 10, but this node supports only level 9", loading.Message, StringComparison.Ordinal);
         Assert.Equal(loading.Message, receiving.Message);
     }
 

@@ -36,6 +36,7 @@ public sealed class FixtureTests
         ["release"] = new ReleaseCommand(9, GrantedAt: 42),
         ["correct-clock"] = new CorrectClockCommand(LastStampMs: 1L << 42, NowMs: 1L << 41),
         ["purge"] = new PurgeCommand(Bytes("a"), Bytes("b")),
+        ["compact-prefix"] = new CompactPrefixCommand(Bytes("a/"), Revision: 7),
         ["expire-history"] = new ExpireHistoryCommand(UnixMs: 1L << 41),
         ["forget"] = new ForgetCommand(42),
         ["policy-prefix"] = PolicyCommand.ForPrefix(Bytes("/app/"), keepHistorySeconds: 60, maxKeys: 9),
@@ -176,7 +177,7 @@ public sealed class FixtureTests
         next.Apply(new FeatureLevelCommand(NextLevelTable.NextLevel));
         next.Gather(CommittedKind.Command, NextLevelTable.Add(5));
         next.Flush();
-        HexFile.Demand("next-level-state", "a state at feature level 9", SnapshotOf(next.State), Sources());
+        HexFile.Demand("next-level-state", "a state at feature level 10", SnapshotOf(next.State), Sources());
         HexFile.Demand("next-level-command", "a command of kind 200", NextLevelTable.Add(5), Sources());
 
         using var store = new StoreDriver();
@@ -184,7 +185,7 @@ public sealed class FixtureTests
 
         Assert.Contains("kind 200", Assert.Throws<UnknownCommandException>(store.Flush).Message);
         Assert.Contains(
-            "feature level 9",
+            "feature level 10",
             Assert.Throws<StateFormatException>(() => Load(HexFile.Read("next-level-state"))).Message);
     }
 

@@ -148,10 +148,17 @@ internal sealed class Scenarios(
         return imported.First?.Value == value ? imported : throw new InvalidOperationException("The import is lost.");
     }
 
-    // Every other client must keep working while the greedy tenant holds all the space that it can get.
+    // Every other client must keep working, and keep its history, while the greedy tenant takes all that it can get.
     private async Task FloodAsync()
     {
+        var before = new GetOptions { Revision = (await admin.Kv.PutAsync("bystander", "before")).Header.Revision };
+        await admin.Kv.DeleteAsync("bystander");
         await GreedyTenant.FloodAsync(deployment);
+        if (deployment.Settings.CompactsEarly && (await admin.Kv.GetAsync("bystander", before)).First is null)
+        {
+            throw new InvalidOperationException("The greedy tenant has cost another key its history.");
+        }
+
         await workloads.WaitForRecoveryAsync();
         await CompactAsync();
     }

@@ -12,4 +12,9 @@ public sealed record ChangesAnswer(AnswerHeader Header, IAsyncEnumerable<KeyChan
     /// changes are being enumerated.
     /// </summary>
     public long OldestRevision { get; internal set; } = OldestRevision;
+
+    /// <summary>
+    /// Gets the earliest time to which the keys could be restored when the history was first read; null if unknown.
+    /// </summary>
+    public DateTimeOffset? OldestTime { get; init; }
 }

@@ -41,7 +41,10 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
             answer!.OldestRevision = Math.Max(answer.OldestRevision, page.OldestRevision);
             return page.Changes.Select(ChangeOf);
         });
-        return answer = new(caller.HeaderOf(from, first.Header), changes, first.OldestRevision);
+        return answer = new(caller.HeaderOf(from, first.Header), changes, first.OldestRevision)
+        {
+            OldestTime = first.OldestUnixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(first.OldestUnixMs) : null,
+        };
     }
 
     public async Task<GetAtAnswer> GetAtAsync(

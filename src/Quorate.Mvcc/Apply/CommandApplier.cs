@@ -71,7 +71,7 @@ internal sealed class CommandApplier(WriteBatch batch)
         {
             _ = CommandCodec.TryRead(entry.Payload, out var command, out _);
             return latest.Fingerprint == write.Fingerprint
-                ? new WriteReplay(latest, batch.CompactRevision).Run(command, entry.WantsResult)
+                ? new WriteReplay(latest, batch.ReadFloors).Run(command, entry.WantsResult)
                 : new ApplyResult { Error = ApplyError.RequestIdReused };
         }
 

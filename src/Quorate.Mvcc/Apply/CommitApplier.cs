@@ -35,7 +35,7 @@ internal sealed unsafe class CommitApplier(WriteBatch batch, CommitCommand commi
 
     private ApplyError Prepare()
     {
-        var before = new TxnConditions(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
+        var before = new TxnConditions(batch.Reader, batch.Revision, usesChecksums: true);
         if (!before.Holds(commit.Conditions))
         {
             return ApplyError.ConditionFailed;

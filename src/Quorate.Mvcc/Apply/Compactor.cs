@@ -45,8 +45,8 @@ internal sealed unsafe class Compactor(KvTable table)
     /// </summary>
     public bool IsPassOwed => _isPassOwed;
 
-    /// <summary>The newest compact revision for which records may have been dropped; -1 if there is none.</summary>
-    public long ReclaimedUpTo => _floors.Compact > 0 ? _floors.Compact : Revision.NeverCompacted.Value;
+    /// <summary>The floors below which records may have been dropped.</summary>
+    public HistoryFloors Reclaimed => _floors.Compact > 0 ? _floors : HistoryFloors.None;
 
     /// <summary>
     /// Records that write batch <paramref name="batch"/> raised the floors (the compact revisions of key ranges). Read

@@ -36,13 +36,21 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
 
     public ApplyError Apply(Command? command)
     {
-        if (command is ExpireHistoryCommand { UnixMs: > 0 } expire)
+        switch (command)
         {
-            Advance(Table, LastCompaction, expire.UnixMs);
-            return ApplyError.None;
+            case ExpireHistoryCommand { UnixMs: > 0 } expire:
+                Advance(Table, LastCompaction, expire.UnixMs);
+                return ApplyError.None;
+            case CompactPrefixCommand compact when compact.Revision > batch.Revision.Value:
+                return ApplyError.FutureRevision;
+            case CompactPrefixCommand compact:
+                Advance(Table, LastCompaction, NowMs, compact);
+                return ApplyError.None;
+            case PurgeCommand purge:
+                return Purge(new KeySpan(purge.Key, purge.RangeEnd));
+            default:
+                return ApplyError.Malformed;
         }
-
-        return command is PurgeCommand purge ? Purge(new KeySpan(purge.Key, purge.RangeEnd)) : ApplyError.Malformed;
     }
 
     /// <summary>
@@ -63,43 +71,46 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
 
     private bool IsPinned(Revision revision) => batch.Tables.Claims.OldestPin is { } pin && revision > pin.Revision;
 
-    // Compacts every key range to the given revision. A range stops at an earlier revision if its retention policy
-    // still requires the history.
-    private void Advance(FloorTable table, Revision compaction, long nowMs)
+    // Compacts every key range to the given revision, and the ranges of one limited prefix further. A range stops at
+    // an earlier revision if its retention policy still requires the history.
+    private void Advance(FloorTable table, Revision compaction, long nowMs, CompactPrefixCommand? further = null)
     {
-        var compact = compaction > batch.CompactRevision ? compaction : batch.CompactRevision;
-        var keeping = batch.Tables.Policies.Prefixes.Where(static policy => policy.KeepHistorySeconds > 0).ToList();
-        if (keeping.Count == 0 && batch.Floors.IsUniform)
+        var (policies, compact) = (batch.Tables.Policies, Math.Max(compaction.Value, batch.CompactRevision.Value));
+        var keeps = policies.Prefixes.Any(static policy => policy.KeepHistorySeconds > 0);
+        var account = further is null ? -1 : policies.SearchPrefix(further.Prefix.Span);
+        if (!keeps && batch.Floors.IsUniform && account < 0)
         {
-            batch.RaiseFloors(table.WithClock(0), compact);
+            batch.RaiseFloors(table.WithClock(0), new Revision(compact));
             return;
         }
 
         nowMs = table.ClockMs > 0 && nowMs - table.ClockMs > ClockStepMsMax ? table.ClockMs + ClockStepMsMax : nowMs;
-        var targets = new SortedDictionary<long, FloorRange>();
-        var ranges = Split(keeping.SelectMany(static policy => (byte[][])
-            [policy.Prefix, KeyRange.PrefixEnd(policy.Prefix)]));
+        var targets = new SortedDictionary<(long Seconds, long UpTo), FloorRange>();
+        var ranges = Split(policies.BoundsOf(one => one.KeepHistorySeconds > 0 || (account >= 0 && one.HasLimit)));
         for (var at = 0; at < ranges.Count; at++)
         {
-            var seconds = RetentionOf(batch.Tables.Policies, ranges[at].Start);
-            if (!targets.TryGetValue(seconds, out var target))
+            var policy = policies.Innermost(ranges[at].Start);
+            var isFurther = account >= 0 && policies.NearestLimited(policy) == account;
+            var (seconds, upTo) = (policies.RetentionAt(policy), isFurther ? further!.Revision : compaction.Value);
+            if (!targets.TryGetValue((seconds, upTo), out var target))
             {
                 var expired = seconds == 0 ? long.MaxValue : FindLastBefore(nowMs - (seconds * 1000));
-                targets[seconds] = target = FloorAt(Math.Min(expired, compaction.Value));
+                targets[(seconds, upTo)] = target = FloorAt(Math.Min(expired, upTo));
             }
 
             ranges[at] = Raise(ranges[at], target);
+            compact = Math.Max(compact, ranges[at].Floor);
         }
 
-        table = table.WithClock(keeping.Count == 0 ? 0 : Math.Max(table.ClockMs, nowMs));
-        batch.RaiseFloors(table.WithRanges(ranges, compaction, compact), compact);
+        table = table.WithClock(keeps ? Math.Max(table.ClockMs, nowMs) : 0);
+        batch.RaiseFloors(table.WithRanges(ranges, compaction, new Revision(compact)), new Revision(compact));
     }
 
     private ApplyError Purge(KeySpan keys)
     {
         var target = FloorAt(FindPurgeFloor(keys, batch.Reader, batch.Floors, batch.Revision));
         var compact = new Revision(Math.Max(target.Floor, batch.CompactRevision.Value));
-        if (IsPinned(compact))
+        if (IsPinned(new Revision(target.Floor)))
         {
             return ApplyError.Pinned;
         }
@@ -127,7 +138,7 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
     public static long FindPurgeFloor(KeySpan keys, KvReader reader, HistoryFloors floors, Revision newest)
     {
         var history = new KeptKeys(reader, floors);
-        var floor = floors.FindHighest(keys.Key.Span, keys.RangeEnd.Span)?.Floor ?? floors.Compact;
+        var floor = floors.HighestOf(keys.Key.Span, keys.RangeEnd.Span);
         foreach (var latest in history.In(keys))
         {
             var needed = latest.IsDelete ? latest.Revision + 1 : latest.Older switch
@@ -151,16 +162,8 @@ internal sealed unsafe class FloorApplier(WriteBatch batch)
         return floors.SplitAt(keys).ConvertAll(key => (floors.FindHighest(key, []) ?? uniform) with { Start = key });
     }
 
-    private static long RetentionOf(PolicyTable policies, ReadOnlySpan<byte> key)
-    {
-        var seconds = 0L;
-        for (var at = policies.Innermost(key); at >= 0; at = policies.Parent(at))
-        {
-            seconds = Math.Max(seconds, policies.Prefixes[at].KeepHistorySeconds);
-        }
-
-        return seconds;
-    }
+    private static long RetentionOf(PolicyTable policies, ReadOnlySpan<byte> key) =>
+        policies.RetentionAt(policies.Innermost(key));
 
     // Returns a new compact revision together with its timestamp. The timestamp must be saved now, because it is read
     // from a key version that a later compaction of another key range may discard.

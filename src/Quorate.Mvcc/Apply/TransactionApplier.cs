@@ -31,8 +31,8 @@ internal static class TransactionApplier
 
     private static ApplyError Grant(WriteBatch batch, ClaimCommand claim, ulong index, bool isByAdmin)
     {
-        var error = new TxnConditions(batch.Reader, batch.Revision, batch.CompactRevision)
-            .ValidateRevision(claim.Revision.Value);
+        var error = new TxnConditions(batch.Reader, batch.Revision)
+            .ValidateRevision(claim.Revision.Value, batch.ReadFloors.Base);
         if (error != ApplyError.None)
         {
             return error;

@@ -17,8 +17,7 @@ internal struct TxnEvaluator(
 
     // Evaluates the transaction's compares and validates its operations. It sees the store as it was before the
     // transaction, because nothing is written to `batch` until validation has passed.
-    private readonly TxnConditions Before =>
-        new(batch.Reader, batch.Revision, batch.CompactRevision, usesChecksums: true);
+    private readonly TxnConditions Before => new(batch.Reader, batch.Revision, usesChecksums: true);
 
     public ApplyResult Evaluate()
     {
@@ -51,7 +50,8 @@ internal struct TxnEvaluator(
 
             if (step.Kind == CommandFormat.Range && readError == ApplyError.None)
             {
-                readError = Before.ValidateRevision(RangeOf(step).Revision);
+                var query = RangeOf(step);
+                readError = Before.ValidateRevision(query.Revision, batch.ReadFloors.Of(query));
             }
         }
 

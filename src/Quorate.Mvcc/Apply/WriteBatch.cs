@@ -30,6 +30,8 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
 
     public HistoryFloors Floors => new(Tables.Floors.Ranges, CompactRevision.Value);
 
+    public ReadFloors ReadFloors => ReadFloors.At(FeatureLevel, Tables.Floors, CompactRevision);
+
     /// <summary>Whether the current entry has raised the compact revision of any key range.</summary>
     public bool HasRaisedFloors { get; private set; }
 
@@ -63,7 +65,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     public ulong Hash => _hash.Value;
 
     /// <summary>The point in the store's history at which the current log entry's next operation reads.</summary>
-    public ReadPosition Position => new(Revision, _changes, CompactRevision);
+    public ReadPosition Position => new(Revision, _changes);
 
     /// <inheritdoc cref="ReadPosition.Visible"/>
     public Revision VisibleRevision => Position.Visible;
@@ -76,7 +78,7 @@ internal sealed unsafe class WriteBatch(KvTable table, StateMachineOptions optio
     /// <inheritdoc cref="KvTable.Usage"/>
     public UsageCounter Usage => table.Usage;
 
-    public ConflictFinder Conflicts => new(Reader, table.Log.Sequence, Revision, CompactRevision);
+    public ConflictFinder Conflicts => new(Reader, table.Log.Sequence, Revision, ReadFloors);
 
     /// <summary>Restores a snapshot's metadata and replicated tables. Keys are restored separately.</summary>
     public void Restore(in MetaRow meta, ReplicatedTables tables)

@@ -5,10 +5,10 @@ namespace Quorate.Mvcc;
 /// key-values, so they are read from the history, as the original operations saw them.
 /// </summary>
 /// <param name="first">The write that was applied.</param>
-/// <param name="compact">The store's current compact revision.</param>
-internal sealed class WriteReplay(WriteSlots.Row first, Revision compact)
+/// <param name="floors">How far back the store can be read now.</param>
+internal sealed class WriteReplay(WriteSlots.Row first, ReadFloors floors)
 {
-    private ReadPosition _position = new(first.Before, Changes: 0, compact);
+    private ReadPosition _position = new(first.Before, Changes: 0);
     private int _at;
     private bool _hasReads;
     private bool _isLost;
@@ -71,7 +71,7 @@ internal sealed class WriteReplay(WriteSlots.Row first, Revision compact)
     {
         var revision = read.Query.Revision > 0 ? new Revision(read.Query.Revision) : first.Before;
         _hasReads = true;
-        _isLost |= revision < _position.Compact || revision > first.Before;
+        _isLost |= revision < floors.Of(read.Query) || revision > first.Before;
         return read;
     }
 

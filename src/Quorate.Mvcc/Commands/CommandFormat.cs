@@ -53,6 +53,7 @@ internal static class CommandFormat
     public const byte Purge = 32;
     public const byte ExpireHistory = 33;
     public const byte CorrectClock = 34;
+    public const byte CompactPrefix = 35;
 
     public const byte IgnoreValueFlag = 1;
     public const byte IgnoreLeaseFlag = 2;

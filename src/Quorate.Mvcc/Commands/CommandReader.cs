@@ -55,6 +55,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         CommandFormat.Compact => ReadCompact(),
         CommandFormat.Purge => new PurgeCommand(Key(), Bytes(Length())),
         CommandFormat.ExpireHistory => new ExpireHistoryCommand(Int64()),
+        CommandFormat.CompactPrefix => new CompactPrefixCommand(Bytes(Length()), Int64()),
         CommandFormat.MemberPublish => ReadPublish(),
         CommandFormat.Downgrade => new DowngradeCommand(Choice(1, "downgrade action") == 1),
         CommandFormat.Policy => ReadPolicy(),

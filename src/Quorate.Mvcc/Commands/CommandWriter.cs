@@ -22,6 +22,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         CompactCommand => CommandFormat.CompactBytes,
         PurgeCommand purge => CommandFormat.SpanFixedBytes + purge.Key.Length + purge.RangeEnd.Length,
         ExpireHistoryCommand => sizeof(long),
+        CompactPrefixCommand compact => sizeof(int) + compact.Prefix.Length + sizeof(long),
         MemberPublishCommand publish => PublishLength(publish),
         DowngradeCommand => sizeof(byte),
         PolicyCommand policy => policy.Length,
@@ -71,6 +72,10 @@ internal ref partial struct CommandWriter(Span<byte> target)
             case PurgeCommand purge:
                 Counted(purge.Key);
                 Counted(purge.RangeEnd);
+                break;
+            case CompactPrefixCommand compact:
+                Counted(compact.Prefix);
+                Int64(compact.Revision);
                 break;
             case ExpireHistoryCommand expire:
                 Int64(expire.UnixMs);
@@ -147,6 +152,7 @@ internal ref partial struct CommandWriter(Span<byte> target)
         ForgetCommand => CommandFormat.Forget,
         PurgeCommand => CommandFormat.Purge,
         ExpireHistoryCommand => CommandFormat.ExpireHistory,
+        CompactPrefixCommand => CommandFormat.CompactPrefix,
         CompactCommand => CommandFormat.Compact,
         DowngradeCommand => CommandFormat.Downgrade,
         PolicyCommand => CommandFormat.Policy,

@@ -11,3 +11,11 @@ internal sealed record PurgeCommand(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byt
 /// </summary>
 /// <param name="UnixMs">The cluster's time.</param>
 internal sealed record ExpireHistoryCommand(long UnixMs) : Command;
+
+/// <summary>
+/// Compacts only the keys of one limited prefix, without those of the limited prefixes inside it. Retention policies
+/// apply as in any compaction, but pins do not prevent it.
+/// </summary>
+/// <param name="Prefix">A prefix that has a limit. Any other has no effect.</param>
+/// <param name="Revision">The revision to compact to.</param>
+internal sealed record CompactPrefixCommand(ReadOnlyMemory<byte> Prefix, long Revision) : Command;

@@ -41,7 +41,8 @@ internal sealed class ChangeListing
         var scope = new SpanSet([query.Keys]);
         scope = view.Scope is { } user ? new SpanSet(scope.Ranges.SelectMany(user.Readable.Intersect)) : scope;
         var floors = scope.Ranges.Select(range => view.History.FloorOf(range.Key.Span, range.RangeEnd.Span));
-        var page = new VersionSelection { From = floors.Append(1).Max() };
+        var oldest = floors.Append(1).Max();
+        var page = new VersionSelection { From = oldest, FromMs = view.Root.TimeFrom(oldest) };
         var listing = new ChangeListing(query, page, start);
         if (!listing.Fill(ChangeSource.Visit(view, scope, start.To, query.VisitsMax)))
         {

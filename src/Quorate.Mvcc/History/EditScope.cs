@@ -6,7 +6,7 @@ namespace Quorate.Mvcc;
 /// </summary>
 /// <remarks>
 /// The store does not record which ranges were purged. A range counts as purged if its floor is above the last
-/// compaction, or above the floor of other keys under the same retention policy.
+/// compaction of all keys and of its limited prefix, or above the floor of other keys under the same retention policy.
 /// </remarks>
 internal sealed class EditScope
 {
@@ -38,13 +38,20 @@ internal sealed class EditScope
     private static IEnumerable<(KeySpan Keys, long Floor, bool IsPurged)> SplitStore(StoreRoot root)
     {
         var (floors, policies) = (root.Floors, root.Tables.Policies);
-        var bounds = policies.Prefixes.SelectMany(static one => (byte[][])[one.Prefix, KeyRange.PrefixEnd(one.Prefix)]);
+        var bounds = policies.BoundsOf(static _ => true);
 
         // Start at the lowest key instead of the empty one, because as a range end it would mean "no upper bound".
         var starts = floors.SplitAt(bounds.Append([0]))[1..];
         var lowest = Enumerable.Repeat(long.MaxValue, policies.Prefixes.Length).ToArray();
+        var compacted = Enumerable.Repeat(long.MaxValue, policies.Prefixes.Length).ToArray();
         foreach (var start in starts)
         {
+            if (policies.Innermost(start) is var inner && policies.NearestLimited(inner) is >= 0 and var account
+                && policies.RetentionAt(inner) == policies.RetentionAt(account))
+            {
+                compacted[account] = Math.Min(compacted[account], floors.Of(start));
+            }
+
             foreach (var policy in RetentionPoliciesOf(policies, start).Take(1))
             {
                 lowest[policy] = Math.Min(lowest[policy], floors.Of(start));
@@ -53,8 +60,8 @@ internal sealed class EditScope
 
         foreach (var (at, start) in starts.Index())
         {
-            var floor = floors.Of(start);
-            var isPurged = floor > root.LastCompaction.Value
+            var (floor, account) = (floors.Of(start), policies.NearestLimited(policies.Innermost(start)));
+            var isPurged = (floor > root.LastCompaction.Value && (account < 0 || floor > compacted[account]))
                 || RetentionPoliciesOf(policies, start).Any(policy => floor > lowest[policy]);
             yield return (new(start, at + 1 < starts.Count ? starts[at + 1] : KeyRange.FromKey), floor, isPurged);
         }

@@ -24,6 +24,9 @@ internal sealed class VersionSelection
     /// </summary>
     public long From { get; init; }
 
+    /// <summary>For a list of changes, a time from which the keys can be restored; 0 if it is unknown.</summary>
+    public long FromMs { get; init; }
+
     /// <summary>The second revision of a diff.</summary>
     public long To { get; init; }
 

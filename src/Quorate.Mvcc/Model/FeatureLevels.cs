@@ -14,5 +14,5 @@ public static class FeatureLevels
     public const uint Current = 3;
 
     /// <summary>The highest level that this build supports.</summary>
-    public static uint Latest => 8;
+    public static uint Latest => 9;
 }

@@ -29,6 +29,9 @@ public sealed record StateMachineStats
     /// </summary>
     public required long RecordBytes { get; init; }
 
+    /// <summary>The part of <see cref="RecordBytes"/> that is the newest versions of the keys that exist.</summary>
+    internal long LiveRecordBytes { get; init; }
+
     /// <summary>Native memory held for records, and for values that are not in a segment file yet.</summary>
     public required long RecordBytesAllocated { get; init; }
 

@@ -21,6 +21,9 @@ internal sealed unsafe class ChangeReader : IDisposable
         _previousValues = new ValueReader(view.Root.Segments);
     }
 
+    /// <summary>Whether this reads the changes of all keys, instead of those found through the key index.</summary>
+    public bool ReadsLog => _found is null;
+
     /// <summary>The revision of the current change.</summary>
     public long Revision => _record->ModRevision;
 
@@ -55,8 +58,15 @@ internal sealed unsafe class ChangeReader : IDisposable
     public static ChangeReader OfLog(ReadView view, long from, long oldest)
     {
         StoreInvariant.Holds(from >= oldest && oldest >= view.HistoryStart, "only intact history is read");
-        return new ChangeReader(view, oldest, found: null) { _scan = RecordScan.From(view.Root.Records, from) };
+        return OfLogWithGaps(view, from, oldest);
     }
+
+    /// <summary>
+    /// Reads the changes from a revision that is compacted only for other keys than the caller's. The log has gaps
+    /// there, so the caller must skip those keys, and <paramref name="oldest"/> must be at least the floor of its own.
+    /// </summary>
+    public static ChangeReader OfLogWithGaps(ReadView view, long from, long oldest) =>
+        new(view, oldest, found: null) { _scan = RecordScan.From(view.Root.Records, from) };
 
     /// <summary>Reads the changes of one key range, by following each key's versions back to a revision.</summary>
     /// <param name="view">The view to read.</param>
@@ -68,7 +78,8 @@ internal sealed unsafe class ChangeReader : IDisposable
     public static ChangeReader? OfRange(
         ReadView view, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, long from, ref int budget)
     {
-        if (from <= view.CompactRevision.Value)
+        var oldest = view.Root.ReadFloors.Of(key, rangeEnd).Value;
+        if (from <= oldest)
         {
             return null;
         }
@@ -92,7 +103,7 @@ internal sealed unsafe class ChangeReader : IDisposable
         }
 
         found.Sort(static (one, other) => OrderOf(one).CompareTo(OrderOf(other)));
-        return new ChangeReader(view, view.CompactRevision.Value, found);
+        return new ChangeReader(view, oldest, found);
     }
 
     /// <summary>Like <see cref="OfRange"/>, for several ranges. It visits no key between them.</summary>

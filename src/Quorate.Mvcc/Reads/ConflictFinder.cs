@@ -2,14 +2,14 @@ namespace Quorate.Mvcc;
 
 /// <summary>
 /// Checks whether any key in a set of ranges has changed since a revision. Nodes free compacted history at different
-/// times, but they all get the same result: each keeps every version and tombstone newer than the compact revision.
+/// times, but they all get the same result: each keeps every version and tombstone newer than its key's floor.
 /// </summary>
 /// <param name="reader">Looks up key versions by key.</param>
 /// <param name="records">The same key versions, in revision order.</param>
 /// <param name="current">The store's current revision.</param>
-/// <param name="compact">The store's compact revision.</param>
+/// <param name="floors">How far back the store can be read.</param>
 internal readonly unsafe struct ConflictFinder(
-    KvReader reader, RecordSequence records, Revision current, Revision compact)
+    KvReader reader, RecordSequence records, Revision current, ReadFloors floors)
 {
     // Check at least this many keys one by one before switching to a scan by revision. Just starting that scan costs
     // about as much as checking this many keys.
@@ -22,7 +22,8 @@ internal readonly unsafe struct ConflictFinder(
             return default;
         }
 
-        if (since > current || since < compact)
+        var limits = floors;
+        if (since > current || reads.Any(read => since < limits.Of(read.Key.Span, read.RangeEnd.Span)))
         {
             return new ApplyResult { Error = since > current ? ApplyError.FutureRevision : ApplyError.BaseCompacted };
         }

@@ -5,7 +5,7 @@ namespace Quorate.Mvcc;
 /// in the store's history at which the operation ran. The read can therefore be deferred until after later operations
 /// and log entries have been applied.
 /// </summary>
-/// <param name="query">What to read. It must not refer to the bytes of the log entry.</param>
+/// <param name="query">What to read. Its revision has been validated, and it refers to no log entry.</param>
 /// <param name="at">The state that the operation saw.</param>
 /// <param name="toResult">Makes the operation's result from what was read.</param>
 internal sealed class PendingRead(RangeQuery query, ReadPosition at, Func<RangeResult, OperationResult> toResult)
@@ -33,14 +33,15 @@ internal sealed class PendingRead(RangeQuery query, ReadPosition at, Func<RangeR
     {
         if (!query.CountOnly)
         {
-            RangeReader.Read(reader.At(at), query with { NoCount = true }, at.Visible, at.Compact, sink);
+            RangeReader.Read(reader.At(at), query with { NoCount = true }, at.Visible, Revision.NeverCompacted, sink);
         }
     }
 
     /// <summary>Uses the probe to check whether this read would have to wait for the disk.</summary>
-    public void Probe(in KvReader reader, ColdProbe probe) => probe.Probe(reader.At(at), query, at.Visible, at.Compact);
+    public void Probe(in KvReader reader, ColdProbe probe) =>
+        probe.Probe(reader.At(at), query, at.Visible, Revision.NeverCompacted);
 
     /// <summary>Copies the key-values into the operation's result.</summary>
     public OperationResult Read(in KvReader reader) =>
-        toResult(RangeReader.Read(reader.At(at), query, at.Visible, at.Compact));
+        toResult(RangeReader.Read(reader.At(at), query, at.Visible, Revision.NeverCompacted));
 }

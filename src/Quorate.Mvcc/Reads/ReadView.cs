@@ -137,7 +137,7 @@ public sealed class ReadView : IDisposable
     /// older history for some keys, but only a query with <c>ReadsKeptHistory</c> can read it.
     /// </summary>
     internal Revision OldestFor(in RangeQuery query) =>
-        query.ReadsKeptHistory ? new(History.FloorOf(query.Key.Span, query.RangeEnd.Span)) : CompactRevision;
+        query.ReadsKeptHistory ? new(History.FloorOf(query.Key.Span, query.RangeEnd.Span)) : Root.ReadFloors.Of(query);
 
     /// <summary>Reads a key or a range of keys. Errors are reported in the result.</summary>
     public RangeResult Range(in RangeQuery query)
@@ -176,13 +176,13 @@ public sealed class ReadView : IDisposable
     {
         StoreInvariant.Holds(txn.OnlyReads(), "a view can only be read");
         var root = Root;
-        var conditions = new TxnConditions(Reader, root.Revision, root.CompactRevision);
+        var conditions = new TxnConditions(Reader, root.Revision);
         var succeeded = conditions.Holds(txn.Compares);
-        var position = new ReadPosition(root.Revision, Changes: 0, root.CompactRevision);
+        var position = new ReadPosition(root.Revision, Changes: 0);
         var reads = new List<OperationResult>();
         foreach (var range in (succeeded ? txn.Success : txn.Failure).Cast<TxnOperation.Range>())
         {
-            var error = conditions.ValidateRevision(range.Query.Revision);
+            var error = conditions.ValidateRevision(range.Query.Revision, root.ReadFloors.Of(range.Query));
             if (error != ApplyError.None)
             {
                 return new ApplyResult { Error = error, Revision = root.Revision };
@@ -200,7 +200,7 @@ public sealed class ReadView : IDisposable
     public ApplyResult Check(Revision since, IReadOnlyList<KeySpan> reads)
     {
         ArgumentNullException.ThrowIfNull(reads);
-        var finder = new ConflictFinder(Reader, Root.Records, Revision, CompactRevision);
+        var finder = new ConflictFinder(Reader, Root.Records, Revision, Root.ReadFloors);
         return finder.Check(since, reads) with { Revision = Revision };
     }
 

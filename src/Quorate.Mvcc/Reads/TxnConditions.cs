@@ -3,13 +3,11 @@ namespace Quorate.Mvcc;
 /// <summary>Checks a transaction's compares and read revisions against the state before the transaction.</summary>
 /// <param name="reader">Reads the state before the transaction.</param>
 /// <param name="current">The revision of that state.</param>
-/// <param name="compact">The compact revision of that state.</param>
 /// <param name="usesChecksums">
 /// Whether an equality compare may be decided from the stored value's length and checksum. Applying a log entry needs
 /// this, because it must not fail on a damaged value.
 /// </param>
-internal readonly unsafe struct TxnConditions(
-    KvReader reader, Revision current, Revision compact, bool usesChecksums = false)
+internal readonly unsafe struct TxnConditions(KvReader reader, Revision current, bool usesChecksums = false)
 {
     /// <summary>Whether all compares hold.</summary>
     public bool Holds(IReadOnlyList<TxnCompare> compares)
@@ -29,7 +27,7 @@ internal readonly unsafe struct TxnConditions(
     /// Returns an error if a transaction's read revision is compacted or in the future. Only 0 means the newest
     /// revision here. Outside a transaction, a negative revision means the newest too.
     /// </summary>
-    public ApplyError ValidateRevision(long revision)
+    public ApplyError ValidateRevision(long revision, Revision oldest)
     {
         if (revision == 0)
         {
@@ -41,7 +39,7 @@ internal readonly unsafe struct TxnConditions(
             return ApplyError.FutureRevision;
         }
 
-        return revision < compact.Value ? ApplyError.Compacted : ApplyError.None;
+        return revision < oldest.Value ? ApplyError.Compacted : ApplyError.None;
     }
 
     private bool Holds(in CompareReader compare, Record* record)

@@ -27,6 +27,9 @@ internal readonly record struct HistoryFloors(FloorRange[] Ranges, long Compact)
 
     public long Of(ReadOnlySpan<byte> key) => IsUniform ? Compact : Ranges[IndexOf(key)].Floor;
 
+    public long HighestOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
+        FindHighest(key, rangeEnd)?.Floor ?? Compact;
+
     /// <summary>Whether a version is still stored, even if only the history API can read it.</summary>
     public unsafe bool Keeps(Record* record) =>
         Record.IsKept(record, Compact) || (!IsUniform && Record.IsKept(record, Of(Record.Key(record))));

@@ -76,7 +76,7 @@ internal sealed unsafe class DroppedBytes
     /// counts a tombstone when it reaches it, and a put when it reaches the key's next version.
     /// </summary>
     /// <param name="records">The store's records.</param>
-    /// <param name="onDropped">Receives each key that loses history, with the number of bytes.</param>
+    /// <param name="onDropped">Receives the key and the size of each discarded version.</param>
     public long Scan(RecordSequence records, Action<ReadOnlySpan<byte>, long>? onDropped = null)
     {
         var bytes = 0L;
@@ -87,17 +87,21 @@ internal sealed unsafe class DroppedBytes
             {
                 var (from, to) = (_from.Of(Record.Key(record)), _to.Of(Record.Key(record)));
                 var previous = _reader.Previous(record, from);
-                var dropped = record->IsTombstone ? Measure(record, from, to) : 0L;
-                dropped += previous is not null && !previous->IsTombstone ? Measure(previous, from, to) : 0;
-                bytes += dropped;
-                if (dropped > 0)
-                {
-                    onDropped?.Invoke(Record.Key(record), dropped);
-                }
+                Drop(record, record->IsTombstone ? Measure(record, from, to) : 0);
+                Drop(record, previous is not null && !previous->IsTombstone ? Measure(previous, from, to) : 0);
             }
         }
 
         return bytes;
+
+        void Drop(Record* record, int cost)
+        {
+            bytes += cost;
+            if (cost > 0)
+            {
+                onDropped?.Invoke(Record.Key(record), cost);
+            }
+        }
     }
 
     private static int Measure(Record* record, long from, long to) =>

@@ -17,6 +17,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
     private long _outdatedBytes;
     private long _givenUpBytes;
     private long _retainedBytes;
+    private long _liveRecordBytes;
     private (long Revision, long Bytes) _tombstones;
 
     public KvTable(StateMachineOptions options)
@@ -73,6 +74,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         KeptBytes = KeptBytes,
         RetainedBytes = _retainedBytes,
         RecordBytes = Log.RecordBytes,
+        LiveRecordBytes = _liveRecordBytes,
         RecordBytesAllocated = Log.Chunks.BytesAllocated,
         IndexBytes = _memory.BytesAllocated,
         RetiredNodes = _memory.RetiredCount,
@@ -322,6 +324,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         {
             Keys--;
             LiveBytes -= before->Cost;
+            _liveRecordBytes -= before->Bytes;
             Log.Doubt(record->Previous, before);
         }
 
@@ -333,6 +336,7 @@ internal sealed unsafe class KvTable : IVersionSink, IDisposable
         {
             Keys++;
             LiveBytes += record->Cost;
+            _liveRecordBytes += record->Bytes;
         }
     }
 

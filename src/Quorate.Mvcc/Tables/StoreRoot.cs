@@ -35,6 +35,9 @@ internal sealed record StoreRoot
     /// </summary>
     public HistoryFloors Floors => new(Tables.Floors.Ranges, CompactRevision.Value);
 
+    /// <inheritdoc cref="Mvcc.ReadFloors"/>
+    public ReadFloors ReadFloors => ReadFloors.At(FeatureLevel, Tables.Floors, CompactRevision);
+
     /// <inheritdoc cref="FloorTable.LastCompaction"/>
     public Revision LastCompaction => Tables.Floors.LastCompaction(CompactRevision);
 
@@ -81,7 +84,10 @@ internal sealed record StoreRoot
     /// The oldest revision from which <see cref="Records"/> has no gaps. After a compaction, it stays below
     /// <see cref="CompactRevision"/> until the compactor or a checkpoint begins to remove the compacted records.
     /// </summary>
-    public long HistoryStart { get; init; }
+    public long HistoryStart => Dropped.Highest;
+
+    /// <inheritdoc cref="DroppedFloors"/>
+    public DroppedFloors Dropped { get; init; }
 
     /// <summary>The rolling hash, which members compare to detect that their data has diverged.</summary>
     public required ulong Hash { get; init; }
@@ -114,15 +120,21 @@ internal sealed record StoreRoot
     public required ImmutableArray<PrefixSpace> Space { get; init; }
 
     /// <summary>
-    /// The history that retention policies have protected from compaction. After a purge, which alone makes the two
-    /// compact revisions differ, the counter is too high until the next compaction, so this is 0.
+    /// The history that retention policies have protected from compaction. While the two compact revisions differ, the
+    /// counter includes other history, so this is 0.
     /// </summary>
     public long RetainedBytes => LastCompaction == CompactRevision ? Stats.RetainedBytes : 0;
 
-    /// <summary>An upper bound on what a compaction frees; 0 if an administrator's pin allows none.</summary>
-    public long CompactableBytes => LastCompaction.Value < Math.Min(Revision.Value, Tables.Claims.AdminPinRevision)
-        ? Stats.KeptBytes - Stats.LiveBytes - RetainedBytes
-        : 0;
+    /// <summary>The highest revision that the administrators' pins allow a compaction to reach.</summary>
+    public long CompactableUpTo => Math.Min(Revision.Value, Tables.Claims.AdminPinRevision);
+
+    /// <summary>An upper bound on what a compaction frees; 0 if none is possible.</summary>
+    public long CompactableBytes =>
+        LastCompaction.Value < CompactableUpTo ? Stats.KeptBytes - Stats.LiveBytes - RetainedBytes : 0;
+
+    /// <summary>The size that counts toward the quota: all versions, leases, users and roles.</summary>
+    public long SizeBytes =>
+        Stats.KeptBytes + (Tables.Leases.Rows * LeaseTable.QuotaBytesPerLease) + Tables.Auth.EstimatedBytes;
 
     /// <summary>The replicated members.</summary>
     public MemberTable Members => Tables.Members;
@@ -142,6 +154,10 @@ internal sealed record StoreRoot
     /// time.
     /// </summary>
     public unsafe long TimeOf(Record* record) => Tables.Clock.Cap(record->ModRevision, record->Stamp.UnixMs);
+
+    /// <summary>The time of the first stored change from a revision on, or 0. The view must be open.</summary>
+    public unsafe long TimeFrom(long revision) =>
+        RecordScan.From(Records, revision).Next() is var record && record is not null ? TimeOf(record) : 0;
 
     /// <summary>The <see cref="Record.OutdatedBytes"/> at the start of a revision. The view must be open.</summary>
     public unsafe long OutdatedBytesAt(long revision) =>

@@ -56,7 +56,7 @@ internal sealed unsafe class UsageCounter
 
         var change = PrefixUsage.Of(record) - PrefixUsage.Of(before);
         var growth = PrefixSpace.Of(record)
-            + (before is null ? default : new PrefixSpace(History: before->Cost) - PrefixSpace.Of(before));
+            + (before is null ? default : PrefixSpace.OfOld(before->KeyLength, before->Cost) - PrefixSpace.Of(before));
         for (var at = _policies.Innermost(Record.Key(record)); at >= 0; at = _policies.Parent(at))
         {
             _usage[at] += change;
@@ -83,7 +83,7 @@ internal sealed unsafe class UsageCounter
         {
             for (var at = _policies.Innermost(key); at >= 0; at = _policies.Parent(at))
             {
-                _space[at] -= new PrefixSpace(History: bytes);
+                _space[at] -= PrefixSpace.OfOld(key.Length, bytes);
             }
         });
     }
@@ -107,7 +107,7 @@ internal sealed unsafe class UsageCounter
             space += Record.IsKept(record, floor) ? PrefixSpace.Of(record) : default;
             while ((record = keys.Previous(record, floor)) is not null)
             {
-                space += new PrefixSpace(History: Record.IsKept(record, floor) ? record->Cost : 0);
+                space += Record.IsKept(record, floor) ? PrefixSpace.OfOld(record->KeyLength, record->Cost) : default;
             }
         }
 

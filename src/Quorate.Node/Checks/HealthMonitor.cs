@@ -27,8 +27,7 @@ internal sealed class HealthMonitor(
     private const int RoundsRemembered = 6;
     private readonly int _roundTicks = Math.Max(1, context.Options.ElectionTicks / 2);
     private readonly List<(Vitals Vitals, long Tick)> _heard = [];
-    private readonly AlarmController _alarms = new(logger);
-    private readonly EarlyCompactor _compactor = new(context, logger);
+    private readonly AlarmController _alarms = new(context, logger);
     private readonly DamagePolicy _damage = new(context, core, repairer);
     private IReadOnlyList<Alarm> _reportedAlarms = [];
     private Func<NodeId, Vitals?>? _vitalsOf;
@@ -44,16 +43,7 @@ internal sealed class HealthMonitor(
     /// <summary>Why this member's state is considered corrupt, or null if it is not. Thread-safe.</summary>
     public string? Corruption => _corruption;
 
-    /// <summary>The quota in use; null for none.</summary>
-    public required long? QuotaBytes { get; init; }
-
-    /// <summary>Tracks the free disk space.</summary>
-    public required DiskSpace Disk { get; init; }
-
-    /// <summary>Tracks the store's memory.</summary>
-    public required MemoryMonitor Memory { get; init; }
-
-    /// <summary>Tracks how much of the quota and the disk the history takes.</summary>
+    /// <summary>Tracks the quota, memory and disk space.</summary>
     public required SpaceMonitor Space { get; init; }
 
     /// <summary>Detects that the disk hangs.</summary>
@@ -82,8 +72,12 @@ internal sealed class HealthMonitor(
     public void OnVitals(Vitals vitals)
     {
         var before = VitalsOf(vitals.Member);
-        if (core.Leader == context.Self
-            && (vitals.WantsCompaction || (vitals.IsShortOfSpace && before is not { IsShortOfSpace: true })))
+        if (core.Leader == context.Self && vitals.WantsCompaction)
+        {
+            Space.OnAsked(vitals.Member);
+            _extraTick = 0;
+        }
+        else if (core.Leader == context.Self && vitals.IsShortOfSpace && before is not { IsShortOfSpace: true })
         {
             _extraTick = 0;
         }
@@ -102,13 +96,13 @@ internal sealed class HealthMonitor(
     /// </summary>
     public void Tick(Queue<ProposalRequest> proposals)
     {
-        Space.Tick(state.Machine.Work, context.Clock.Now);
+        Space.Tick();
         Stalls.Tick(Stalls.IsBlocked ? VitalsOf(core.Leader) : null);
         Progress.Tick(Stalls.WaitingTicks, _vitalsOf ??= VitalsOf);
         Preference.Tick(
             isImpaired: Stalls.IsBlocked || _corruption is not null || repairer.MissingValues > 0
                 || repairer.FullCopyReason is not null,
-            isUnfit: Disk.IsShort || Memory.IsShort || Progress.IsDistrusted);
+            isUnfit: Space.Disk.IsShort || Space.Memory.IsShort || Progress.IsDistrusted);
         RunRoundIfDue(proposals);
     }
 
@@ -125,22 +119,24 @@ internal sealed class HealthMonitor(
     {
         var now = context.Clock.Now;
         var isExtra = now < _nextTick;
-        var hasNews = now >= _extraTick || (Disk.IsShort && !_wasShortOfSpace) || Memory.HasChanged(state.Root.Stats)
-            || Space.HasNews(state.Root, Disk.Usage);
-        if ((isExtra && !hasNews && !Preference.HasNews && !Progress.HasNews)
-            || state.FeatureLevel < AlarmTable.LevelOfAllKinds)
+        var hasNews = now >= _extraTick || (Space.Disk.IsShort && !_wasShortOfSpace) || Space.HasNews;
+        if (state.FeatureLevel < AlarmTable.LevelOfAllKinds)
+        {
+            CompactWithoutReports(proposals);
+            return;
+        }
+
+        if (isExtra && !hasNews && !Preference.HasNews && !Progress.HasNews)
         {
             return;
         }
 
         _nextTick = isExtra ? _nextTick : now + _roundTicks;
-        (_extraTick, _wasShortOfSpace) = (long.MaxValue, Disk.IsShort);
+        (_extraTick, _wasShortOfSpace) = (long.MaxValue, Space.Disk.IsShort);
         var config = core.Config.Config;
         _heard.RemoveAll(known =>
             now - known.Tick > RoundsRemembered * _roundTicks || !config.Contains(known.Vitals.Member));
         using var view = state.OpenView();
-        Memory.Measure(view.Stats, isCompacted: view.Root.LastCompaction == view.Revision, view.Root.RetainedBytes);
-        state.IsMemoryLow = Memory.WantsCompaction;
         var own = ComputeVitals(view);
         var cluster = new ClusterVitals(config, [own, .. _heard.Select(static known => known.Vitals)]);
         if (_corruption is null && !isExtra
@@ -152,39 +148,46 @@ internal sealed class HealthMonitor(
             Withdraw(true);
         }
 
-        Memory.Publish(cluster);
-        Space.Update(view.Root, state.Machine.Work, cluster.All);
+        // Until it has applied an entry of the leader's term, a member's state may be stale.
+        var isCurrent = _corruption is null && core.Leader != NodeId.None && own.Applied.Term == core.Term;
+        Space.Update(view, cluster, isCurrent ? proposals : null);
         Send(own with { Candidacy = Preference.Report(), Stalls = Progress.Report() }, cluster, view.Alarms);
         LogAlarms(view.Alarms.Alarms);
-        if (_corruption is null)
+        if (isCurrent && core.Leader == context.Self)
         {
-            KeepAlarms(own, cluster, view, isExtra, proposals);
+            _alarms.AddTo(proposals, cluster, own, view.Alarms, isExtra);
+
+            // The proposal to raise NOSPACE can be rejected under a heavy write load, so check again soon.
+            var lacksAlarm = cluster.LacksSpace && !view.Alarms.StopsPuts;
+            _extraTick = lacksAlarm ? now + context.Options.HeartbeatTicks : _extraTick;
         }
-        else if (!_isRepairAsked && Disk.HasReserve && cluster.AllowsRepair(core.Last))
+        else if (_corruption is not null && !_isRepairAsked && Space.Disk.HasReserve && cluster.AllowsRepair(core.Last))
         {
             _isRepairAsked = true;
             RepairAllowed?.Invoke(_corruption);
         }
     }
 
+    // Below the feature level that introduces health reports, only the retention is enforced.
+    private void CompactWithoutReports(Queue<ProposalRequest> proposals)
+    {
+        if (Space.IsNewlyExpired)
+        {
+            using var view = state.OpenView();
+            Space.Update(view, new ClusterVitals(core.Config.Config, [ComputeVitals(view)]), proposals);
+        }
+    }
+
     private Vitals ComputeVitals(ReadView view)
     {
-        var isWaiting = Space.TakeRequest(view.Root);
-        var fillsDisk = context.Options.HasDefaultHistory && SpaceMonitor.FillsDisk(view.Root, Disk.Usage);
         var vitals = new Vitals
         {
             Member = context.Self,
             Applied = new EntryId(new Term(view.Applied.Term), new LogIndex(view.Applied.Index)),
             IsCorrupt = _corruption is not null,
-            IsShortOfSpace = Disk.IsShort,
-            IsShortOfMemory = Memory.IsShort,
             IsMissingValues = repairer.MissingValues > 0,
-            WantsCompaction = isWaiting || ((Memory.WantsCompaction || fillsDisk) && !state.Machine.IsReclaiming),
-            HasWaitingWrites = isWaiting,
-            HasSetRetention = !context.Options.HasDefaultHistory,
-            IsLowOnSpace = Memory.IsHigh || SpaceMonitor.IsDiskLow(view.Root, Disk.Usage),
-            QuotaBytes = QuotaBytes ?? long.MaxValue,
         };
+        vitals = Space.AddTo(vitals, view.Root);
         var audit = scrubber.Audit;
         return vitals.IsCorrupt || vitals.Applied < lastHeld ? vitals : vitals with
         {
@@ -213,33 +216,6 @@ internal sealed class HealthMonitor(
         {
             context.Facts.AlarmsChanged(_reportedAlarms, alarms);
             _reportedAlarms = alarms;
-        }
-    }
-
-    private void KeepAlarms(
-        Vitals own, ClusterVitals cluster, ReadView view, bool isExtra, Queue<ProposalRequest> proposals)
-    {
-        _alarms.Note(view, Space.CompactsEarly);
-
-        // Until it has applied an entry of its own term, a leader's state may be stale.
-        if (core.Leader != context.Self || own.Applied.Term != core.Term)
-        {
-            return;
-        }
-
-        var deadline = context.Clock.Now + context.Options.ElectionTicks;
-        foreach (var command in _alarms.Next(cluster, own, view, isExtra))
-        {
-            proposals.Enqueue(new ProposalRequest(CommandCodec.ToBytes(command), deadline, _alarms));
-        }
-
-        _compactor.AddTo(proposals, cluster, Space, view);
-
-        // The NOSPACE alarm is needed but not raised yet. The proposal to raise it can be rejected under heavy write
-        // load, so schedule another check soon.
-        if (cluster.LacksSpace && !view.Alarms.StopsPuts)
-        {
-            _extraTick = context.Clock.Now + context.Options.HeartbeatTicks;
         }
     }
 }

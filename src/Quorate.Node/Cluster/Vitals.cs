@@ -34,20 +34,17 @@ internal sealed record Vitals
     /// </summary>
     public bool IsMissingValues { get; init; }
 
-    /// <summary>
-    /// Whether the sender requests an early compaction: history takes memory, disk space or quota that it needs, and it
-    /// uses the default retention.
-    /// </summary>
+    /// <summary>Whether the sender runs an earlier release, and asks the leader for an early compaction.</summary>
     public bool WantsCompaction { get; init; }
-
-    /// <summary>Whether writes at the sender wait for that compaction.</summary>
-    public bool HasWaitingWrites { get; init; }
 
     /// <summary>Whether the operator has set the sender's retention, which forbids early compaction.</summary>
     public bool HasSetRetention { get; init; }
 
-    /// <summary>Whether the sender is close to being short of memory or disk space.</summary>
-    public bool IsLowOnSpace { get; init; }
+    /// <summary>The memory that the sender's store may use.</summary>
+    public long MemoryLimitBytes { get; init; } = long.MaxValue;
+
+    /// <inheritdoc cref="DiskUsage.HeadroomBytes"/>
+    public long DiskHeadroomBytes { get; init; } = long.MaxValue;
 
     /// <summary>The state size at which the sender rejects puts.</summary>
     public long QuotaBytes { get; init; } = long.MaxValue;

@@ -14,6 +14,6 @@ internal sealed record StoreMemory(long UsedBytes, long AlarmBytes, long LimitBy
 {
     /// <summary>The advice to give an operator when memory is short.</summary>
     public const string Remedy =
-        "discard history with `quorate compact`, delete keys, shorten a `--keep-history` policy if there is one, "
-        + "or restart the member with a higher memory limit";
+        "discard history with `quorate compact`, delete keys, revoke unused leases, shorten a `--keep-history` policy "
+        + "if there is one, or restart the member with a higher memory limit";
 }

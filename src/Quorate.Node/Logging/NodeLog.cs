@@ -7,6 +7,10 @@ namespace Quorate.Node;
 /// <summary>Every log message of the node's loops, in one place. Event ids are never reused.</summary>
 internal static partial class NodeLog
 {
+    private const string CompactingEarlyText =
+        "Compacting {Keys} up to revision {Revision} early, because {Reason}. To keep more history, {Remedy}. A "
+        + "retention that is set with --auto-compaction-retention is never shortened.";
+
     [LoggerMessage(
         1000, LogLevel.Information,
         "Starting member \"{Name}\" of cluster {ClusterId}, {Others}. Resuming from log index {Last} in term {Term}.")]
@@ -336,19 +340,13 @@ internal static partial class NodeLog
         "The store now uses {UsedMiB} MiB of memory. Puts are accepted up to {AlarmMiB} MiB.")]
     public static partial void MemoryIsLower(this ILogger logger, long usedMiB, long alarmMiB);
 
-    [LoggerMessage(
-        1143, LogLevel.Warning,
-        "Compacting history up to revision {Revision} early, because member {Member} is running low on memory or "
-        + "disk space. Give it more to keep more history, or set --auto-compaction-retention, which is never "
-        + "shortened.")]
-    public static partial void CompactingEarly(this ILogger logger, long revision, string member);
+    [LoggerMessage(1143, LogLevel.Warning, CompactingEarlyText)]
+    public static partial void CompactingEarly(
+        this ILogger logger, string keys, long revision, string reason, string remedy);
 
-    [LoggerMessage(
-        1145, LogLevel.Warning,
-        "Compacting history up to revision {Revision} early, because it fills the quota or a prefix's share of it. "
-        + "Raise --quota-backend-bytes to keep more history, or set --auto-compaction-retention, which is never "
-        + "shortened.")]
-    public static partial void CompactingForQuota(this ILogger logger, long revision);
+    [LoggerMessage(1145, LogLevel.Warning, CompactingEarlyText)]
+    public static partial void CompactingForQuota(
+        this ILogger logger, string keys, long revision, string reason, string remedy);
 
     [LoggerMessage(
         1146, LogLevel.Warning,

@@ -288,7 +288,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
 
         Resize(records.Count);
         Decode(batch.Range, records);
-        var (compactedBefore, range) = (_state.Machine.CompactRevision, batch.Range);
+        var (floorsBefore, range) = (_state.Root.Floors, batch.Range);
         try
         {
             _state.Machine.Apply(_entries.AsSpan(0, records.Count), this, defersReads: true);
@@ -306,7 +306,7 @@ internal sealed class ApplyLoop : IApplySink, IDisposable
         }
 
         CountApplied(records);
-        if (_state.Machine.CompactRevision != compactedBefore)
+        if (_state.Root.Floors != floorsBefore)
         {
             _watches.Compacted();
         }

@@ -5,8 +5,8 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Creates the proposals that do not come from clients: publishing this member's name and client URLs, raising the
-/// feature level, auto-compaction, and expiring leases, request ids and claims (transactions' compaction pins and key
-/// reservations). Owned by the node loop.
+/// feature level, and expiring leases, request ids, claims (transactions' compaction pins and key reservations) and the
+/// history that policies keep. Owned by the node loop.
 /// </summary>
 /// <param name="context">The group's shared context.</param>
 /// <param name="core">A read-only view of the Raft core.</param>
@@ -16,11 +16,9 @@ namespace Quorate.Node;
 /// <param name="leases">Proposes expiries and checkpoints.</param>
 /// <param name="time">The clock for claims and request ids.</param>
 /// <param name="clusterClock">The clock that supplies the timestamps of revisions.</param>
-/// <param name="space">Shows whether pins may keep history beyond the retention.</param>
-/// <param name="pins">Revokes them if not.</param>
 internal sealed class InternalProposals(
     GroupContext context, CoreView core, StateInUse store, uint levelKnown, Func<NodeId, uint> levelOf,
-    GroupLeases leases, MemberTime time, ClusterClock clusterClock, SpaceMonitor space, PinRevoker pins)
+    GroupLeases leases, MemberTime time, ClusterClock clusterClock)
 {
     private readonly AttributePublisher _publisher = new(
         new MemberAttributes(context.Self.Value, context.Identity.Name, context.Options.AdvertiseClientUrls),
@@ -30,8 +28,6 @@ internal sealed class InternalProposals(
         context.Self, levelKnown, levelOf, context.Options.ElectionTicks);
 
     private readonly HistoryExpirer _history = new(context.Options, clusterClock);
-
-    private readonly AutoCompactor _compactor = new(context.Options.History, context.Options.Ticks);
 
     private readonly TransactionExpirer _transactions = new(time);
 
@@ -69,19 +65,6 @@ internal sealed class InternalProposals(
         if (_history.Next(store, leads, now) is { } expiry)
         {
             proposals.Enqueue(new ProposalRequest(expiry, deadline, _history));
-        }
-
-        var (revision, compact) = store.Revisions;
-        if (_compactor.Next(revision, compact, leads, now, store.Claims) is { } compaction)
-        {
-            proposals.Enqueue(new ProposalRequest(compaction, deadline, _compactor));
-        }
-        else if (leads && space.IsCrowded && !store.Root.Tables.Alarms.StopsWrites
-            && _compactor.NextOverdue(compact, now, store.Claims) is { } overdue)
-        {
-            pins.AddTo(proposals, store.Claims, overdue, deadline);
-            proposals.Enqueue(
-                new ProposalRequest(CommandCodec.ToBytes(new CompactCommand(overdue)), deadline, _compactor));
         }
 
         var isSoleVoter = core.Config.Config.Voters.Length == 1;

@@ -1,8 +1,6 @@
-using Quorate.Storage;
-
 namespace Quorate.Node;
 
-/// <summary>Computes the storage quota when none is configured; see docs/operations/maintenance.md.</summary>
+/// <summary>Computes the storage quota when none is configured; see docs/operations/space.md.</summary>
 internal static class DefaultQuota
 {
     /// <summary>
@@ -21,7 +19,7 @@ internal static class DefaultQuota
     /// Only half is used because segment files can take 1.5 times the store's size until they are rewritten. Rounding
     /// the result and ignoring free space keep the quota the same across restarts.
     /// </remarks>
-    public static long OnDisk(DiskRoom? disk) => disk is { TotalBytes: > 0 and var total }
+    public static long OnDisk(long? diskBytes) => diskBytes is > 0 and var total
         ? Math.Max(Math.Min(EtcdBytes, total / 4 * 3), total / 2 / GiB * GiB)
         : EtcdBytes;
 

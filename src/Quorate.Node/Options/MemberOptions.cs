@@ -253,8 +253,8 @@ public sealed class MemberOptions
     public int RepairsMax { get; init; } = 3;
 
     /// <summary>
-    /// How much history is kept before it is compacted automatically. Unless it is set, that is one hour, or less when
-    /// memory, disk space or the quota runs low.
+    /// How much history is kept before it is compacted automatically. Unless it is set, that is one hour: up to a week
+    /// while the history is small, and less when memory, disk space or the quota runs out.
     /// </summary>
     public HistoryKept History { get; init => (field, _hasHistory) = (value, true); } = new(TimeSpan.FromHours(1));
 

@@ -9,7 +9,8 @@ namespace Quorate.Node;
 /// | head | applied entry id | corrupt bool | allows repair bool | low disk space bool | quota i64 |
 /// | entry hashes | compact revision i64 | record hashes | flags u8, omitted if 0 |
 /// | with flag 16: priority u32 | ready bool | yielding bool | count u8 | connected member u64 ... |
-/// | then, if any member is stalled: blocks quorum bool | count u8 | (member u64, cause u8) ... |
+/// | then, if present: blocks quorum bool | count u8 | (stalled member u64, cause u8) ... |
+/// | then, if present: memory limit i64 | disk headroom i64 |
 /// </code>
 /// </content>
 public static partial class PeerCodec
@@ -18,9 +19,7 @@ public static partial class PeerCodec
     private const byte MissingValuesFlag = 2;
     private const byte WantsCompactionFlag = 8;
     private const byte CandidacyFlag = 16;
-    private const byte WaitingWritesFlag = 32;
     private const byte SetRetentionFlag = 64;
-    private const byte LowOnSpaceFlag = 128;
 
     internal static bool TryWriteVitals(PeerBuffer target, NodeId to, Vitals vitals)
     {
@@ -36,8 +35,7 @@ public static partial class PeerCodec
         WriteMarks(target, vitals.Records);
         var flags = (vitals.IsShortOfMemory ? ShortOfMemoryFlag : 0) | (vitals.IsMissingValues ? MissingValuesFlag : 0)
             | (vitals.WantsCompaction ? WantsCompactionFlag : 0) | (vitals.Candidacy is null ? 0 : CandidacyFlag)
-            | (vitals.HasWaitingWrites ? WaitingWritesFlag : 0) | (vitals.HasSetRetention ? SetRetentionFlag : 0)
-            | (vitals.IsLowOnSpace ? LowOnSpaceFlag : 0);
+            | (vitals.HasSetRetention ? SetRetentionFlag : 0);
         if (flags != 0)
         {
             target.U8((byte)flags);
@@ -47,6 +45,8 @@ public static partial class PeerCodec
         {
             WriteCandidacy(target, candidacy);
             WriteStalls(target, vitals.Stalls);
+            target.U64((ulong)vitals.MemoryLimitBytes);
+            target.U64((ulong)vitals.DiskHeadroomBytes);
         }
 
         return PeerFrame.End(target, start);
@@ -74,12 +74,15 @@ public static partial class PeerCodec
             IsShortOfMemory = (flags & ShortOfMemoryFlag) != 0,
             IsMissingValues = (flags & MissingValuesFlag) != 0,
             WantsCompaction = (flags & WantsCompactionFlag) != 0,
-            HasWaitingWrites = (flags & WaitingWritesFlag) != 0,
             HasSetRetention = (flags & SetRetentionFlag) != 0,
-            IsLowOnSpace = (flags & LowOnSpaceFlag) != 0,
             Candidacy = (flags & CandidacyFlag) != 0 ? ReadCandidacy(ref reader) : null,
             Stalls = (flags & CandidacyFlag) != 0 && reader.Left > 0 ? ReadStalls(ref reader) : StallReport.None,
         };
+        if (vitals.Candidacy is not null && reader.Left >= 2 * sizeof(long))
+        {
+            vitals = vitals with { MemoryLimitBytes = ReadSize(ref reader), DiskHeadroomBytes = ReadSize(ref reader) };
+        }
+
         return !reader.Failed;
     }
 
@@ -107,13 +110,10 @@ public static partial class PeerCodec
         return new Candidacy(priority, isReady, isYielding, connected);
     }
 
+    private static long ReadSize(ref PeerReader reader) => long.CreateSaturating(reader.U64());
+
     private static void WriteStalls(PeerBuffer target, StallReport stalls)
     {
-        if (stalls.Members.Count == 0)
-        {
-            return;
-        }
-
         target.Bool(stalls.BlocksQuorum);
         target.U8(byte.CreateSaturating(stalls.Members.Count));
         foreach (var (member, cause) in stalls.Members.Take(byte.MaxValue))

@@ -37,6 +37,9 @@ public sealed record MemberStatus
     /// <summary>The least revision that can still be read; -1 before the first compaction.</summary>
     public Revision CompactRevision { get; init; } = Revision.NeverCompacted;
 
+    /// <summary>The same for each key range, which may reach further back.</summary>
+    internal ReadFloors ReadFloors { get; init; }
+
     /// <summary>Whether the space of compacted history is still being reclaimed.</summary>
     public bool IsReclaiming { get; init; }
 
@@ -82,6 +85,9 @@ public sealed record MemberStatus
 
     /// <summary>The store's memory usage; null until it has been measured, or if the memory limit is unknown.</summary>
     internal StoreMemory? Memory { get; init; }
+
+    /// <summary>The members whose memory or disk has raised a NOSPACE alarm that clears itself.</summary>
+    internal IReadOnlyList<NodeId> ShortMembers { get; init; } = [];
 
     /// <summary>The disk usage; null until it has been measured, or if the member has no disk.</summary>
     internal DiskUsage? Disk { get; init; }

@@ -8,12 +8,15 @@ namespace Quorate.Node;
 /// Chooses the large values that a checkpoint leaves in their WAL files instead of writing them again; see
 /// docs/adr/0044-large-values-written-once.md.
 /// </summary>
-internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
+internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log, bool hasWalDisk)
 {
     // When most data is in large values, prefer to start a checkpoint while the last applied entry is in the first
     // eighth of its WAL file. That minimizes copying: a checkpoint must copy the large values in the current WAL file,
     // but can just refer to those in finished files.
     private const int StartShare = 8;
+
+    // A hard link cannot lead to another disk.
+    private bool CanLink => !hasWalDisk && store.Segments.CanLink;
 
     /// <summary>
     /// Whether enough data has accumulated in memory to start a checkpoint. Only the apply loop may call this.
@@ -21,7 +24,7 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
     public bool IsCheckpointDue(StateMachine machine)
     {
         var (unflushed, usual) = (machine.Stats.UnflushedBytes, (long)machine.Options.SegmentBytes);
-        if (!IsMostOf(machine.Table.Segments?.Logged.Bytes ?? 0, Math.Max(unflushed, usual)) || !store.Segments.CanLink)
+        if (!IsMostOf(machine.Table.Segments?.Logged.Bytes ?? 0, Math.Max(unflushed, usual)) || !CanLink)
         {
             return unflushed >= usual;
         }
@@ -37,7 +40,7 @@ internal sealed class ValueLinker(CheckpointStore store, Wal wal, LogStore log)
     public Queue<ValueLink> Choose(LoggedValue[] values)
     {
         var links = new Queue<ValueLink>();
-        var byFile = (store.Segments.CanLink ? values : [])
+        var byFile = (CanLink ? values : [])
             .Select(value => (Value: value, Entry: log.Locate(new LogIndex(value.Entry))))
             .GroupBy(static located => located.Entry.Segment);
         foreach (var group in byFile)

@@ -89,7 +89,7 @@ internal sealed class EventCollector(int bytesMax)
             if (changes.Revision != revision)
             {
                 if (watcher.FoundBytes >= bytesMax || watcher.FoundCold >= ColdEventsMax
-                    || (!watcher.IsSparse && start - budget >= 4 * WorkMax))
+                    || (changes.ReadsLog && start - budget >= 4 * WorkMax))
                 {
                     return changes.Revision;
                 }

@@ -25,16 +25,20 @@ internal sealed class RetainedHistory(Action<ReadView> release)
     /// Finds a view that has the history from the given revision on. Returns the view and its oldest revision, or null
     /// if that history is no longer available.
     /// </summary>
-    public (ReadView View, long Oldest)? Find(ReadView latest, long from)
+    /// <param name="latest">The newest view.</param>
+    /// <param name="from">The first revision.</param>
+    /// <param name="keys">The only keys whose history is needed; null for all.</param>
+    public (ReadView View, long Oldest)? Find(ReadView latest, long from, WatchQuery? keys = null)
     {
-        var compact = latest.CompactRevision.Value;
+        var compact = keys?.FloorIn(latest) ?? latest.CompactRevision.Value;
         if (from <= compact)
         {
             foreach (var (view, _) in _views)
             {
-                if (view.HistoryStart <= from && from <= view.Revision.Value)
+                var oldest = keys?.HistoryStartIn(view) ?? view.HistoryStart;
+                if (oldest <= from && from <= view.Revision.Value)
                 {
-                    return (view, view.HistoryStart);
+                    return (view, oldest);
                 }
             }
         }

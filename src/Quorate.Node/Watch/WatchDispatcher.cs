@@ -133,7 +133,8 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
     public void TrimHistory(long now) => History.Trim((view, expiresAt) =>
         _synced.Next <= view.CompactRevision.Value
         || (now < expiresAt && History.Count <= RetainedViewsMax && _behind.Any(watcher =>
-            PositionOf(watcher) >= view.HistoryStart && PositionOf(watcher) <= view.CompactRevision.Value)));
+            PositionOf(watcher) >= watcher.Query.HistoryStartIn(view)
+            && PositionOf(watcher) <= watcher.Query.FloorIn(view))));
 
     private long PositionOf(Watcher watcher) =>
         watcher.Pending is [var oldest, ..] ? oldest.Events[0].Revision
@@ -260,15 +261,20 @@ internal sealed class WatchDispatcher(int batchBytesMax, Action<Watcher> remove,
 
     private void CatchUp(Watcher watcher, ReadView latest, ref int budget)
     {
-        if (History.Find(latest, watcher.Next) is not var (view, oldest))
+        // If the revision is compacted only for other keys, the watcher cannot join a scan, which needs all of them.
+        var intact = History.Find(latest, watcher.Next);
+        if ((intact ?? History.Find(latest, watcher.Next, watcher.Query)) is not var (view, oldest))
         {
-            CancelCompacted(watcher, latest.CompactRevision);
+            CancelCompacted(watcher, new Revision(watcher.Query.FloorIn(latest)));
             return;
         }
 
+        oldest = Math.Max(oldest, watcher.OldestAllowed);
+        watcher.IsSparse |= intact is null;
         using var changes = watcher.IsSparse
             ? ReadThroughIndex(watcher, view, ref budget)
-            : ChangeReader.OfLog(view, watcher.Next, Math.Max(oldest, watcher.OldestAllowed));
+                ?? (intact is null ? ChangeReader.OfLogWithGaps(view, watcher.Next, oldest) : null)
+            : ChangeReader.OfLog(view, watcher.Next, oldest);
         if (changes is null)
         {
             JoinScan(watcher);

@@ -36,7 +36,7 @@ public sealed class WatchHub
     private long _steps;
     private long _ticks;
     private long _trimmedAt;
-    private long _compactionSeen;
+    private HistoryFloors _floorsSeen;
 
     // No watcher needs an earlier revision than this.
     private long _neededFrom;
@@ -222,7 +222,7 @@ public sealed class WatchHub
             var addedAt = view.Revision;
             var owner = _owners.TryGetValue(watcher.Owner, out var known) ? known : _owners[watcher.Owner] = new();
             (owner.Watchers, owner.NewestJoinsIn) = (owner.Watchers + 1, _steps + 1);
-            (watcher.OwnerState, watcher.OldestAllowed, watcher.IsActive) = (owner, view.CompactRevision.Value, true);
+            (watcher.OwnerState, watcher.OldestAllowed, watcher.IsActive) = (owner, watcher.Query.FloorIn(view), true);
             (_count, _neededFrom) = (_count + 1, 0);
             watcher.Owner.Added(watcher, addedAt);
             Request(() => _dispatcher.Add(watcher, addedAt.Value));
@@ -279,9 +279,12 @@ public sealed class WatchHub
         }
 
         var view = _openView();
-        var compact = view.CompactRevision.Value;
-        var isNeeded = compact > _compactionSeen && compact > view.HistoryStart && compact >= _neededFrom;
-        _compactionSeen = compact;
+        var floors = view.Root.Floors;
+
+        // A compaction can stay below that of one prefix, and still discard what a lagging watcher needs.
+        var isNeeded = floors != _floorsSeen && floors.Compact >= _neededFrom
+            && (floors.Compact > view.HistoryStart || _neededFrom == 0);
+        _floorsSeen = floors;
         if (!isNeeded || _retainedCount >= RetainedViewsMax)
         {
             view.Dispose();
@@ -313,7 +316,7 @@ public sealed class WatchHub
                 return false;
             }
 
-            if (view.CompactRevision.Value > _compactionSeen)
+            if (view.Root.Floors != _floorsSeen)
             {
                 // The apply loop has compacted the store but has not called Compacted yet. Retain the compacted history
                 // for lagging watchers now.

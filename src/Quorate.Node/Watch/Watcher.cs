@@ -21,6 +21,12 @@ public sealed record WatchQuery(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> R
 
     /// <summary>Whether a kind of change passes the filters.</summary>
     internal bool Accepts(bool isDelete) => !(isDelete ? NoDeletes : NoPuts);
+
+    /// <summary>The oldest revision from which these keys can be watched.</summary>
+    internal long FloorIn(ReadView view) => view.Root.ReadFloors.Of(Key.Span, RangeEnd.Span).Value;
+
+    /// <summary>The oldest revision from which a view still has these keys' changes, compacted or not.</summary>
+    internal long HistoryStartIn(ReadView view) => view.Root.Dropped.Of(Key.Span, RangeEnd.Span);
 }
 
 /// <summary>A subscription to changes. The <see cref="WatchHub"/> tracks its position.</summary>
@@ -45,7 +51,7 @@ public sealed class Watcher(WatchQuery query, IWatchOwner owner)
     /// </summary>
     internal OwnerState OwnerState { get; set; } = null!;
 
-    /// <summary>The compact revision when the watcher was added. It never reads history from before that.</summary>
+    /// <summary>The floor of its keys when the watcher was added. It never reads older history.</summary>
     internal long OldestAllowed { get; set; }
 
     /// <summary>

@@ -44,8 +44,9 @@ internal static class Failures
     /// <summary>The store exceeds its quota, or the NOSPACE alarm is raised.</summary>
     public static Failure OfSize { get; } = new(
         FailureCode.QuotaExceeded,
-        $"{ErrorTexts.NoSpace}; free space with `quorate compact` or `quorate del`, then run `quorate alarm disarm`"
-        + "; compaction does not free the history that policies keep: see `quorate policy list`");
+        $"{ErrorTexts.NoSpace}; free space with `quorate compact` or `quorate del`, or raise --quota-backend-bytes, "
+        + "then run `quorate alarm disarm`; compaction does not free the history that policies keep: see `quorate "
+        + "policy list`");
 
     /// <summary>A stored value does not match its checksum.</summary>
     public static Failure DamagedValue { get; } = new(

@@ -35,12 +35,12 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             };
         }
 
-        if (rejection.Code == FailureCode.QuotaExceeded && status.IsShortOfRoom)
+        if (rejection.Code == FailureCode.QuotaExceeded && FindFullDisk(status) is { } name)
         {
             return rejection with
             {
                 Message =
-                    $"{ErrorTexts.NoSpace}; the disk of \"{status.Name}\" is nearly full: free some space or lower "
+                    $"{ErrorTexts.NoSpace}; the disk of \"{name}\" is nearly full: free some space or lower "
                     + "--disk-reserve-bytes, and puts resume automatically",
             };
         }
@@ -110,6 +110,12 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
 
         string Describe(StalledMember one) => $"\"{LeaderInfo.NameOf(status, one.Id)}\" {one.Description}";
     }
+
+    // A member whose own disk is low is not the cause while the alarm is that of the quota.
+    private static string? FindFullDisk(MemberStatus status) =>
+        status.ShortMembers is [] ? null
+        : status.ShortMembers.Contains(status.Raft.Self) ? status.Name
+        : LeaderInfo.NameOf(status, status.ShortMembers[0]);
 
     private static string NoSpace(MemberStatus status) =>
         $"the disk of \"{status.Name}\" is full: free some space, or use another member";

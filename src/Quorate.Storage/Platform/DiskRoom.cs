@@ -5,6 +5,9 @@ namespace Quorate.Storage;
 /// <param name="TotalBytes">The size of the file system.</param>
 public readonly record struct DiskRoom(long FreeBytes, long TotalBytes)
 {
+    // Some network file systems report nearly 8 EiB. Sums of such sizes must not overflow.
+    private const long SizeMax = 1L << 60;
+
     /// <summary>The space to keep free: what was asked for, but at most 5% of the file system.</summary>
     internal long Reserve(long wantedBytes) => Math.Min(wantedBytes, TotalBytes / 20);
 
@@ -14,9 +17,10 @@ public readonly record struct DiskRoom(long FreeBytes, long TotalBytes)
         try
         {
             var drive = new DriveInfo(Path.GetFullPath(directory));
-            return new DiskRoom(drive.AvailableFreeSpace, drive.TotalSize);
+            return new DiskRoom(Math.Min(drive.AvailableFreeSpace, SizeMax), Math.Min(drive.TotalSize, SizeMax));
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception fault)
+            when (fault is IOException or UnauthorizedAccessException or ArgumentException or OverflowException)
         {
             return null;
         }

@@ -248,6 +248,21 @@ public sealed class HistoryCommandTests(RealNode node) : IClassFixture<RealNode>
     }
 
     [Theory]
+    [InlineData("history reach")]
+    [InlineData("revert reach --to N --dry-run")]
+    public async Task Terminal_shows_how_far_back_the_keys_can_be_restored(string line)
+    {
+        var oldest = await WriteAsync("put reach 1");
+        await OutputAsync($"compact {oldest}");
+        await WriteAsync("put reach 2");
+
+        var run = await TestRun.OfAsync(
+            ["--endpoints", node.Endpoint, .. line.Replace("N", $"{oldest}").Split(' ')], terminal: true);
+
+        Assert.Contains($"can be restored back to revision {oldest} of 20", run.Error);
+    }
+
+    [Theory]
     [InlineData("begin; mv k j", "cannot run in a transaction")]
     [InlineData("mv k j", "--read-only", "--read-only")]
     [InlineData("revert --revision N\ny", "add --yes")]

@@ -49,6 +49,18 @@ public sealed class PolicyCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.Equal(isKept, (await RunAsync("policy get /h/")).Out.Contains("30d", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Shortening_a_retention_in_a_script_warns_and_spells_out_minutes()
+    {
+        await RunAsync("policy set /s/ --keep-history 30d");
+
+        var run = await RunAsync("policy set /s/ --keep-history 3m");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Contains("from 30d to 3 minutes", run.Error);
+        await RunAsync("policy delete /s/");
+    }
+
     [Theory]
     [InlineData("app/* --max-keys 1", "the prefix app/ covers")]
     [InlineData("10.0.0.0/8 --max-keys 1", "use --for-user")]

@@ -30,18 +30,23 @@ internal sealed class RetentionModel
 
     public static string Text(ReadOnlyMemory<byte> bytes) => Encoding.Latin1.GetString(bytes.Span);
 
-    public void Compact(long revision, long nowMs)
+    /// <summary>The prefixes that have a limit.</summary>
+    public HashSet<string> Limited { get; } = [];
+
+    public void Compact(long all, long nowMs, (string Prefix, long Revision)? further = null)
     {
-        LastCompaction = revision;
+        LastCompaction = all;
         foreach (var key in Floors.Keys)
         {
+            var account = Limited.Where(one => key.StartsWith(one, StringComparison.Ordinal)).MaxBy(one => one.Length);
+            var revision = further is var (prefix, upTo) && prefix == account ? upTo : all;
             var limit = RetentionOf(key) is > 0 and var seconds
                 ? Changes.FindLast(one => one.UnixMs > 0 && one.UnixMs < nowMs - (seconds * 1000))?.Revision ?? -1
                 : revision;
             Floors[key] = Math.Max(Floors[key], Math.Min(limit, revision));
         }
 
-        Drop(revision);
+        Drop(Math.Max(all, Floors.Values.Max()));
     }
 
     public void SetPolicy(string prefix, long seconds, long nowMs)

@@ -19,6 +19,7 @@ public sealed class RetentionModelTests : IDisposable
     private StoreDriver _eager;
     private (StateCheckpoint State, byte[] Expected)? _checkpoint;
     private long _nowMs;
+    private bool _compactsPrefixes;
 
     public RetentionModelTests()
     {
@@ -26,7 +27,7 @@ public sealed class RetentionModelTests : IDisposable
         _eager = new StoreDriver(_options);
     }
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 8)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 16)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -35,11 +36,15 @@ public sealed class RetentionModelTests : IDisposable
         var (random, program) = (new Random(seed), new byte[12_000]);
         random.NextBytes(program);
         var (maker, retained) = (new CommandMaker(program), 0L);
-        Run(new FeatureLevelCommand(Stamp.FirstLevel));
+        _compactsPrefixes = seed > 8;
+        Run(new FeatureLevelCommand(_compactsPrefixes ? FloorTable.PrefixLevel : Stamp.FirstLevel));
         for (var step = 0; !maker.IsDone; step++)
         {
             _nowMs = step < 30 ? 0 : Math.Max(_nowMs, RetentionTests.StartMs) + (random.Next(3) * 500);
-            Run(Choose(random, maker));
+            var command = Choose(random, maker);
+
+            // The third store compacts all keys alike, so it cannot read what the others can.
+            Run(_compactsPrefixes && command is TxnCommand ? new PutCommand(Bytes(maker.Key()), default) : command);
             retained = Math.Max(retained, _eager.State.Stats.RetainedBytes);
             Assert.Equal(_lazy.State.Hash, _eager.State.Hash);
             var bytes = _model.Changes.Sum(static one => (long)Record.CostOf(one.Key.Length, one.Value.Length));
@@ -84,6 +89,11 @@ public sealed class RetentionModelTests : IDisposable
             var read = history.Range(new RangeQuery(Bytes(key), default) { Revision = at });
             var expected = changes.LastOrDefault(one => one.Key == key && one.Revision <= at);
             Assert.Equal(floors[key], history.FloorOf(Bytes(key).Span, []));
+            var plain = view.Range(new RangeQuery(Bytes(key), default) { Revision = at });
+            var compact = view.Root.FeatureLevel < FloorTable.PrefixLevel
+                ? view.CompactRevision
+                : view.Root.LastCompaction;
+            Assert.Equal(at < Math.Max(floors[key], compact.Value), plain.Error == ReadError.Compacted);
             Assert.Equal(at < floors[key] ? ReadError.Compacted : ReadError.None, read.Error);
             Assert.Equal(
                 at >= floors[key] && expected is { IsDelete: false } ? expected.Value : null,
@@ -124,7 +134,9 @@ public sealed class RetentionModelTests : IDisposable
             var live = all.GroupBy(static one => one.Key).Select(Enumerable.Last).Where(static one => !one.IsDelete);
             Assert.Equal(
                 (all.Sum(CostOf), live.Sum(CostOf), live.Sum(static one => (long)Record.CostOf(one.Key.Length, 0))),
-                (space.Stored, space.Live, space.DeleteCost));
+                (space.Stored, space.Live, space.LiveKeys));
+            Assert.Equal(
+                all.Sum(static one => (long)Record.CostOf(one.Key.Length, 0)), space.LiveKeys + space.HistoryKeys);
         }
 
         static long CostOf(Change one) => Record.CostOf(one.Key.Length, one.Value.Length);
@@ -139,6 +151,9 @@ public sealed class RetentionModelTests : IDisposable
             < 7 => new PurgeCommand(Bytes(maker.Key()), default),
             < 8 when !prefix.IsEmpty => new PurgeCommand(prefix, KeyRange.PrefixEnd(prefix.Span)),
             < 11 when _nowMs > 0 => new ExpireHistoryCommand(_nowMs),
+            < 13 when _compactsPrefixes => PolicyCommand.ForPrefix(prefix, maxKeys: random.Next(3) * 1000),
+            < 19 when _compactsPrefixes =>
+                new CompactPrefixCommand(prefix, Math.Max(1, _plain.State.CurrentRevision.Value - random.Next(20))),
             _ => maker.Command(_plain.State.CurrentRevision.Value),
         };
     }
@@ -150,6 +165,12 @@ public sealed class RetentionModelTests : IDisposable
         RetentionTests.Apply(_lazy, command, _nowMs);
         switch (command)
         {
+            case PolicyCommand { MaxKeys: { } max, Name: var name }:
+                _ = max > 0 ? _model.Limited.Add(Text(name)) : _model.Limited.Remove(Text(name));
+                break;
+            case CompactPrefixCommand prefix:
+                _model.Compact(_model.LastCompaction, _nowMs, (Text(prefix.Prefix), prefix.Revision));
+                break;
             case PolicyCommand policy:
                 _model.SetPolicy(Text(policy.Name), policy.KeepHistorySeconds!.Value, _nowMs);
                 break;

@@ -31,6 +31,39 @@ public sealed class StoreLimitTests
         Assert.Equal(quota, node.Host.Status.QuotaBytes);
     }
 
+    [Fact]
+    public void Default_quota_grows_with_the_disk_and_does_not_shrink()
+    {
+        using var cluster = new TestCluster();
+        var node = cluster.Add(1);
+        node.Room = new DiskRoom(8 * GiB, 10 * GiB);
+        node.Options = new() { Name = "n1", DataDirectory = "/data", InitialCluster = [] };
+        node.Start();
+
+        foreach (var size in (long[])[40 * GiB, 20 * GiB])
+        {
+            node.Room = new DiskRoom(size / 2, size);
+            cluster.Tick(2 * SomeRounds);
+            Assert.Equal(20 * GiB, node.Host.Status.QuotaBytes);
+        }
+    }
+
+    [Fact]
+    public void Leaked_leases_raise_the_memory_alarm()
+    {
+        using var cluster = new TestCluster();
+        var node = cluster.Add(1, [new("n1", [TestCluster.UrlOf(1)])]);
+        (node.MemoryLimitBytes, node.Build) = (MiB, new StateMachineOptions { ChunkBytes = 1024 });
+        node.Start();
+        cluster.Tick(2 * SomeRounds);
+
+        var granted = Enumerable.Range(1, 2000)
+            .TakeWhile(id => Run(cluster, new LeaseGrantCommand(id, 86_400)).Error == ApplyError.None).Count();
+
+        Assert.InRange(granted, 100, 1200);
+        Assert.Equal([new Alarm(node.Member.Self.Value, AlarmKind.NoSpace)], node.Host.Status.Alarms);
+    }
+
     [Theory]
     [InlineData(2 * GiB)]
     [InlineData(null)]

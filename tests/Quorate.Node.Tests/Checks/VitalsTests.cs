@@ -6,6 +6,9 @@ namespace Quorate.Node.Tests.Checks;
 /// <summary>The encoding of health reports between members, and how the voters' state hashes are compared.</summary>
 public sealed class VitalsTests
 {
+    // An empty list of stalled members, the memory limit and the disk headroom.
+    private const int LaterBytes = 2 + 8 + 8;
+
     internal static Vitals Sample { get; } = Of(1, 'a') with
     {
         Applied = new EntryId(new Term(2), new LogIndex(8)),
@@ -55,6 +58,7 @@ public sealed class VitalsTests
 
         var body = extended.Written[PeerFrame.EnvelopeBytes..].ToArray();
         byte[] added = [7, 0, 0, 0, 1, 0, 1, 3, 0, 0, 0, 0, 0, 0, 0];
+        body = body[..^LaterBytes];
         Assert.Equal([.. plain.Written[PeerFrame.EnvelopeBytes..], 16, .. added], body);
         Assert.True(PeerCodec.TryReadVitals(body, out var read));
         Assert.Equivalent(candidacy, read.Candidacy);
@@ -72,13 +76,27 @@ public sealed class VitalsTests
         Assert.True(PeerCodec.TryWriteVitals(plain, new NodeId(2), vitals));
         Assert.True(PeerCodec.TryWriteVitals(extended, new NodeId(2), vitals with { Stalls = stalls }));
 
-        var body = extended.Written[PeerFrame.EnvelopeBytes..].ToArray();
+        var body = extended.Written[PeerFrame.EnvelopeBytes..^16].ToArray();
         byte[] added = [1, 1, 3, 0, 0, 0, 0, 0, 0, 0, 2];
-        Assert.Equal([.. plain.Written[PeerFrame.EnvelopeBytes..], .. added], body);
+        Assert.Equal([.. plain.Written[PeerFrame.EnvelopeBytes..^LaterBytes], .. added], body);
         Assert.True(PeerCodec.TryReadVitals(body, out var read));
         Assert.Equal(stalls, read.Stalls);
         Assert.DoesNotContain(
             Enumerable.Range(1, added.Length - 1), cut => PeerCodec.TryReadVitals(body.AsSpan(..^cut), out _));
+    }
+
+    [Fact]
+    public void Memory_limit_and_disk_headroom_are_unlimited_in_a_report_of_the_previous_release()
+    {
+        var (buffer, candidacy) = (new PeerBuffer(), new Candidacy(Priority: 0, IsReady: true, IsYielding: false, []));
+        var vitals = Sample with { Candidacy = candidacy, MemoryLimitBytes = 5, DiskHeadroomBytes = 6 };
+        Assert.True(PeerCodec.TryWriteVitals(buffer, new NodeId(2), vitals));
+
+        Assert.True(PeerCodec.TryReadVitals(buffer.Written[PeerFrame.EnvelopeBytes..], out var read));
+        Assert.True(PeerCodec.TryReadVitals(buffer.Written[PeerFrame.EnvelopeBytes..^LaterBytes], out var old));
+
+        Assert.Equal((5, 6), (read.MemoryLimitBytes, read.DiskHeadroomBytes));
+        Assert.Equal((long.MaxValue, long.MaxValue), (old.MemoryLimitBytes, old.DiskHeadroomBytes));
     }
 
     // Each character stands for one voter, starting with the local member. A letter is that voter's state hash. '?'

@@ -151,7 +151,7 @@ public sealed class MixedLevelTests
         var refused = Assert.Throws<UnknownCommandException>(() => cluster.Tick(50));
 
         Assert.Contains(
-            "moving to feature level 9, but this node supports only level 8",
+            "moving to feature level 10, but this node supports only level 9",
             refused.Message, StringComparison.Ordinal);
         old.Stop();
         old.Build = Next;
@@ -170,8 +170,8 @@ public sealed class MixedLevelTests
         var refused = cluster.Change(cluster.Leader, new MemberChange.Add("n4", [old.Url], StaysLearner: false));
 
         Assert.Equal(ChangeRefusal.OlderFeatures, refused.Refused);
-        Assert.Contains("supports feature level 8", refused.Words, StringComparison.Ordinal);
-        Assert.Contains("uses level 9", refused.Words, StringComparison.Ordinal);
+        Assert.Contains("supports feature level 9", refused.Words, StringComparison.Ordinal);
+        Assert.Contains("uses level 10", refused.Words, StringComparison.Ordinal);
         Assert.Equal(NodeState.Unconfigured, old.Member.NodeState);
 
         old.Stop();

@@ -1,3 +1,4 @@
+using Quorate.Mvcc;
 using Quorate.Node.Tests.Peer;
 
 namespace Quorate.Node.Tests.Members;
@@ -28,6 +29,9 @@ internal sealed class TestCluster : IDisposable
     /// A clock that all nodes share and each tick advances. If null, each node measures time by counting its own ticks.
     /// </summary>
     public FakeTimeProvider? Clock { get; init; }
+
+    /// <summary>How far each tick advances the clock.</summary>
+    public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Whether ticks come from a <c>Ticker</c> that sleeps as in production. Needs a clock.</summary>
     public bool Sleeps { get; init; }
@@ -79,7 +83,7 @@ internal sealed class TestCluster : IDisposable
     {
         for (var i = 0; i < count; i++)
         {
-            Clock?.Advance(TimeSpan.FromMilliseconds(10));
+            Clock?.Advance(TickInterval);
             foreach (var node in _nodes.Where(node => node.IsRunning))
             {
                 node.Tick();
@@ -127,6 +131,15 @@ internal sealed class TestCluster : IDisposable
     {
         var outcome = Change(asked, change);
         Assert.True(outcome.IsDone, $"{change}: {outcome}; {this}");
+    }
+
+    /// <summary>Encodes a command with the clock's time and no author; see docs/format/stamps.md.</summary>
+    public byte[] Stamped(Command command)
+    {
+        const byte HasStamp = 8;
+        var bytes = CommandCodec.ToBytes(command);
+        var time = BitConverter.GetBytes(Clock!.GetUtcNow().ToUnixTimeMilliseconds() << 20);
+        return [.. bytes[..2], HasStamp, .. time, .. bytes[3..]];
     }
 
     /// <summary>Writes a key, and waits for the acknowledgement.</summary>

@@ -46,11 +46,7 @@ public sealed class KeptHistoryTests
         Run(cluster, PutOf(3));
         var oneVersion = node.Host.Status.StateBytes;
 
-        // Propose a put that has a timestamp but no author. To encode it, set the header's flags byte to 8 ("has a
-        // timestamp") and insert the timestamp after that byte. See docs/format/stamps.md.
-        var put = CommandCodec.ToBytes(PutOf(3));
-        var time = BitConverter.GetBytes(cluster.Clock.GetUtcNow().ToUnixTimeMilliseconds() << 20);
-        node.Propose([.. put[..2], 8, .. time, .. put[3..]]);
+        node.Propose(cluster.Stamped(PutOf(3)));
         Run(cluster, new CompactCommand());
 
         Assert.Equal(2 * oneVersion, node.Host.Status.StateBytes);

@@ -32,11 +32,16 @@ internal static class StoreSteps
     public static PutCommand PutOf(int key, int bytes = 500) =>
         new(Encoding.ASCII.GetBytes($"key{key}"), Encoding.ASCII.GetBytes(ValueOf(key, bytes)));
 
-    // The command types behind PurgeOf and KeepAllHistory are internal to the store, so these helpers decode them from
-    // bytes; see docs/format/commands.md.
+    // These command types are internal to the store, so they are decoded from bytes; see docs/format/commands.md.
     public static Command PurgeOf(byte[] key) => Decode([2, 32, 0, (byte)key.Length, 0, 0, 0, .. key, 0, 0, 0, 0]);
 
     public static Command KeepAllHistory(byte seconds) => Decode([2, 31, 0, 0, seconds, .. new byte[25]]);
+
+    public static Command LimitToOneKey(byte prefix) =>
+        Decode([2, 31, 0, 0, .. new byte[16], 1, .. new byte[7], 1, 0, prefix]);
+
+    public static Command CompactPrefix(byte prefix, long revision) =>
+        Decode([2, 35, 0, 1, 0, 0, 0, prefix, .. BitConverter.GetBytes(revision)]);
 
     public static void Fill(TestCluster cluster, int keys)
     {

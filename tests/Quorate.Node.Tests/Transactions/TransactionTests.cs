@@ -84,20 +84,6 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void Automatic_compaction_stops_at_a_revision_pinned_by_a_transaction()
-    {
-        using var cluster = TestCluster.OfList(1);
-        var node = UntilReady(cluster);
-        cluster.Write(node, "a");
-        var pinned = Apply(cluster, node, CommandCodec.ToBytes(new ClaimCommand(1, Revision.None, 9000, "", [])));
-        var compactor = new AutoCompactor(new HistoryKept(Period: null, Revisions: 1), static _ => 1);
-
-        var next = compactor.Next(new Revision(50), Revision.None, leads: true, tick: 0, node.Member.Status().Claims);
-
-        Assert.Equal(CommandCodec.ToBytes(new CompactCommand(pinned.Revision.Value)), next);
-    }
-
-    [Fact]
     public void Conflict_report_limits_its_details_but_counts_every_conflict()
     {
         var book = new ConflictBook();

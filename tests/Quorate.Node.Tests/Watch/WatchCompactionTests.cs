@@ -1,5 +1,6 @@
 using Quorate.Mvcc;
 using Quorate.Node.Tests.Members;
+using Quorate.Node.Tests.Store;
 
 namespace Quorate.Node.Tests;
 
@@ -89,6 +90,36 @@ public sealed class WatchCompactionTests : IDisposable
         Assert.Empty(_owner.Batches);
     }
 
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(600, false)]
+    public void Compaction_below_that_of_another_prefix_has_the_usual_grace_period(int ticks, bool isInTime)
+    {
+        var (tenant, late) = ("t"u8.ToArray(), new RecordingOwner { Credit = 0 });
+        Apply([
+            StoreSteps.LimitToOneKey(tenant[0]),
+            .. Enumerable.Repeat(new PutCommand(Key, new byte[500]), Writes),
+            .. Enumerable.Repeat(new PutCommand(tenant, new byte[500]), Writes),
+            StoreSteps.CompactPrefix(tenant[0], (2 * Writes) + 2),
+        ]);
+        Pump();
+        _cluster.Tick(600);
+        Pump();
+        Hub.Add(new Watcher(new WatchQuery(Key, default) { From = 3 }, late));
+        Pump();
+
+        Apply([new CompactCommand(Writes)]);
+        Pump();
+        _cluster.Tick(ticks);
+        Pump();
+        late.Credit = int.MaxValue;
+        Hub.Resume(late);
+        Pump();
+
+        Assert.Equal(isInTime ? Writes : 0, late.Revisions.Count());
+        Assert.Equal(isInTime ? [] : [Writes], late.CompactedAt);
+    }
+
     [Fact]
     public void New_watcher_cannot_start_at_a_compacted_revision()
     {
@@ -100,6 +131,14 @@ public sealed class WatchCompactionTests : IDisposable
 
         Assert.Equal([Writes + 2], late.CompactedAt);
         Assert.Empty(late.Batches);
+    }
+
+    private void Apply(Command[] commands)
+    {
+        var told = commands.Select(command => _leader.Propose(CommandCodec.ToBytes(command))).ToList();
+        _cluster.Until(() => told[^1].IsTold);
+        _cluster.UntilSettled();
+        _cluster.Until(() => !_follower.Member.Status().IsReclaiming);
     }
 
     private void WriteAndCompactDuringPause()

@@ -142,7 +142,8 @@ public sealed class HistoryRouteTests : IAsyncLifetime
 
         Assert.Equal(
             """
-            {"revision":3,"oldestRevision":1,"changes":[{"revision":3,"time":null,"author":null,"authorKind":"unknown",
+            {"revision":3,"oldestRevision":1,"oldestTime":null,
+            "changes":[{"revision":3,"time":null,"author":null,"authorKind":"unknown",
             "op":"put","encoding":"base64","key":"AP8=","before":null,"after":{"value":"dg==","size":1,
             "createRevision":3,"modRevision":3,"version":1,"lease":null},"omitted":0}],"more":false}
             """.ReplaceLineEndings(""),

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Quorate.Node;
+using Quorate.Protocol;
 using Quorate.Protocol.V1;
 using Quorate.Server.Tests.Nodes;
 using Quorate.Server.Tests.Permissions;
@@ -90,6 +91,47 @@ public sealed class TenantSpaceTests : IAsyncLifetime
         await FloodAsync(key, _node.Root);
 
         Assert.Empty(_node.Node.Server.Member.Status().Alarms);
+    }
+
+    [Fact]
+    public async Task Greedy_tenant_costs_the_others_neither_history_nor_pins_nor_watch_events()
+    {
+        await StartAsync();
+        var shop = await _node.AddUserAsync("shop");
+        var put = await _node.Kv.PutAsync(new() { Key = Bytes("shop/k"), Value = Bytes("precious") }, shop);
+        var good = (await Transactions.PinAsync(new() { TransactionId = 1, Label = "shop" }, shop)).Revision;
+        await _node.Kv.DeleteRangeAsync(new() { Key = Bytes("shop/k") }, shop);
+
+        await FloodAsync("greedy/k", _greedy);
+
+        Assert.InRange(_node.Node.Server.Member.Status().CompactRevision.Value, good + 2, long.MaxValue);
+        Assert.Equal("shop", ListClaims());
+        Assert.Single((await _node.Kv.RangeAsync(new() { Key = Bytes("shop/k"), Revision = good }, shop)).Kvs);
+        var own = _node.Kv.RangeAsync(new() { Key = Bytes("greedy/k"), Revision = good }, _greedy);
+        Assert.Contains("compacted", (await RefusalOfAsync(own)).Text);
+        using var watch = new Protocol.Watch.WatchClient(_node.Channel).Watch(shop);
+        await watch.RequestStream.WriteAsync(
+            new() { CreateRequest = new() { Key = Bytes("shop/k"), StartRevision = put.Header.Revision } });
+        var events = await watch.ResponseStream.ReadAllAsync().TakeWhile(static one => !one.Canceled)
+            .SelectMany(static one => one.Events).Take(2).CountAsync();
+        Assert.Equal(2, events);
+        (await _node.SendAsync("POST", $"/revert?revision={good + 1}&prefix=shop/", shop)).EnsureSuccessStatusCode();
+        Assert.Single((await _node.Kv.RangeAsync(new() { Key = Bytes("shop/k") }, shop)).Kvs);
+    }
+
+    [Fact]
+    public async Task Undo_of_a_revision_is_rejected_if_a_prefix_has_lost_its_part_of_it()
+    {
+        await StartAsync();
+        RequestOp[] puts = [.. ((string[])["greedy/d", "shop/d"]).Select(
+            static key => new RequestOp { RequestPut = new() { Key = Bytes(key) } })];
+        var revision = (await _node.Kv.TxnAsync(new() { Success = { puts } }, _node.Root)).Header.Revision;
+        await FloodAsync("greedy/k", _greedy);
+
+        var response = await _node.SendAsync("POST", $"/revert?revision={revision}", _node.Root);
+
+        Assert.Contains("cannot be undone as a whole", await response.Content.ReadAsStringAsync());
+        Assert.Single((await _node.Kv.RangeAsync(new() { Key = Bytes("shop/d") }, _node.Root)).Kvs);
     }
 
     [Fact]

@@ -27,7 +27,8 @@ public sealed class StoreMemoryTests
         Assert.Equal(1024, status.GetProperty("storeMemoryLimitBytes").GetInt64());
         Assert.Contains("\nquorate_store_memory_limit_bytes 1024\n", metrics, StringComparison.Ordinal);
         Assert.Equal(
-            Node.DefaultQuota.OnDisk(DiskRoom.Measure(node.Root)), status.GetProperty("quotaBytes").GetInt64());
+            Node.DefaultQuota.OnDisk(DiskRoom.Measure(node.Root)?.TotalBytes),
+            status.GetProperty("quotaBytes").GetInt64());
     }
 
     [Fact]

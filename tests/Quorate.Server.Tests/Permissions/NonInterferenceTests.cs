@@ -29,7 +29,7 @@ public sealed class NonInterferenceTests : IAsyncLifetime
     private static readonly Regex Incidental = new(
         """
         "(cluster_?id|member_?id|raft_?term|index|writeIdFloor|ttl|remaining|lastLinearizableUnixMs)":[ ]?"?\w+
-        |"(unixMs|time|resolvedTime|resolvedUnixMs|nowUnixMs)":[ ]?"?[\w:.-]+
+        |"(unixMs|time|(resolved|oldest)(Time|UnixMs)|nowUnixMs)":[ ]?"?[\w:.-]+
         |127\.0\.0\.1:\d+
         """,
         RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace);

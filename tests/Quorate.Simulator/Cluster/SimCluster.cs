@@ -277,7 +277,7 @@ internal sealed class SimCluster : IDisposable
         EntryCacheBytes = Plan.EntryCacheBytes,
         CompactStepBytes = 4096,
         ScrubRest = TimeSpan.FromSeconds(Plan.ScrubSeconds),
-        QuotaBytes = Tenants is null ? null : TenantClients.QuotaBytes,
+        QuotaBytes = Tenants?.QuotaBytes,
         HasDefaultHistory = Tenants is { HasDefaultHistory: true },
         RepairsMax = int.MaxValue,
         WatchStepBytes = Plan.WatchStepBytes,

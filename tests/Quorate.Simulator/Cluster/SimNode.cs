@@ -287,7 +287,10 @@ internal sealed partial class SimNode : ISimHost, ISimLogDiskOwner, IDisposable
             Loggers = _cluster.IsTraced ? new TraceLogger(line => _cluster.Trace(this, line)) : _cluster.Loggers,
             State = StateOptions,
             Clock = _time,
-            MeasureDisk = _cluster.Plan.DiskBytes is { } size ? () => new DiskRoom(DiskFaults.FreeBytes, size) : null,
+            MeasureDisk = _cluster.Plan.DiskBytes is { } size ? () => new DiskRoom(DiskFaults.FreeBytes, size)
+                : _cluster.Tenants is { } tenants ? () => tenants.DiskOf(Number)
+                : null,
+            MemoryLimitBytes = _cluster.Tenants?.MemoryLimitOf(Number),
         };
         var options = _cluster.OptionsOf(Number);
         var host = NodeHost.Start(options, seams, _time);

@@ -169,7 +169,9 @@ internal sealed class RevisionChecker(SimCluster cluster, SimRandom random)
         {
             cluster.Table.Count(FaultKind.KeptHistoryRead);
             var range = view.Range(new RangeQuery(query.Keys.Key, query.Keys.RangeEnd) { Revision = from });
-            Require(range.Error == ReadError.Compacted, $"{at} serves the compacted revision {from} to etcd's API");
+            Require(
+                (range.Error == ReadError.Compacted) == (from < state.ReadFloorOf(query.Keys)),
+                $"{at} answers a read of revision {from} in etcd's API with {range.Error}");
         }
     }
 

@@ -58,8 +58,11 @@ internal sealed class RevisionModel(FaultTable table)
                 break;
             case CompactCommand { Revision: { } revision } when revision > _compaction && revision <= State.Revision:
                 _compaction = revision;
-                State = State with { CompactRevision = Math.Max(State.CompactRevision, revision) };
+                State = State.WithReadFloor(RevisionState.AllKeys, revision);
                 Expire(nowMs, isRequired: true);
+                break;
+            case FeatureLevelCommand rise:
+                State = State with { FeatureLevel = Math.Max(State.FeatureLevel, rise.Level) };
                 break;
             case ExpireHistoryCommand expire:
                 Expire(expire.UnixMs, isRequired: true);
@@ -78,7 +81,7 @@ internal sealed class RevisionModel(FaultTable table)
     }
 
     private bool IsOutdated(CommitCommand commit) =>
-        (commit.Reads.Count > 0 && commit.Base.Value < State.CompactRevision)
+        commit.Reads.Any(read => commit.Base.Value < State.ReadFloorOf(read))
         || commit.Reads.SelectMany(RevisionState.In).Any(
             key => State.LastChange(key, State.Revision) > commit.Base.Value);
 
@@ -148,7 +151,8 @@ internal sealed class RevisionModel(FaultTable table)
             var dropped = State.Current[key] is null ? last : State.LastChange(key, last - 1);
             return dropped < 0 ? -1 : State[dropped][key] is null ? Math.Min(dropped + 1, State.Revision) : last;
         });
-        State = State with { CompactRevision = Math.Max(State.CompactRevision, needed) };
+        var floor = Math.Max(needed, RevisionState.In(keys).Max(key => State.ReadFloors[key]));
+        State = State.WithReadFloor(RevisionState.In(keys), floor);
         foreach (var key in RevisionState.In(keys))
         {
             Raise(key, new FloorBounds(needed, State.CompactRevision, State.Revision));

@@ -60,6 +60,12 @@ internal sealed record RevisionState
 
     public long CompactRevision { get; init; } = -1;
 
+    /// <summary>The revision below which etcd's API and transactions cannot read each key.</summary>
+    public ImmutableDictionary<string, long> ReadFloors { get; init; } =
+        AllKeys.ToImmutableDictionary(static key => key, static _ => -1L);
+
+    public uint FeatureLevel { get; init; }
+
     public long Revision => Revisions.Count - 1;
 
     public ModelRevision Current => Revisions[^1];
@@ -77,6 +83,16 @@ internal sealed record RevisionState
         (0, _) => new KeySpan(OperationBook.Bytes("a"), OperationBook.Bytes("d")),
         (1 or 2 or 3, _) => new KeySpan(OperationBook.Bytes(random.Pick(AllKeys))),
         (_, var prefix) => new KeySpan(OperationBook.Bytes(prefix), ServiceRead.EndOf(prefix)),
+    };
+
+    /// <summary>The oldest revision at which a span can be read. Below level 9, any purge limits all keys.</summary>
+    public long ReadFloorOf(KeySpan span) => FeatureLevel < 9 ? CompactRevision : In(span).Max(key => ReadFloors[key]);
+
+    /// <summary>Raises the read floor of some keys, and with it the compact revision.</summary>
+    public RevisionState WithReadFloor(IEnumerable<string> keys, long floor) => this with
+    {
+        CompactRevision = Math.Max(CompactRevision, floor),
+        ReadFloors = ReadFloors.SetItems(keys.ToDictionary(key => key, key => Math.Max(ReadFloors[key], floor))),
     };
 
     /// <summary>Picks a random revision, usually a recent one.</summary>

@@ -173,6 +173,7 @@ test('an expired lease is an author, and neither its keys nor compacted ones are
     return await store.put('gone/session', 'x', id) && id;
   });
   await open(page, cluster.nodes[0], 'changes?prefix=gone/');
+  await expect(page.getByText(/These keys can be restored back to .*\(revision [\d,]+\)/)).toBeVisible();
 
   await rows(page).filter({ hasText: `Expired lease ${hexOf(lease).padStart(16, '0')}` }).click();
   await click(page, 'Undo');

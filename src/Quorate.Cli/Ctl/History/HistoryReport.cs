@@ -14,6 +14,12 @@ internal sealed class HistoryReport(ClientCall call, ChangesAnswer history, long
     // The first revision that was omitted when the output reached revisionsMax; null if none was omitted.
     private long? _next;
 
+    /// <summary>Says how far back the keys of a history can be restored.</summary>
+    public static string DescribeReach(ChangesAnswer history) =>
+        $"these keys can be restored back to revision {history.OldestRevision}"
+        + (history.OldestTime is { } time ? $" of {HistoryPoint.AtTime(time)}" : "")
+        + ", and some of them perhaps further; `quorate policy set PREFIX --keep-history DURATION` keeps more";
+
     public async Task PrintAsync(KeyRange keys, ChangesOptions filter)
     {
         if (call.WantsJson)
@@ -22,6 +28,7 @@ internal sealed class HistoryReport(ClientCall call, ChangesAnswer history, long
             {
                 json.WriteBoolean("more", _next is not null);
                 json.WriteNumber("oldest_revision", history.OldestRevision);
+                json.WriteString("oldest_time", history.OldestTime is { } time ? $"{HistoryPoint.AtTime(time)}" : null);
             });
             return;
         }
@@ -47,6 +54,11 @@ internal sealed class HistoryReport(ClientCall call, ChangesAnswer history, long
         else if (_next is null && history.OldestRevision > 1 && !(filter.Since?.Revision > history.OldestRevision))
         {
             notes.WriteLine($"history before revision {history.OldestRevision} has been compacted or purged");
+        }
+
+        if (call.WantsTable && history.OldestRevision > 1)
+        {
+            notes.WriteLine(DescribeReach(history));
         }
     }
 

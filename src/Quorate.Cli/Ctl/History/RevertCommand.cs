@@ -45,6 +45,14 @@ internal sealed class RevertCommand(ConfirmationPrompt prompt)
         var preview = await RevertAsync(rules with { DryRun = true });
         var report = new EditReport(call, preview);
         report.PrintPreview(parsed.GetValue(_to) is null ? "undo" : "back to", isDryRun);
+        if (call.WantsTable && keys is { } range && (isDryRun || !parsed.GetValue(_yes)))
+        {
+            var history = await call.AskAsync(
+                client => client.History.GetChangesAsync(range, new() { KeysOnly = true }, cancellationToken),
+                cancellationToken);
+            call.Context.Error.WriteLine(HistoryReport.DescribeReach(history));
+        }
+
         if (!isDryRun && preview.Differences.Count > 0)
         {
             if (!parsed.GetValue(_yes))

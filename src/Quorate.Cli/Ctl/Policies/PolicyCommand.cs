@@ -122,11 +122,11 @@ internal static class PolicyCommand
     }
 
     // Asks before shortening a retention period, because a typo such as 3m for three months would discard history at
-    // once. Scripts are not asked.
+    // once. Scripts get a warning instead.
     private static async Task ConfirmShorterAsync(
         Subject subject, TimeSpan retention, ParseResult parsed, ClientCall call, CancellationToken cancellationToken)
     {
-        if (subject.User is not null || parsed.GetValue<bool>("--yes") || !call.Context.IsInteractive || call.WantsJson)
+        if (subject.User is not null || parsed.GetValue<bool>("--yes"))
         {
             return;
         }
@@ -135,12 +135,24 @@ internal static class PolicyCommand
         if (all.Prefixes.FirstOrDefault(policy => policy.Prefix == subject.Prefix)?.Settings.KeepHistory is { } current
             && retention < current)
         {
+            var (before, after) = (SpellOut(current), SpellOut(retention));
+            if (!call.Context.IsInteractive || call.WantsJson)
+            {
+                call.Context.Error.WriteLine(
+                    $"warning: shortening the retention of {subject} from {before} to {after}, which permanently "
+                    + "discards the older history");
+                return;
+            }
+
             await ConfirmationPrompt.At(call.Context).RequireAsync(
                 call,
-                $"The policy for {subject} keeps {SpanText.Rounded(current)} of history. "
-                + "Keep less, and permanently discard the rest?",
+                $"The policy for {subject} keeps {before} of history. Keep {after}, and permanently discard the rest?",
                 cancellationToken);
         }
+
+        static string SpellOut(TimeSpan span) => span == TimeSpan.Zero ? "the cluster's default"
+            : span is { Seconds: 0, TotalHours: < 1 } ? $"{span.Minutes} minute{(span.Minutes == 1 ? "" : "s")}"
+            : SpanText.Rounded(span);
     }
 
     private static Task<PolicyListAnswer> ListAsync(ClientCall call, CancellationToken cancellationToken) =>

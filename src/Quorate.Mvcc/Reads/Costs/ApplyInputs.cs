@@ -24,8 +24,7 @@ internal readonly struct ApplyInputs
     /// </summary>
     public void Read(ReadView view)
     {
-        var state =
-            new TxnConditions(view.UnrestrictedReader, view.Revision, view.CompactRevision, usesChecksums: true);
+        var state = new TxnConditions(view.UnrestrictedReader, view.Revision, usesChecksums: true);
         foreach (var read in _reads!)
         {
             _ = state.Holds(CompareReader.Of(read));

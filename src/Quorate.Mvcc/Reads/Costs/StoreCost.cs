@@ -4,9 +4,6 @@ namespace Quorate.Mvcc;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreCost
 {
-    // The size that a lease counts toward the quota, as in etcd.
-    private const long LeaseBytes = 64;
-
     /// <summary>
     /// An upper bound on the bytes that a command adds to the store. For a put with <c>ignore_value</c>, the size of
     /// the existing value is not counted. The quota never blocks a command whose cost is 0, such as a delete.
@@ -23,7 +20,7 @@ public static class StoreCost
         TxnCommand txn => Math.Max(Of(txn.Success, view), Of(txn.Failure, view)),
         CommitCommand commit => commit.Puts.Sum(Of)
             + commit.Adjusts.Sum(static adjust => (long)Record.CostOf(adjust.Key.Length, sizeof(long))),
-        LeaseGrantCommand => LeaseBytes,
+        LeaseGrantCommand => LeaseTable.QuotaBytesPerLease,
         _ => 0,
     };
 

@@ -6,6 +6,9 @@ internal sealed partial class AuthTable
     /// <inheritdoc/>
     internal override int Rows => 1 + Roles.Count + Users.Count + Tokens.All.Count;
 
+    /// <summary>The approximate size of the users and roles. Tokens are left out, because logins create them.</summary>
+    public long EstimatedBytes => ((Users.Count + Roles.Count) * 256L) + (Grants.Count * 64L) + PermissionBytes;
+
     /// <summary>A table with the contents of a backup, given in any order. It has no tokens.</summary>
     /// <exception cref="StateFormatException">A name is repeated or invalid, or a limit is exceeded.</exception>
     public static AuthTable Import(

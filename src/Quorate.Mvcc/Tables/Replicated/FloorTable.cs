@@ -8,6 +8,9 @@ namespace Quorate.Mvcc;
 /// </summary>
 internal sealed class FloorTable : ReplicatedTable
 {
+    /// <summary>The feature level from which one prefix can be compacted; see <see cref="ReadFloors"/>.</summary>
+    public const uint PrefixLevel = 9;
+
     public static readonly FloorTable Empty = new([], lastCompaction: 0, clockMs: 0, purges: 0);
 
     private const int HeadBytes = 3 * sizeof(long);
@@ -46,8 +49,8 @@ internal sealed class FloorTable : ReplicatedTable
     internal override int Rows => Ranges.Length == 0 && ClockMs == 0 && Purges == 0 ? 0 : 1 + Ranges.Length;
 
     /// <summary>
-    /// The revision of the last ordinary compaction. The store's compact revision can be higher, because purge commands
-    /// raise it too.
+    /// The revision of the last ordinary compaction. The store's compact revision can be higher, because purges and
+    /// compactions of one prefix raise it too.
     /// </summary>
     public Revision LastCompaction(Revision compact) => Ranges.Length == 0 ? compact : new Revision(_lastCompaction);
 
@@ -121,9 +124,9 @@ internal sealed class FloorTable : ReplicatedTable
         return new FloorTable([.. Ranges, new(start.ToArray(), revision, unixMs)], _lastCompaction, ClockMs, Purges);
     }
 
-    /// <summary>
-    /// Returns true for this table's two commands: purge and history expiry. Both also need access to the store's keys,
-    /// so they are implemented in <see cref="FloorApplier"/>.
-    /// </summary>
-    internal override bool Applies(byte kind) => kind is CommandFormat.Purge or CommandFormat.ExpireHistory;
+    /// <summary>These commands also need the store's keys, so <see cref="FloorApplier"/> applies them.</summary>
+    internal override bool Applies(byte kind) =>
+        kind is CommandFormat.Purge or CommandFormat.ExpireHistory or CommandFormat.CompactPrefix;
+
+    internal override uint LevelOf(byte kind) => kind == CommandFormat.CompactPrefix ? PrefixLevel : Level;
 }

@@ -32,6 +32,9 @@ public readonly record struct Lease(long Id, long TimeToLive, ulong RenewedAt)
 /// </summary>
 public sealed class LeaseTable : ReplicatedTable
 {
+    /// <summary>The size that a lease counts toward the quota, as in etcd.</summary>
+    internal const long QuotaBytesPerLease = 64;
+
     /// <summary>A table without leases.</summary>
     public static readonly LeaseTable Empty = new([]);
 

@@ -90,6 +90,33 @@ internal sealed class PolicyTable : ReplicatedTable
     /// <summary>The index of the nearest policy whose prefix encloses that of the given policy, or -1.</summary>
     public int Parent(int at) => _parents[at];
 
+    /// <summary>The index of the given policy or the nearest enclosing one that has a limit, or -1.</summary>
+    public int NearestLimited(int at)
+    {
+        while (at >= 0 && !Prefixes[at].HasLimit)
+        {
+            at = Parent(at);
+        }
+
+        return at;
+    }
+
+    /// <summary>The longest retention of the given policy and those that enclose it, in seconds.</summary>
+    public long RetentionAt(int at)
+    {
+        var seconds = 0L;
+        for (; at >= 0; at = Parent(at))
+        {
+            seconds = Math.Max(seconds, Prefixes[at].KeepHistorySeconds);
+        }
+
+        return seconds;
+    }
+
+    /// <summary>The keys at which the prefixes of the selected policies begin and end.</summary>
+    public IEnumerable<byte[]> BoundsOf(Func<PrefixPolicy, bool> selects) => Prefixes.Where(selects)
+        .SelectMany(static policy => (byte[][])[policy.Prefix, KeyRange.PrefixEnd(policy.Prefix)]);
+
     /// <summary>
     /// Returns a table with the given change, which must be valid. Returns null if there would be too many policies.
     /// </summary>

@@ -3,6 +3,9 @@ namespace Quorate.Mvcc;
 /// <summary>All replicated tables other than the keys, in snapshot order. Immutable.</summary>
 internal sealed class ReplicatedTables
 {
+    // A row is a tree node or two, and its entry in the leader's expiry queue.
+    private const long RowMemoryBytes = 176;
+
     private readonly ReplicatedTable[] _tables;
 
     private ReplicatedTables(ReplicatedTable[] tables) => _tables = tables;
@@ -19,6 +22,9 @@ internal sealed class ReplicatedTables
     public ClockTable Clock => Get<ClockTable>();
 
     public int Count => _tables.Length;
+
+    /// <summary>An estimate of the managed memory that the tables take.</summary>
+    public long MemoryBytes => Auth.EstimatedBytes + _tables.Sum(static table => table.Rows * RowMemoryBytes);
 
     public ReplicatedTable this[int at] => _tables[at];
 

@@ -49,6 +49,7 @@ internal sealed class HistoryService(ServiceLayer services, GrpcCalls calls) : H
             Changes = { page.Items.Select(EventOf) },
             Cursor = UnsafeWrap(page.Cursor),
             OldestRevision = page.From,
+            OldestUnixMs = page.FromMs,
         };
     }
 

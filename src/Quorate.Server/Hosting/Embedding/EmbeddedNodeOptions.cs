@@ -129,7 +129,9 @@ public sealed class EmbeddedNodeOptions
     /// <summary>Gets or sets the rate limit for sending snapshots to peers. The default is 128 MiB a second.</summary>
     public long SnapshotSendBytesPerSecond { get; set; } = Member.SnapshotSendBytesPerSecond;
 
-    /// <summary>Gets or sets how much history auto-compaction retains. The default is one hour.</summary>
+    /// <summary>
+    /// Gets or sets how much history auto-compaction retains. The default is one hour, or up to a week if it is small.
+    /// </summary>
     public HistoryKept History { get; set => (field, HasDefaultHistory) = (value, false); } = Member.History;
 
     /// <inheritdoc cref="ServerOptions.ClientTls"/>

@@ -145,7 +145,8 @@ internal static class SettingTable
             (o, v) => o.CompactionMode = v, o => o.CompactionMode),
         Row(RetentionFlag, key: null, Retention,
             "History to keep: a duration (a bare number is hours), or a number of revisions in revision mode; "
-            + "0 keeps everything. Unless it is set, history is compacted early when space or memory runs low.",
+            + "0 keeps everything. Unless it is set, a small history is kept for up to 7 days, and history is "
+            + "compacted early when space or memory runs low.",
             (o, v) => o.History = v, o => o.History),
         Row(flag: null, "History:Revisions", LargeNumber, "Number of revisions to keep; 0 keeps everything.",
             (o, v) => o.History = new(Period: null, v)),

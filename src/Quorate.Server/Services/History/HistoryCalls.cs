@@ -7,7 +7,8 @@ namespace Quorate.Server.Services;
 /// A page of a history response: key changes, or differences between two points in history. It is copied from a
 /// <see cref="VersionSelection"/>.
 /// </summary>
-internal sealed record TransitionPage(ReadPoint At, KeyTransition[] Items, byte[] Cursor, long From, long To);
+internal sealed record TransitionPage(
+    ReadPoint At, KeyTransition[] Items, byte[] Cursor, long From, long To, long FromMs);
 
 /// <summary>
 /// The store's revision and compact revision after a purge, and how many keys the purge matched, including deleted
@@ -114,7 +115,8 @@ internal sealed class HistoryCalls(IHostedMember member, KvCalls kv, TimeProvide
                 return page.Fault is { } fault
                     ? HistoryFailures.Of(fault, context.View.Revision)
                     : new PendingCopy<TransitionPage>(
-                        Copies * page.Bytes, () => new(context.At, page.Copy(), page.Cursor, page.From, page.To));
+                        Copies * page.Bytes,
+                        () => new(context.At, page.Copy(), page.Cursor, page.From, page.To, page.FromMs));
             });
     }
 }

@@ -18,7 +18,7 @@ internal readonly record struct QuotaReservation(long CopiedBytes, TenantReserva
 /// <param name="proposer">Proposes the alarm.</param>
 /// <param name="attempts">Pauses between checks of the quota.</param>
 /// <param name="tenants">Rejects the writes that are subject to a policy before they can raise the alarm.</param>
-/// <param name="quota">The quota in bytes; null for none.</param>
+/// <param name="quota">The quota in bytes, if the member does not track its own; null for none.</param>
 internal sealed class StoreQuota(
     IHostedMember member, Authorizer auth, Proposer proposer, Attempts attempts, TenantSpace tenants, long? quota)
 {
@@ -26,14 +26,30 @@ internal sealed class StoreQuota(
         $"a transaction that writes may compare at most {CompareCost.ValuesMax} stored values in ranges, and "
         + $"{CompareCost.BytesMax >> 20} MiB in total; compare revisions instead, or use smaller ranges");
 
-    // Copies of one error, which are told apart by reference: the first raises the alarm, and the second is final.
-    private static readonly Failure OverQuota = Failures.OfSize with { }, Shortage = Failures.OfSize with { };
-
     private readonly Lock _gate = new();
 
     // The quota bytes reserved for in-flight puts with ignore_value. Such a put copies the key's existing value, which
     // is not in the request. The limits on queued request bytes therefore do not bound how much these puts add.
     private long _reserved;
+
+    private enum Verdict
+    {
+        Fits,
+
+        /// <summary>The write must wait for a compaction or for the writes in flight.</summary>
+        Waits,
+
+        /// <summary>It exceeds a limit of a policy.</summary>
+        OverLimit,
+
+        /// <summary>It exceeds the quota, and raises the alarm.</summary>
+        OverQuota,
+
+        /// <summary>A member is short of memory or disk space.</summary>
+        Shortage,
+    }
+
+    private long QuotaBytes => (member.Space is { } space ? space.QuotaBytes : quota) ?? long.MaxValue;
 
     /// <summary>
     /// Checks a command against the quota. Pass the result to <see cref="Release"/> once the proposal has ended.
@@ -52,7 +68,8 @@ internal sealed class StoreQuota(
 
             QuotaReservation reserved = default;
             var isCurrent = false;
-            while (requestCost > 0 && !TryAdmit(command, requestCost, options, out reserved, out var error))
+            while (requestCost > 0 && Check(command, requestCost, options, out reserved, out var error) is var verdict
+                and not Verdict.Fits)
             {
                 if (await auth.AuthorizeAsync(options.Caller, Privilege.Run(command)) is { } denial)
                 {
@@ -60,12 +77,13 @@ internal sealed class StoreQuota(
                 }
 
                 // The space may just have been freed through another member, so catch up before rejecting a write.
-                if (error is not null && (isCurrent || ReferenceEquals(error, Shortage)))
+                if (verdict == Verdict.Shortage || (verdict != Verdict.Waits && isCurrent))
                 {
-                    return await RejectAsync(command, options, error);
+                    await (verdict == Verdict.OverQuota ? RaiseAlarmAsync(options) : Task.CompletedTask);
+                    return tenants.OnRejected(command, options.Caller, error ?? Failures.OfSize);
                 }
 
-                isCurrent = error is not null;
+                isCurrent = verdict != Verdict.Waits;
                 if (isCurrent && await member.ReadIndexAsync(options.Deadline.Left) is { Confirmed: false } read)
                 {
                     return member.CheckStall() ?? Failures.Of(read.Refused ?? RefusalReason.NoLeader);
@@ -116,8 +134,7 @@ internal sealed class StoreQuota(
         return CompareCost.IsTooHigh(command, view) ? ComparesTooMuch : null;
     }
 
-    // If this returns false without an error, the write must wait for a compaction or for the writes in flight.
-    private bool TryAdmit(
+    private Verdict Check(
         Command command, long requestCost, CallOptions options, out QuotaReservation reserved, out Failure? error)
     {
         using var view = member.OpenView();
@@ -129,18 +146,18 @@ internal sealed class StoreQuota(
         // state machine.
         if (view.Alarms.StopsPuts && options.RequestId.IsEmpty && IsShortage(view.Alarms))
         {
-            error = Shortage;
-            return false;
+            return Verdict.Shortage;
         }
 
         TenantReservation tenant = default;
         var copied = cost - requestCost;
-        if ((space is not null && !tenants.TryReserve(command, options, view, space, out tenant, out error))
-            || !Fits(cost, view.Root, space, out error)
-            || (copied > 0 && !TryReserve(copied, (quota ?? long.MaxValue) - requestCost)))
+        var verdict = space is null || tenants.TryReserve(command, options, view, space, out tenant, out error)
+            ? CheckQuota(cost, view.Root, space)
+            : error is null ? Verdict.Waits : Verdict.OverLimit;
+        if (verdict != Verdict.Fits || (copied > 0 && !TryReserve(copied, QuotaBytes - requestCost)))
         {
             tenants.Release(tenant);
-            return IsRepeated(options, view);
+            return IsRepeated(options, view) ? Verdict.Fits : verdict == Verdict.Fits ? Verdict.Waits : verdict;
         }
 
         // Only a revert, copy or move has its own bounds. All its values come from the store.
@@ -150,32 +167,19 @@ internal sealed class StoreQuota(
         }
 
         reserved = new QuotaReservation(copied, tenant);
-        return true;
+        return Verdict.Fits;
     }
 
-    private bool Fits(long cost, StoreRoot root, SpaceMonitor? space, out Failure? error)
+    private Verdict CheckQuota(long cost, StoreRoot root, SpaceMonitor? space)
     {
-        var size = root.Stats.KeptBytes + cost;
-        if (space is { CompactsEarly: true, QuotaBytes: var smallest } && size >= smallest
-            && size - root.CompactableBytes < smallest && !root.Tables.Alarms.StopsPuts)
+        var size = root.SizeBytes + cost;
+        if (space?.Limits is { } limits && size >= limits.QuotaBytes && SpacePolicy.CanFreeQuota(root, limits, cost))
         {
-            space.RequestCompaction(root);
-            error = null;
-            return false;
+            space.OnWaiting(new SpaceRequest(Prefix: null, Resource.Quota, cost));
+            return Verdict.Waits;
         }
 
-        error = size >= quota ? OverQuota : null;
-        return error is null;
-    }
-
-    private async Task<Failure> RejectAsync(Command command, CallOptions options, Failure error)
-    {
-        if (ReferenceEquals(error, OverQuota))
-        {
-            await RaiseAlarmAsync(options);
-        }
-
-        return tenants.OnRejected(command, options.Caller, error);
+        return size >= QuotaBytes ? Verdict.OverQuota : Verdict.Fits;
     }
 
     // Reserves quota for a write, if it fits. Earlier reservations always count toward the quota: in _reserved until
@@ -185,7 +189,7 @@ internal sealed class StoreQuota(
         lock (_gate)
         {
             using var view = member.OpenView();
-            var fits = view.Stats.KeptBytes + _reserved + bytes < max;
+            var fits = view.Root.SizeBytes + _reserved + bytes < max;
             _reserved += fits ? bytes : 0;
             return fits;
         }

@@ -9,7 +9,7 @@ namespace Quorate.Server.Services;
 /// <param name="budget">The accounts.</param>
 /// <param name="view">Supplies the values that puts with <c>ignore_value</c> copy.</param>
 /// <param name="isUserLimited">Whether the caller has a policy, so that keys without a limit count too.</param>
-/// <param name="bytes">Zeroed space for one number per account.</param>
+/// <param name="bytes">Zeroed space for two numbers per account: its storage and its memory.</param>
 internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUserLimited, Span<long> bytes)
 {
     private readonly Span<long> _bytes = bytes;
@@ -17,8 +17,8 @@ internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUser
     /// <summary>The account with the largest charge; null if the command is subject to no policy.</summary>
     public int? Account { get; private set; }
 
-    /// <summary>The first account that has too little space, if any.</summary>
-    public int? Exceeded { get; private set; }
+    /// <summary>The charge of the first account that has too little space, if any.</summary>
+    public SpaceRequest? Exceeded { get; private set; }
 
     /// <summary>The sum of all charges.</summary>
     public long Total { get; private set; }
@@ -50,6 +50,9 @@ internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUser
                 }
 
                 break;
+            case LeaseGrantCommand:
+                Charge(SpaceShares.Unlimited, StoreCost.Of(command), StoreCost.Of(command));
+                break;
         }
     }
 
@@ -70,16 +73,25 @@ internal ref struct TenantCharges(SpaceBudget budget, ReadView view, bool isUser
 
     private void Add(ReadOnlySpan<byte> key, long cost)
     {
-        var account = budget.AccountOf(key);
-        if (account == SpaceBudget.Unlimited && !isUserLimited)
+        var keyCost = Record.CostOf(key.Length, valueLength: 0);
+        Charge(budget.AccountOf(key), cost + keyCost, budget.Memory.CountsValues ? cost : keyCost);
+    }
+
+    private void Charge(int account, long stored, long inMemory)
+    {
+        if (account == SpaceShares.Unlimited && !isUserLimited)
         {
             return;
         }
 
-        cost += Record.CostOf(key.Length, valueLength: 0);
-        Total += cost;
-        var charged = _bytes[account + 1] += cost;
-        Account = Account is { } largest && _bytes[largest + 1] >= charged ? largest : account;
-        Exceeded ??= charged > budget.FreeBytesOf(account) ? account : null;
+        var at = 2 * (account + 1);
+        (Total, _bytes[at], _bytes[at + 1]) = (Total + stored, _bytes[at] + stored, _bytes[at + 1] + inMemory);
+        Account = Account is { } largest && _bytes[2 * (largest + 1)] >= _bytes[at] ? largest : account;
+        Exceeded ??= Check(budget.Storage, account, _bytes[at]) ?? Check(budget.Memory, account, _bytes[at + 1]);
     }
+
+    private readonly SpaceRequest? Check(SpaceShares shares, int account, long charge) =>
+        charge <= shares.FreeBytesOf(account)
+            ? null
+            : new(account == SpaceShares.Unlimited ? null : budget.Policies.Prefixes[account], shares.Resource, charge);
 }

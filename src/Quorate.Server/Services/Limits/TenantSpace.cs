@@ -24,6 +24,9 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
     // For how long a write with an unknown outcome counts as in flight.
     private static readonly TimeSpan Doubt = TimeSpan.FromSeconds(1);
 
+    // See SpaceVerdict.WaitBriefly.
+    private static readonly TimeSpan BriefWait = TimeSpan.FromMilliseconds(500);
+
     private readonly long[] _inFlight = new long[PolicyTable.PrefixesMax + 1];
     private long _allInFlight;
 
@@ -40,8 +43,10 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
         }
 
         var budget = space.BudgetOf(root);
-        Span<long> bytes = stackalloc long[budget.Policies.Prefixes.Length + 1];
-        var charges = Charge(command, budget, view, user, bytes);
+        Span<long> bytes = stackalloc long[2 * (budget.Policies.Prefixes.Length + 1)];
+        bytes.Clear();
+        var charges = new TenantCharges(budget, view, isUserLimited: user is not null, bytes);
+        charges.Add(command);
         if (charges.Exceeded is not { } exceeded)
         {
             var weight = int.CreateSaturating(charges.Total + (charges.CopiesValue ? CopiedValueBytes : 0));
@@ -58,16 +63,14 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
             // For a write with an id, clients take this error as proof that no attempt has succeeded.
             error = PolicyText.FailureOf(limit);
         }
-        else if (space.CompactsEarly && root.CompactableBytes > 0
-            && (Charge(command, budget.AfterCompaction, view, user, bytes).Exceeded is null
-                || root.CompactableBytes >= budget.QuotaBytes / 4))
+        else if (SpacePolicy.Admit(budget, exceeded) is var verdict and not SpaceVerdict.Reject
+            && (verdict == SpaceVerdict.Wait || options.Deadline.Elapsed < BriefWait))
         {
-            // The second condition lets the history of a retention policy expire, which needs a compaction too.
-            space.RequestCompaction(root);
+            space.OnWaiting(exceeded);
         }
         else
         {
-            error = PolicyText.OutOfSpace(exceeded < 0 ? null : budget.Policies.Prefixes[exceeded], user?.Policy);
+            error = PolicyText.OutOfSpace(exceeded, user?.Policy);
         }
 
         return false;
@@ -102,21 +105,12 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
         load.Record(caller, new Cost(Bytes: bytes));
     }
 
-    private static TenantCharges Charge(
-        Command command, SpaceBudget budget, ReadView view, UserLimit? user, Span<long> bytes)
-    {
-        bytes.Clear();
-        var charges = new TenantCharges(budget, view, isUserLimited: user is not null, bytes);
-        charges.Add(command);
-        return charges;
-    }
-
     private bool TryEnter(TenantReservation write, SpaceBudget budget, out TenantReservation reserved)
     {
         var own = Interlocked.Add(ref _inFlight[write.Account + 1], write.Bytes);
         var all = Interlocked.Add(ref _allInFlight, write.Bytes);
         var fits = own == write.Bytes
-            || (all <= budget.QuotaBytes / WindowShare && own <= budget.FreeBytesOf(write.Account));
+            || (all <= budget.Storage.Capacity / WindowShare && own <= budget.Storage.FreeBytesOf(write.Account));
         reserved = fits ? write : default;
         Release(fits ? default : write);
         return fits;

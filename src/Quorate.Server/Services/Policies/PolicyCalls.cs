@@ -46,7 +46,7 @@ internal sealed class PolicyCalls(IHostedMember member, KvCalls kv, UserLimits l
         using (view)
         {
             var user = Authorizer.PermissionsIn(view, options.Caller);
-            var budget = member.Space?.BudgetOf(view.Root) ?? new SpaceBudget(view.Root, long.MaxValue, isLow: false);
+            var budget = member.Space?.BudgetOf(view.Root) ?? new SpaceBudget(view.Root, new SpaceLimits());
             var users = budget.Policies.Users.Where(policy => user.IsRoot || policy.User == options.Caller.User);
             return new PolicyList(
                 view.Revision,

@@ -1,7 +1,6 @@
-using System.Buffers;
-using System.Globalization;
-using System.Text;
 using Quorate.Mvcc;
+using Quorate.Node;
+using static Quorate.Node.PrintableBytes;
 
 namespace Quorate.Server.Services;
 
@@ -36,13 +35,15 @@ internal static class PolicyText
     /// The failure for a write beyond the space of its prefix or, if that is null, of its user. It does not come from
     /// apply, so its text must not begin like that of <see cref="FailureOf"/>.
     /// </summary>
-    public static Failure OutOfSpace(PrefixPolicy? prefix, UserPolicy? user) => new(
+    public static Failure OutOfSpace(SpaceRequest write, UserPolicy? user) => new(
         FailureCode.LimitExceeded,
         ErrorTexts.LimitExceeded
-        + (prefix is null
-            ? $"the store is nearly full, and user \"{user!.User}\" has a policy"
-            : $"the keys and history of prefix \"{Shorten(prefix.Prefix)}\" would exceed its share of the store")
-        + "; deletes still work, and space returns when history is compacted; `quorate policy list` shows the usage")
+        + (write.Prefix is { Prefix: var prefix }
+            ? $"the keys and history of prefix \"{Shorten(prefix)}\" would exceed its share of the store's "
+                + SpaceText.NameOf(write.Resource)
+            : $"the store's {SpaceText.NameOf(write.Resource)} is nearly full, and user \"{user!.User}\" has a policy")
+        + "; deletes still work, and space returns when history is compacted, or if you "
+        + $"{SpaceText.RemedyFor(write.Resource)}; `quorate policy list` shows the usage")
     {
         Reason = LimitRejections.Space,
     };
@@ -57,22 +58,6 @@ internal static class PolicyText
         .. (change.IsForUser ? UserSettings : PrefixSettings).Zip(
             change.Settings, static (setting, value) => value is null ? null : $"{setting} {value}"),
     ]);
-
-    /// <summary>Bytes as printable text, with <c>\xNN</c> escapes. Different bytes give different text.</summary>
-    public static string Escape(ReadOnlySpan<byte> bytes)
-    {
-        var text = new StringBuilder();
-        while (!bytes.IsEmpty)
-        {
-            var isPlain = Rune.DecodeFromUtf8(bytes, out var rune, out var length) == OperationStatus.Done
-                && rune.Value is not ('\\' or '"')
-                && Rune.GetUnicodeCategory(rune) is not (UnicodeCategory.Control or UnicodeCategory.Format);
-            text.Append(isPlain ? rune.ToString() : $"\\x{bytes[0]:x2}");
-            bytes = bytes[(isPlain ? length : 1)..];
-        }
-
-        return text.ToString();
-    }
 
     private static string Shorten(ReadOnlySpan<byte> prefix) =>
         prefix.Length <= ShownBytesMax ? Escape(prefix) : $"{Escape(prefix[..ShownBytesMax])}...";

@@ -76,7 +76,8 @@ internal sealed class BasisReads(IHostedMember member, KvCalls kv, Attempts atte
         Outcome<RangePage> ReadCommitted(ReadView view)
         {
             var page = RangePage.Read(view, query);
-            return Failures.Of(page.Error, query.Revision, view.CompactRevision, view.Revision) is { } why ? why : page;
+            var error = Failures.Of(page.Error, query.Revision, view.OldestFor(query), view.Revision);
+            return error is null ? page : error;
         }
 
         async ValueTask<RangePage?> ReadAheadAsync(ReadView view)

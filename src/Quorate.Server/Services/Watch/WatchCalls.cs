@@ -45,9 +45,10 @@ internal sealed class WatchCalls : IDisposable
         }
 
         var status = _member.Status;
+        var floor = status.ReadFloors.Of(query.Key.Span, query.RangeEnd.Span);
         var error = await _auth.AuthorizeAsync(caller, Privilege.Read(query.Key, query.RangeEnd))
-            ?? (query.From > 0 && query.From < status.CompactRevision.Value
-                ? Failures.Of(ReadError.Compacted, query.From, status.CompactRevision, status.Revision)
+            ?? (query.From > 0 && query.From < floor.Value
+                ? Failures.Of(ReadError.Compacted, query.From, floor, status.Revision)
                 : null);
         if (error is not null || !_limits.AddWatcher(caller).TryGet(out var slot, out error))
         {

@@ -23,6 +23,7 @@ internal sealed class HistoryJson(Utf8JsonWriter json, bool isAllBase64)
     {
         json.WriteNumber("revision", page.At.Revision.Value);
         json.WriteNumber("oldestRevision", page.From);
+        json.WriteString("oldestTime", page.FromMs > 0 ? HistoryFailures.FormatTime(page.FromMs) : null);
         WriteArray("changes", page.Items, change =>
         {
             json.WriteNumber("revision", change.Revision);

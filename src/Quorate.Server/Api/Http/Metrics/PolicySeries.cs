@@ -13,7 +13,7 @@ internal static class PolicySeries
     {
         foreach (var (policy, used, space, maxStored) in figures.Prefixes)
         {
-            var prefix = ("prefix", PolicyText.Escape(policy.Prefix));
+            var prefix = ("prefix", PrintableBytes.Escape(policy.Prefix));
             page.Gauge("quorate_prefix_stored_bytes", "Size of a prefix with its history.", space.Stored, prefix);
             if (maxStored > 0)
             {

@@ -3,7 +3,7 @@ import { currentCluster, onCluster } from '../../lib/cluster.js';
 import { badge, button, card, emptyState, field, pageHeader } from '../../lib/components.js';
 import { closeDialogs } from '../../lib/dialog.js';
 import { h, loadStyles, patch } from '../../lib/dom.js';
-import { formatNumber, plural } from '../../lib/format.js';
+import { formatDateTime, formatNumber, plural } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
 import { hrefOf } from '../../lib/route.js';
 import { toast } from '../../lib/toast.js';
@@ -163,6 +163,9 @@ function createTimeline(filter, signal) {
       actions: pager('the timeline', cursors, page?.cursor ?? null, turnPage),
       flush: true,
     }, !page ? placeholder(revisions.error) : [
+      page.oldestTime && h('p', { class: 'history-reach hint' },
+        `These keys can be restored back to ${formatDateTime(Date.parse(page.oldestTime))} `,
+        `(revision ${formatNumber(page.oldestRevision)}). A retention policy keeps later changes for longer.`),
       page.changes.length === 0
         ? nothing(page)
         : h('ol', { class: 'history changes', 'aria-label': 'Timeline' }, page.changes.map(row)),

@@ -16,7 +16,8 @@ import { readPath } from '../keys/store.js';
 /** @typedef {KeyDiff & import('../keys/store.js').Stamp & {revision: number, omitted: number}} Change */
 
 /**
- * @typedef {import('../keys/store.js').Reading & {changes: Change[], oldestRevision: number, cursor: string | null}}
+ * @typedef {import('../keys/store.js').Reading
+ *   & {changes: Change[], oldestRevision: number, oldestTime?: string | null, cursor: string | null}}
  *   ChangePage
  */
 

@@ -18,6 +18,13 @@ internal sealed class ClusterVitals(ClusterConfig config, IReadOnlyList<Vitals> 
     /// <summary>Whether a quorum is known to have enough disk space.</summary>
     public bool HasSpace => IsQuorum(id => Of(id) is { IsShortOfSpace: false });
 
+    /// <summary>The most disk headroom that all members of a quorum have; <c>long.MaxValue</c> if unknown.</summary>
+    /// <param name="trustsAbsent">Whether a member without a report counts as one with enough space.</param>
+    public long FindDiskHeadroom(bool trustsAbsent) => all.Select(static vitals => vitals.DiskHeadroomBytes)
+        .Append(long.MaxValue).OrderDescending().FirstOrDefault(
+            bytes => IsQuorum(id => Of(id) is { } vitals ? vitals.DiskHeadroomBytes >= bytes : trustsAbsent),
+            long.MaxValue);
+
     /// <summary>Whether a member belongs to the configuration.</summary>
     public bool Has(NodeId member) => config.Contains(member);
 

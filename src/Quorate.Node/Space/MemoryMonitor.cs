@@ -5,7 +5,7 @@ namespace Quorate.Node;
 
 /// <summary>
 /// Compares the store's memory with the limit of the process, so that puts stop before the system kills it. Owned by
-/// the node loop; see docs/operations/maintenance.md.
+/// the node loop; see docs/operations/space.md.
 /// </summary>
 /// <param name="options">The settings of the member.</param>
 /// <param name="limitBytes">The memory that the process may use; null if it is unknown.</param>
@@ -24,20 +24,13 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     private const long BurstBytesMax = 64 << 20;
 
     private const int WarningPercent = 80;
-    private const int CompactionPercent = 50;
-
-    // A divisor: compacting to free memory is worthwhile only if history takes at least 1/10 of the memory in use.
-    private const int HistoryShareMin = 10;
-
-    // If the store's size changes by 1/16 of the alarm threshold, it is measured at once instead of at the next health
-    // check.
-    private const int GrowthShare = 16;
 
     // A memory warning or shortage ends only when usage falls to this percentage of its threshold, to avoid flapping.
     private const int ReliefPercent = 90;
 
     private long _usedBytes;
     private long _recordBytes;
+    private bool _isHigh;
 
     // The temporarily raised alarm threshold (see ComputeExtendedBytes), or 0 if the usual threshold applies.
     private long _extendedBytes;
@@ -46,51 +39,52 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     /// <summary>Whether the store uses so much memory that puts must stop.</summary>
     public bool IsShort { get; private set; }
 
-    /// <inheritdoc cref="StoreMemory.IsHigh"/>
-    public bool IsHigh { get; private set; }
+    /// <summary>The memory that the store may use; <c>long.MaxValue</c> if the limit is unknown.</summary>
+    public long LimitBytes => limitBytes is { } limit ? ComputeUsualAlarmBytes(limit) : long.MaxValue;
 
-    /// <inheritdoc cref="Vitals.WantsCompaction"/>
-    public bool WantsCompaction { get; private set; }
+    /// <summary>The higher of two estimates of the memory in use. The alarm uses the first.</summary>
+    public long PeakBytes { get; private set; }
 
     /// <summary>The last measurement; null if there is none yet or no memory limit. Thread-safe.</summary>
     public StoreMemory? Status => _status;
 
     /// <summary>Whether the store has grown or shrunk so much that it should be measured again now.</summary>
-    public bool HasChanged(StateMachineStats store) => limitBytes is { } limit
-        && Math.Abs(store.RecordBytes - _recordBytes) > ComputeUsualAlarmBytes(limit) / GrowthShare;
+    public bool HasChanged(StoreRoot root) =>
+        Math.Abs(root.Stats.RecordBytes + root.Tables.MemoryBytes - _recordBytes) > LimitBytes / SpacePolicy.StepShare;
 
     /// <summary>Updates <see cref="IsShort"/>.</summary>
     /// <param name="store">The current size of the store.</param>
     /// <param name="isCompacted">Whether the store is compacted up to its current revision.</param>
     /// <param name="retainedBytes">The history that policies keep, which no compaction can free.</param>
-    public void Measure(StateMachineStats store, bool isCompacted, long retainedBytes = 0)
+    /// <param name="tableBytes">The memory of the other replicated tables, such as leases and users.</param>
+    public void Measure(StateMachineStats store, bool isCompacted, long retainedBytes = 0, long tableBytes = 0)
     {
         if (limitBytes is not { } limit)
         {
             return;
         }
 
-        var (usual, wasHigh, wasShort) = (ComputeUsualAlarmBytes(limit), IsHigh, IsShort);
-        _usedBytes = store.NativeBytes + (options.InMemory ? store.SegmentBytes : -EstimateFlushableBytes(store));
-        _extendedBytes = ComputeExtendedBytes(store, isCompacted && retainedBytes < usual - Relief(usual), usual);
-        IsHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
+        var (usual, wasHigh, wasShort) = (ComputeUsualAlarmBytes(limit), _isHigh, IsShort);
+        _usedBytes = store.NativeBytes + tableBytes
+            + (options.InMemory ? store.SegmentBytes : -EstimateFlushableBytes(store));
+        _extendedBytes = ComputeExtendedBytes(
+            store, isCompacted && retainedBytes < usual - Relief(usual), usual, tableBytes);
+        _isHigh = Exceeds(usual / 100 * WarningPercent, wasHigh);
         IsShort = _usedBytes >= _extendedBytes && Exceeds(usual, wasShort);
         _extendedBytes = IsShort ? 0 : _extendedBytes;
-        _recordBytes = store.RecordBytes;
-        WantsCompaction = options.HasDefaultHistory
-            && Math.Max(_usedBytes, store.RecordBytes + store.IndexBytes) >= usual / 100 * CompactionPercent
-            && store.KeptBytes - store.LiveBytes - retainedBytes >= _usedBytes / HistoryShareMin;
+        _recordBytes = store.RecordBytes + tableBytes;
+        PeakBytes = Math.Max(_usedBytes, _recordBytes + store.IndexBytes);
 
         var alarm = Math.Max(usual, _extendedBytes);
         if (IsShort && !wasShort)
         {
             logger.MemoryIsShort(_usedBytes >> 20, limit >> 20);
         }
-        else if (IsHigh && !wasHigh)
+        else if (_isHigh && !wasHigh)
         {
             logger.MemoryIsHigh(_usedBytes >> 20, alarm >> 20, limit >> 20);
         }
-        else if ((wasShort && !IsShort) || (wasHigh && !IsHigh))
+        else if ((wasShort && !IsShort) || (wasHigh && !_isHigh))
         {
             logger.MemoryIsLower(_usedBytes >> 20, alarm >> 20);
         }
@@ -102,7 +96,7 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
         if (limitBytes is { } limit)
         {
             _status = new StoreMemory(
-                _usedBytes, Math.Max(ComputeUsualAlarmBytes(limit), _extendedBytes), limit, IsHigh,
+                _usedBytes, Math.Max(ComputeUsualAlarmBytes(limit), _extendedBytes), limit, _isHigh,
                 cluster.All.FirstOrDefault(static vitals => vitals.IsShortOfMemory)?.Member);
         }
     }
@@ -129,10 +123,10 @@ internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILo
     // Breaks a deadlock after a large delete. The delete's tombstones can keep memory usage above the alarm threshold.
     // Compaction frees them only after another write, but the alarm blocks puts. In that case, this returns a threshold
     // just above the current usage, which lets a put through.
-    private long ComputeExtendedBytes(StateMachineStats store, bool isCompacted, long usual)
+    private long ComputeExtendedBytes(StateMachineStats store, bool isCompacted, long usual, long tableBytes)
     {
         var extended = _usedBytes + usual - Relief(usual);
-        var liveBytes = (double)_usedBytes * store.Keys / Math.Max(1, store.IndexedKeys);
+        var liveBytes = tableBytes + ((double)(_usedBytes - tableBytes) * store.Keys / Math.Max(1, store.IndexedKeys));
         return isCompacted && liveBytes < Relief(usual) ? extended : Math.Min(_extendedBytes, extended);
     }
 

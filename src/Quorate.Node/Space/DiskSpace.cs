@@ -37,7 +37,7 @@ internal sealed class DiskSpace(
     private readonly long _segmentBytes = store.StateOptions.SegmentBytes;
     private readonly Ballast _ballast = new(store.Snapshots.Files, context.Options.DataDirectory);
     private (long Tick, long WalBytes)? _measured;
-    private (long WalBytes, Revision Compact, ulong Applied, DiskPressure Pressure)? _requested;
+    private (long WalBytes, FloorTable Floors, ulong Applied, DiskPressure Pressure)? _requested;
     private long _headroomBytes = long.MaxValue;
     private long _resizeTick;
     private long _walFlowedTick;
@@ -116,10 +116,10 @@ internal sealed class DiskSpace(
         }
 
         var root = state.Root;
-        var isDue = _requested is not { } last || root.CompactRevision != last.Compact
+        var isDue = _requested is not { } last || root.Tables.Floors != last.Floors
             || wal.WrittenBytes - last.WalBytes >= _options.SegmentBytes / 2
             || (Pressure == DiskPressure.Full && (root.Applied.Index, Pressure) != (last.Applied, last.Pressure));
-        _requested = isDue ? (wal.WrittenBytes, root.CompactRevision, root.Applied.Index, Pressure) : _requested;
+        _requested = isDue ? (wal.WrittenBytes, root.Tables.Floors, root.Applied.Index, Pressure) : _requested;
         return isDue;
     }
 

@@ -1,0 +1,97 @@
+using Microsoft.Extensions.Logging;
+using Quorate.Mvcc;
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>Turns the decisions of <see cref="SpacePolicy"/> into proposals. Owned by the node loop.</summary>
+internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
+{
+    private static readonly CommandHead SystemHead = new(AuthTable.System);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
+
+    private readonly PendingProposals _compactions = new(context), _alarms = new(context);
+    private readonly List<(string Cause, long UntilTick)> _logged = [];
+    private long _prefixTick;
+
+    /// <summary>Whether compactions are ignored for now, because the last ones have not been applied.</summary>
+    public bool IsCompacting => _compactions.Any;
+
+    /// <summary>Proposes the actions, and returns those that it did not have to skip.</summary>
+    public List<SpaceAction> Run(List<SpaceAction> actions, ReadView view, Queue<ProposalRequest> proposals)
+    {
+        // A prefix that keeps waiting for history to expire must not flood the log.
+        var (now, isCompacting, isAlarming) = (context.Clock.Now, IsCompacting, _alarms.Any);
+        var delaysPrefixes = now < _prefixTick;
+        actions.RemoveAll(action => action is not SpaceAction.Compact compact
+            ? isAlarming
+            : isCompacting || (delaysPrefixes && compact is { Account: >= 0, Cause: not null }));
+        foreach (var (member, isRaised, clearsItself) in actions.OfType<SpaceAction.SetAlarm>())
+        {
+            _alarms.Add(proposals, new AlarmCommand(new(member.Value, AlarmKind.NoSpace), isRaised, clearsItself));
+        }
+
+        foreach (var compact in actions.OfType<SpaceAction.Compact>())
+        {
+            if (CompactionSearch.Find(view, compact.Account, compact.UpTo, compact.Amount) is { } revision)
+            {
+                Compact(compact, revision, view, proposals);
+            }
+        }
+
+        return actions;
+    }
+
+    private void Compact(SpaceAction.Compact compact, long revision, ReadView view, Queue<ProposalRequest> proposals)
+    {
+        var prefix = compact.Account < 0 ? null : view.Root.Tables.Policies.Prefixes[compact.Account].Prefix;
+        if (compact.Cause is { } cause)
+        {
+            Log(revision, prefix, cause);
+        }
+
+        if (prefix is not null)
+        {
+            _prefixTick = context.Clock.Now + context.Options.HeartbeatTicks;
+            _compactions.Add(proposals, new CompactPrefixCommand(prefix, revision));
+            return;
+        }
+
+        // If a release is lost, the compaction fails, and both are proposed again.
+        var pins = view.Claims.PinsBelow(revision).ToList();
+        pins.ForEach(pin => _compactions.Add(proposals, new ReleaseCommand(pin.Terms.TransactionId), SystemHead));
+        if (pins.Count > 0)
+        {
+            logger.RevokingPins(revision, pins.Count);
+        }
+
+        _compactions.Add(proposals, new CompactCommand(revision));
+    }
+
+    // Each cause is logged at most once a minute.
+    private void Log(long revision, byte[]? prefix, Shortage cause)
+    {
+        var keys = prefix is null ? "history" : $"the history of prefix \"{PrintableBytes.Escape(prefix)}\"";
+        var resource = cause.Resource is { } known ? SpaceText.NameOf(known) : "memory, disk space or quota";
+        var reason = cause.Member == NodeId.None
+            ? $"a write exceeds its prefix's share of the store's {resource}"
+            : $"member \"{context.Facts.NameOf(cause.Member)}\" is running out of {resource}";
+        var now = context.Clock.Now;
+        _logged.RemoveAll(entry => now >= entry.UntilTick);
+        if (_logged.Exists(entry => entry.Cause == keys + reason))
+        {
+            return;
+        }
+
+        _logged.Add((keys + reason, now + context.Options.Ticks(LogInterval)));
+        var remedy = cause.Resource is { } lacking ? SpaceText.RemedyFor(lacking) : "give it what it lacks";
+        if (cause.Resource == Resource.Quota)
+        {
+            logger.CompactingForQuota(keys, revision, reason, remedy);
+        }
+        else
+        {
+            logger.CompactingEarly(keys, revision, reason, remedy);
+        }
+    }
+}

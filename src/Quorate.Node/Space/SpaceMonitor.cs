@@ -1,0 +1,179 @@
+using Quorate.Mvcc;
+using Quorate.Raft;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Measures what <see cref="SpacePolicy"/> needs, with each round of health reports. Owned by the node loop, but any
+/// thread may read the limits and report a waiting write.
+/// </summary>
+internal sealed class SpaceMonitor(
+    GroupContext context, CoreView core, StateInUse state, ClusterClock clock, SpaceExecutor executor, long? quotaBytes)
+{
+    // After a leader is found, a member without a report counts as one with disk space for this many election timeouts.
+    private const int ReportElections = 3;
+
+    private readonly RetentionClock _retention = new(context.Options.History, context.Options.Ticks);
+    private readonly Lock _gate = new();
+    private readonly List<SpaceRequest> _waiting = [];
+    private long _quotaBytes = quotaBytes ?? long.MaxValue;
+    private volatile SpaceBudget? _budget;
+    private volatile bool _hasWaiting, _delaysClaims;
+    private volatile SpaceLimits _limits = new(
+        quotaBytes ?? long.MaxValue, CompactsEarly: context.Options.HasDefaultHistory,
+        InMemory: context.Options.InMemory);
+
+    private (long Bytes, long LiveBytes, long HeadroomBytes) _measured = (0, 0, long.MaxValue);
+    private (long Count, long UntilTick) _revoked;
+
+    // The effect of a compaction shows only later. The next one waits until then, or until the store has grown back.
+    private (long UntilTick, long Revisions, long Bytes) _settling;
+    private NodeId? _asking;
+    private long _leaderlessTick, _longExpired;
+    private bool _hasGrownByPuts;
+
+    public required DiskSpace Disk { get; init; }
+
+    public required MemoryMonitor Memory { get; init; }
+
+    /// <summary>Whether a checkpoint is still freeing the disk space of compacted history.</summary>
+    public required Func<bool> IsReclaimingDisk { get; init; }
+
+    public SpaceLimits Limits => _limits;
+
+    /// <summary>This member's quota; null for none.</summary>
+    public long? QuotaBytes => quotaBytes is null ? null : Volatile.Read(ref _quotaBytes);
+
+    /// <summary>
+    /// Whether claims were just revoked. New ones then wait, or a client could replace them before the command that
+    /// they blocked is applied.
+    /// </summary>
+    public bool DelaysClaims => _delaysClaims;
+
+    /// <summary>Whether more history has expired, and the leader has not acted on that yet.</summary>
+    public bool IsNewlyExpired { get; private set; }
+
+    /// <summary>Whether a round should start now, because a write waits or the store has grown by a step.</summary>
+    public bool HasNews => ((_hasWaiting || IsNewlyExpired) && !executor.IsCompacting) || Memory.HasChanged(state.Root)
+        || state.Root.SizeBytes - _measured.Bytes
+            > Math.Min(Limits.QuotaBytes, Math.Max(_measured.HeadroomBytes, 4 << 20)) / SpacePolicy.StepShare;
+
+    /// <summary>Returns the budget of a version of the store. All writes that see that version share it.</summary>
+    public SpaceBudget BudgetOf(StoreRoot root) =>
+        _budget is { } last && ReferenceEquals(last.Root, root) && ReferenceEquals(last.Limits, _limits)
+            ? last
+            : _budget = new SpaceBudget(root, _limits);
+
+    /// <summary>Reports that a write waits for space. It must report that again until it fits.</summary>
+    public void OnWaiting(SpaceRequest write)
+    {
+        lock (_gate)
+        {
+            _waiting.RemoveAll(other => other.Prefix == write.Prefix && other.Bytes <= write.Bytes);
+            _waiting.AddRange(_waiting.Exists(other => other.Prefix == write.Prefix) ? [] : [write]);
+            _hasWaiting = true;
+        }
+    }
+
+    /// <inheritdoc cref="SpaceUsage.Asking"/>
+    public void OnAsked(NodeId member) => _asking = member;
+
+    public void Tick()
+    {
+        var (now, root, count) = (context.Clock.Now, state.Root, state.Machine.Work.RevokedClaims);
+        _revoked = (count, count > _revoked.Count ? now + context.Options.ElectionTicks : _revoked.UntilTick);
+        _delaysClaims = now < _revoked.UntilTick;
+        _leaderlessTick = core.Leader == NodeId.None ? now : _leaderlessTick;
+        IsNewlyExpired = (_retention.Tick(root.Revision, now) || IsNewlyExpired) && core.Leader == context.Self
+            && _retention.Expired > Math.Max(root.LastCompaction.Value, Revision.Empty.Value);
+    }
+
+    /// <summary>Measures this member, and adds the result to its health report.</summary>
+    public Vitals AddTo(Vitals report, StoreRoot root)
+    {
+        Memory.Measure(root.Stats, root.LastCompaction == root.Revision, root.RetainedBytes, root.Tables.MemoryBytes);
+
+        // A derived quota never shrinks, because some file systems report a size that varies.
+        if (context.Options.HasDefaultQuota && Disk.Usage is { SizeBytes: var size })
+        {
+            Volatile.Write(ref _quotaBytes, Math.Max(_quotaBytes, DefaultQuota.OnDisk(size)));
+        }
+
+        return report with
+        {
+            QuotaBytes = _quotaBytes,
+            MemoryLimitBytes = Memory.LimitBytes,
+            DiskHeadroomBytes = Disk.Usage?.HeadroomBytes ?? long.MaxValue,
+            IsShortOfSpace = Disk.IsShort,
+            IsShortOfMemory = Memory.IsShort,
+            HasSetRetention = !context.Options.HasDefaultHistory,
+        };
+    }
+
+    /// <summary>Updates the limits from the health reports, and carries out what the policy decides.</summary>
+    /// <param name="view">The store, as it was measured.</param>
+    /// <param name="cluster">The health reports.</param>
+    /// <param name="proposals">Receives the commands; null if this member must not propose any.</param>
+    public void Update(ReadView view, ClusterVitals cluster, Queue<ProposalRequest>? proposals)
+    {
+        var (root, now, elections) = (view.Root, context.Clock.Now, context.Options.ElectionTicks);
+        var (size, live) = (root.SizeBytes, root.Stats.LiveBytes);
+        var headroom = cluster.FindDiskHeadroom(trustsAbsent: now - _leaderlessTick < ReportElections * elections);
+        _limits = _limits with
+        {
+            QuotaBytes = cluster.All.Min(static report => report.QuotaBytes),
+            MemoryBytes = cluster.All.Min(static report => report.MemoryLimitBytes),
+            DiskBytes = headroom == long.MaxValue ? headroom : size + headroom,
+            CompactsEarly = !cluster.All.Any(static report => report.HasSetRetention),
+        };
+        _hasGrownByPuts = !view.Alarms.StopsPuts
+            && (size == _measured.Bytes ? _hasGrownByPuts : size > _measured.Bytes && live >= _measured.LiveBytes);
+        _measured = (size, live, Math.Min(headroom, Disk.Usage?.HeadroomBytes ?? long.MaxValue));
+        _longExpired = IsNewlyExpired && clock is { IsAgreed: true, NowMs: > 0 and var nowMs }
+            ? root.RevisionAt(nowMs - (long)SpacePolicy.LongRetention.TotalMilliseconds).AtOrBefore
+            : _longExpired;
+        Memory.Publish(cluster);
+        state.IsMemoryLow = SpacePolicy.IsMemoryLow(BudgetOf(root), Memory.PeakBytes, Memory.LimitBytes);
+
+        var revisions = root.Revision.Value - root.LastCompaction.Value;
+        var hasWaited = now >= _settling.UntilTick;
+        var usage = new SpaceUsage(BudgetOf(root), cluster, context.Self)
+        {
+            Leads = core.Leader == context.Self,
+            Waiting = TakeWaiting(),
+            Asking = _asking,
+            HasGrownByPuts = _hasGrownByPuts,
+            MemoryBytes = (hasWaited || revisions >= _settling.Revisions) && !state.Machine.IsReclaiming
+                ? Memory.PeakBytes
+                : 0,
+            MemoryLimitBytes = Memory.LimitBytes,
+            DiskHeadroomBytes = (hasWaited && !IsReclaimingDisk()) || size >= _settling.Bytes
+                ? headroom
+                : long.MaxValue,
+            ExpiredRevision = _retention.Expired,
+            IsNewlyExpired = IsNewlyExpired,
+            LongExpiredRevision = _longExpired,
+        };
+        (_asking, IsNewlyExpired) = (null, IsNewlyExpired && proposals is not null && executor.IsCompacting);
+        foreach (var action in proposals is null ? [] : executor.Run(SpacePolicy.Decide(usage), view, proposals))
+        {
+            _hasGrownByPuts &= action is not SpaceAction.SetAlarm { ClearsItself: false };
+            if (action is SpaceAction.Compact { Cause: { Resource: not Resource.Quota } cause }
+                && cause.Member != NodeId.None)
+            {
+                _settling = (now + (2 * elections), revisions, size);
+            }
+        }
+    }
+
+    private SpaceRequest[] TakeWaiting()
+    {
+        lock (_gate)
+        {
+            SpaceRequest[] taken = [.. _waiting];
+            _waiting.Clear();
+            _hasWaiting = false;
+            return taken;
+        }
+    }
+}

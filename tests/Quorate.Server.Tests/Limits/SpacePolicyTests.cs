@@ -1,0 +1,217 @@
+using System.Text;
+using Quorate.Mvcc;
+using Quorate.Node;
+using Quorate.Raft;
+
+namespace Quorate.Server.Tests.Limits;
+
+/// <summary>
+/// The rules of docs/operations/space.md. The store's quota is 100 units, each value takes one unit, and the prefix
+/// <c>cache/</c> is limited to two.
+/// </summary>
+public sealed class SpacePolicyTests : IApplySink, IDisposable
+{
+    private const int Unit = 10_000, Quota = 100 * Unit;
+
+    private readonly StateMachine _store = new(new StateMachineOptions());
+    private SpaceLimits _limits = new(Quota, CompactsEarly: true);
+
+    public SpacePolicyTests()
+    {
+        Apply(new FeatureLevelCommand(FeatureLevels.Latest));
+        Apply(PolicyCommand.ForPrefix(Bytes("cache/"), maxBytes: 2 * Unit));
+    }
+
+    public void Dispose() => _store.Dispose();
+
+    void IApplySink.Completed(int ordinal, ApplyResult result) => Assert.Equal(ApplyError.None, result.Error);
+
+    [Theory]
+    [InlineData(77, 8, 0, "")]
+    [InlineData(90, 8, 0, "")]
+    [InlineData(60, 39, 2, "all: 7 for Quota")]
+    [InlineData(98, 1, 5, "")]
+    public void History_goes_only_for_a_write_that_then_fits_and_at_most_a_step_more(
+        int live, int history, int write, string expected)
+    {
+        Fill("data/", live);
+        Overwrite("data/0", history);
+
+        Assert.Equal(expected, Decide(usage => usage with
+        {
+            HasGrownByPuts = true,
+            Waiting = [new(null, Resource.Quota, Math.Max(1, write * Unit))],
+        }));
+    }
+
+    [Fact]
+    public void Large_delete_is_not_discarded_while_older_history_is_enough()
+    {
+        Fill("data/", 66);
+        Overwrite("data/0", 2);
+        Fill("orders/", 30);
+        Apply(new DeleteRangeCommand(Bytes("orders/"), Bytes("orders0")));
+
+        var decided = Decide(usage => usage with { Waiting = [new(null, Resource.Quota, 3 * Unit)] });
+
+        Assert.Equal("all: 2 for Quota", decided);
+    }
+
+    [Theory]
+    [InlineData(true, "cache/: 12 for Quota")]
+    [InlineData(false, "")]
+    public void Tenant_beyond_its_share_pays_unless_the_retention_is_set(bool isDefault, string expected)
+    {
+        _limits = _limits with { CompactsEarly = isDefault };
+        Overwrite("data/0", 3);
+        Overwrite("cache/0", 47);
+        var write = new SpaceRequest(_store.Board.Current.Tables.Policies.Prefixes[0], Resource.Quota, Unit);
+
+        Assert.Equal(expected, Decide(usage => usage with { Waiting = [write] }));
+        Assert.Equal(isDefault ? SpaceVerdict.Wait : SpaceVerdict.Reject, SpacePolicy.Admit(Budget(), write));
+    }
+
+    [Fact]
+    public void Tenant_with_surplus_history_pays_when_the_store_is_full()
+    {
+        Overwrite("data/0", 10);
+        Overwrite("cache/0", 30);
+        Fill("data/", 58);
+
+        Assert.StartsWith("cache/:", Decide(usage => usage with { Waiting = [new(null, Resource.Quota, 3 * Unit)] }));
+    }
+
+    [Fact]
+    public void Share_follows_the_memory_if_that_is_scarcer()
+    {
+        _limits = _limits with { MemoryBytes = 20 * Unit };
+        Overwrite("cache/" + new string('k', Unit), count: 10, valueBytes: 0);
+
+        Assert.InRange(Budget().Storage.FreeBytesOf(0), 20 * Unit, Quota);
+        Assert.InRange(Budget().Memory.FreeBytesOf(0), long.MinValue, Unit);
+    }
+
+    [Theory]
+    [InlineData(49, 100, "")]
+    [InlineData(55, 1, "")]
+    [InlineData(55, 100, "all: 0 for Memory")]
+    [InlineData(95, 1, "all: 0 for Memory")]
+    public void Memory_takes_small_revisions_from_half_of_its_limit_and_a_large_one_only_near_the_alarm(
+        int percent, int deletes, string expected)
+    {
+        foreach (var key in Enumerable.Range(100, 100))
+        {
+            Apply(new PutCommand(Bytes($"data/{key}"), default));
+        }
+
+        foreach (var key in Enumerable.Range(100, deletes))
+        {
+            Apply(new DeleteRangeCommand(Bytes($"data/{key}"), deletes == 1 ? Bytes("data0") : default));
+        }
+
+        Assert.Equal(expected, Decide(usage => usage with { MemoryBytes = percent * 200, MemoryLimitBytes = 20_000 }));
+    }
+
+    [Theory]
+    [InlineData(0, 900, 900, 900)]
+    [InlineData(0, 5, 900, 5)]
+    [InlineData(5, 900, -1, 5)]
+    public void Disk_space_is_what_a_majority_has(long first, long second, long third, long expected)
+    {
+        long[] headroom = [first, second, third];
+        var cluster = new ClusterVitals(Config, [.. headroom.Index().Where(static one => one.Item >= 0)
+            .Select(static one => new Vitals { Member = new((ulong)one.Index + 1), DiskHeadroomBytes = one.Item })]);
+
+        Assert.Equal(expected, cluster.FindDiskHeadroom(trustsAbsent: false));
+        Assert.Equal(third < 0 ? 900 : expected, cluster.FindDiskHeadroom(trustsAbsent: true));
+    }
+
+    [Theory]
+    [InlineData(true, 3, 0, false, "")]
+    [InlineData(true, 3, 0, true, "all: 3")]
+    [InlineData(true, 10, 0, false, "all: 4")]
+    [InlineData(true, 3, 20, false, "cache/: 20")]
+    [InlineData(false, 3, 0, false, "all: 3")]
+    public void Default_retention_keeps_a_small_history_for_a_week(
+        bool isDefault, int history, int ofTenant, bool isWeekOld, string expected)
+    {
+        _limits = _limits with { CompactsEarly = isDefault };
+        Overwrite("data/0", history + 1);
+        Overwrite("cache/0", ofTenant + 1);
+        var now = _store.CurrentRevision.Value;
+
+        Assert.Equal(expected, Decide(usage => usage with
+        {
+            ExpiredRevision = now,
+            IsNewlyExpired = true,
+            LongExpiredRevision = isWeekOld ? now : 0,
+        }));
+    }
+
+    [Theory]
+    [InlineData(5, "all: 1")]
+    [InlineData(40, "all: 41")]
+    public void Automatic_compaction_stops_at_a_revision_pinned_by_a_transaction_unless_space_is_scarce(
+        int later, string expected)
+    {
+        _limits = _limits with { CompactsEarly = false };
+        Overwrite("data/0", 2);
+        Apply(new ClaimCommand(1, Revision.None, 9000, "", []));
+        Overwrite("data/0", later);
+
+        Assert.Equal(expected, Decide(usage => usage with { ExpiredRevision = _store.CurrentRevision.Value }));
+    }
+
+    private static ClusterConfig Config => new([new(1), new(2), new(3)], [], []);
+
+    private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    private SpaceBudget Budget() => new(_store.Board.Current, _limits);
+
+    // Describes the compactions that the policy decides, with the number of units that they free.
+    private string Decide(Func<SpaceUsage, SpaceUsage> measure)
+    {
+        var cluster = new ClusterVitals(Config, [new Vitals { Member = new(1), QuotaBytes = Quota }]);
+        var actions = SpacePolicy.Decide(measure(new SpaceUsage(Budget(), cluster, new(1)) { Leads = true }));
+        using var view = _store.OpenView();
+        return string.Join(", ", actions.Select(action => action switch
+        {
+            SpaceAction.Compact compact => Describe(compact, view),
+            _ => $"{action}",
+        }).OfType<string>().Distinct());
+    }
+
+    private static string? Describe(SpaceAction.Compact compact, ReadView view)
+    {
+        if (CompactionSearch.Find(view, compact.Account, compact.UpTo, compact.Amount) is not { } revision)
+        {
+            return null;
+        }
+
+        var freed = view.History.Changes(0, revision + 1)
+            .Where(change => compact.Account < 0 || change.Key.StartsWith("cache/"u8))
+            .Count(static change => change.Before?.ValueLength > 0);
+        var cause = compact.Cause is null ? "" : $" for {compact.Cause.Resource}";
+        return $"{(compact.Account < 0 ? "all" : "cache/")}: {freed}{cause}";
+    }
+
+    private void Fill(string prefix, int keys)
+    {
+        foreach (var key in Enumerable.Range(0, keys))
+        {
+            Overwrite($"{prefix}{key}", count: 1);
+        }
+    }
+
+    private void Overwrite(string key, int count, int valueBytes = Unit - 96)
+    {
+        for (; count > 0; count--)
+        {
+            Apply(new PutCommand(Bytes(key), new byte[valueBytes]));
+        }
+    }
+
+    private void Apply(Command command) => _store.ApplyBatch(
+        [new(new(1, _store.Applied.Index + 1), CommittedKind.Command, CommandCodec.ToBytes(command), true)],
+        this);
+}
