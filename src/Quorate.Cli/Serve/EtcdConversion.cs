@@ -47,8 +47,8 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
         var members = FindMembers(out var doubt);
         if (members is null)
         {
-            yield return $"The directory does not show the cluster's members for certain: {doubt}. Set the variable "
-                + "MEMBERS to NAME=PEER_URL,... with every member that `etcdctl member list` shows.";
+            yield return $"Cannot determine the cluster's members: {doubt}. Set the variable MEMBERS to "
+                + "NAME=PEER_URL,... with every member that `etcdctl member list` shows at a working member.";
         }
 
         if (state == EtcdState.Unknown)

@@ -37,9 +37,7 @@ internal static class EtcdDirectory
             using var unlocked = File.OpenRead(DatabaseIn(path));
             using var file = new RealFileSystem().Open(DatabaseIn(path), writable: false);
             var buckets = new BoltReader(file).Buckets.ToLookup(static bucket => bucket.Name);
-            var index = buckets["meta"].SelectMany(static bucket => bucket.Entries)
-                .FirstOrDefault(static entry => entry.Key.Span.SequenceEqual("consistent_index"u8)).Value;
-            _ = BinaryPrimitives.TryReadUInt64BigEndian(index.Span, out var applied);
+            var applied = ReadAppliedIndex(buckets["meta"]);
             var logs = ListFiles(path, walDirectory);
             var isAlone = buckets["members"].Sum(static bucket => bucket.Entries.Count()) <= 1;
 
@@ -54,6 +52,14 @@ internal static class EtcdDirectory
         {
             return EtcdState.Unknown;
         }
+    }
+
+    /// <summary>The index of the last entry that the database reflects, or 0.</summary>
+    public static ulong ReadAppliedIndex(IEnumerable<BoltBucket> meta)
+    {
+        var index = meta.SelectMany(static bucket => bucket.Entries)
+            .FirstOrDefault(static entry => entry.Key.Span.SequenceEqual("consistent_index"u8)).Value;
+        return BinaryPrimitives.TryReadUInt64BigEndian(index.Span, out var applied) ? applied : 0;
     }
 
     // A new leader's empty entry and the v2 requests with which a member publishes itself do not change the store.

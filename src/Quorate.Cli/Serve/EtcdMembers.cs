@@ -29,55 +29,72 @@ internal static class EtcdMembers
     {
         try
         {
-            var members = ReadRecords(path, walDirectory).Select(Parse).ToList();
-            doubt = members.Count == 0 ? "it lists none"
+            var logs = ListFiles(path, walDirectory);
+            var records = ReadRecords(path, logs);
+            var members = records.Values.Select(Parse).ToList();
+            doubt = !logs.Select(ReadOwner).Any(records.ContainsKey) ? "this member has been removed, or never joined"
                 : members.Exists(static one => one.IsLearner) ? "one of them is a learner; promote or remove it"
-                : members.Exists(static one => one.Member.Name == "") ? "one of them has never started"
+                : members.Exists(static one => one.Member.Name == "") ? "one of them may never have started"
                 : members.DistinctBy(static one => one.Member.Name).Count() < members.Count ? "two have the same name"
                 : "";
             return doubt == "" ? members.ConvertAll(static one => one.Member) : null;
         }
         catch (Exception e) when (IsUnreadable(e) || e is JsonException or InvalidOperationException)
         {
-            doubt = "its files cannot be read, or a member is being changed";
+            doubt = e is InvalidDataException ? e.Message : "etcd's files are damaged or unreadable";
             return null;
         }
     }
 
-    private static IEnumerable<ReadOnlyMemory<byte>> ReadRecords(string path, string? walDirectory)
+    // Returns each member's JSON record by its id.
+    private static SortedDictionary<ulong, ReadOnlyMemory<byte>> ReadRecords(string path, string[] logs)
     {
         using var file = LockedFile.Open(EtcdDirectory.DatabaseIn(path));
-        var stored = new BoltReader(file).Buckets.Where(static bucket => bucket.Name == "members")
-            .SelectMany(static bucket => bucket.Entries)
+        var buckets = new BoltReader(file).Buckets.ToLookup(static bucket => bucket.Name);
+        var applied = EtcdDirectory.ReadAppliedIndex(buckets["meta"]);
+        var stored = buckets["members"].SelectMany(static bucket => bucket.Entries)
             .ToLookup(static entry => Encoding.UTF8.GetString(entry.Key.Span), static entry => entry.Value);
-        var members = new SortedDictionary<ulong, ReadOnlyMemory<byte>>(
-            ReadSnapshot(path).Distinct().ToDictionary(static id => id, static _ => ReadOnlyMemory<byte>.Empty));
-        foreach (var entry in ListFiles(path, walDirectory).SelectMany(ReadMembershipChanges))
+        var members = new SortedDictionary<ulong, ReadOnlyMemory<byte>>();
+        foreach (var id in ReadSnapshot(path, logs))
+        {
+            members[id] = stored[$"{id:x}"].FirstOrDefault();
+        }
+
+        foreach (var entry in logs.SelectMany(ReadMembershipChanges))
         {
             var change = Find(entry, EntryData).Bytes;
             var id = Find(change, ChangeMember).Number;
-            if (Find(change, ChangeType).Number != RemoveNode)
+            var record = stored[$"{id:x}"].ToList();
+            if (Find(change, ChangeType).Number == RemoveNode)
             {
-                members[id] = Find(change, ChangeContext).Bytes.Memory;
+                if (members.Remove(id) && record.Count > 0)
+                {
+                    throw new InvalidDataException("one of them is being removed");
+                }
             }
-            else if (members.Remove(id) && stored.Contains(KeyOf(id)))
+            else if (record.Count > 0 || members.ContainsKey(id) || Find(entry, EntryIndex).Number > applied)
             {
-                throw new InvalidDataException("A removal has not been applied.");
+                // Any other addition was rejected when it was applied.
+                members[id] = record.FirstOrDefault(Find(change, ChangeContext).Bytes.Memory);
             }
         }
 
-        return members.Select(member => stored[KeyOf(member.Key)].FirstOrDefault(member.Value));
-
-        static string KeyOf(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);
+        return members;
     }
 
-    // The ids in the newest Raft snapshot: the voters and learners in the ConfState of its metadata.
-    private static IEnumerable<ulong> ReadSnapshot(string path)
+    // The voters and learners in the metadata of the newest Raft snapshot, which must reach the oldest WAL file. That
+    // file's name ends with the index of its first entry.
+    private static IEnumerable<ulong> ReadSnapshot(string path, string[] logs)
     {
         var newest = Directory.GetFiles(Path.Join(path, "member", "snap"), "*.snap").Max(StringComparer.Ordinal);
         var file = newest is null ? ByteString.Empty : UnsafeByteOperations.UnsafeWrap(File.ReadAllBytes(newest));
-        var state = Find(Find(Find(file, 2).Bytes, 2).Bytes, 1).Bytes;
-        return FindAll(state, 1).Concat(FindAll(state, 2)).Select(static value => value.Number);
+        var metadata = Find(Find(file, 2).Bytes, 2).Bytes;
+        var (state, index) = (Find(metadata, 1).Bytes, Find(metadata, 2).Number);
+        var first = Path.GetFileNameWithoutExtension(logs.FirstOrDefault())?.Split('-')[^1];
+        return ulong.TryParse(first, NumberStyles.HexNumber, null, out var start) && start <= index + 1
+            && (newest is null || index > 0)
+            ? FindAll(state, 1).Concat(FindAll(state, 2)).Select(static value => value.Number)
+            : throw new InvalidDataException("a snapshot or WAL file is missing or empty");
     }
 
     private static (StartMember Member, bool IsLearner) Parse(ReadOnlyMemory<byte> json)
@@ -86,7 +103,7 @@ internal static class EtcdMembers
         var root = document.RootElement;
         string[] urls = root.TryGetProperty("peerURLs", out var list)
             ? [.. list.EnumerateArray().Select(static url => $"{url}")]
-            : throw new InvalidDataException("A member has no peer URLs.");
+            : throw new InvalidDataException("one of them has no peer URL");
         return (new StartMember(root.TryGetProperty("name", out var name) ? $"{name}" : "", urls),
             root.TryGetProperty("isLearner", out var isLearner) && isLearner.GetBoolean());
     }

@@ -61,6 +61,24 @@ public sealed class ConversionTests
     }
 
     [FactNeeding(Needs.Etcd, Needs.Namespaces)]
+    public async Task Removed_member_does_not_become_a_cluster_of_its_own()
+    {
+        var output = await Sandbox.RunAsync($$"""
+            list="--initial-cluster n1=http://127.0.0.1:2380,n2=http://127.0.0.2:2380"
+            flags() {
+              echo --name n$1 --listen-client-urls http://127.0.0.$1:2379 --advertise-client-urls http://127.0.0.$1:2379
+              echo --listen-peer-urls http://127.0.0.$1:2380 --initial-advertise-peer-urls http://127.0.0.$1:2380 $list
+            }
+            etcd $(flags 2) --data-dir n2 >log2 2>&1 & removed=$!
+            start etcd $(flags 1) --strict-reconfig-check=false; pid="$pid $removed"
+            etcdctl member remove $(etcdctl member list | grep 127.0.0.2 | cut -d, -f1); wait $removed || :
+            {{Sandbox.Serve}} $(flags 2) --data-dir n2 2>&1 || :
+            """);
+
+        Assert.Matches("(?s)Cannot determine the cluster's members.*\"\\$MEMBERS\"", output);
+    }
+
+    [FactNeeding(Needs.Etcd, Needs.Namespaces)]
     public async Task Printed_commands_change_nothing_while_the_members_are_uncertain()
     {
         var output = await Sandbox.RunAsync($$"""
@@ -71,6 +89,6 @@ public sealed class ConversionTests
             sh -c "$(tail -n 1 advice)" || find d fast | diff before - && echo nothing changed
             """);
 
-        Assert.Matches("(?s)one of them has never started.*MEMBERS: must list every member.*nothing changed", output);
+        Assert.Matches("(?s)may never have started.*MEMBERS: must list every member.*nothing changed", output);
     }
 }

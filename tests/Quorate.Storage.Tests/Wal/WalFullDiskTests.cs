@@ -51,13 +51,18 @@ public sealed class WalFullDiskTests
         }
 
         log.Disk.Room = log.Disk.Paths.Sum(path => log.Disk.Open(path, writable: false).Length);
-        for (ulong index = 21; index <= 40; index++)
+        var next = 21UL;
+        while (log.Wal.TryFrame([log.Begin().Add(next, 1, payloadLength: 1500).Batch], out var write))
         {
-            log.Group.TrimPrefix(new LogIndex(index - 2));
+            log.Finish(write!);
             log.PumpAll();
-            log.PumpAll();
-            log.WriteOne(index, 1, payloadLength: 1500);
+            next++;
         }
+
+        log.PumpAll();
+        Assert.True(log.Wal.NoRoom);
+        log.Group.TrimPrefix(new LogIndex(18));
+        log.Write();
 
         log.ReopenAndCheck();
     }

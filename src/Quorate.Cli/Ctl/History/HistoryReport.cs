@@ -16,9 +16,9 @@ internal sealed class HistoryReport(ClientCall call, ChangesAnswer history, long
 
     /// <summary>Says how far back the keys of a history can be restored.</summary>
     public static string DescribeReach(ChangesAnswer history) =>
-        $"these keys can be restored back to revision {history.OldestRevision}"
+        $"all of these keys can be restored back to revision {history.OldestRevision}"
         + (history.OldestTime is { } time ? $" of {HistoryPoint.AtTime(time)}" : "")
-        + ", and some of them perhaps further; `quorate policy set PREFIX --keep-history DURATION` keeps more";
+        + "; a narrower prefix may have older history, and `quorate policy set --keep-history` keeps more";
 
     public async Task PrintAsync(KeyRange keys, ChangesOptions filter)
     {
