@@ -8,8 +8,8 @@ namespace Quorate.Simulator;
 
 /// <summary>
 /// Checks the result of an edit: a revert, copy or move of keys. The expected result is computed from the keys just
-/// before the edit was applied. Only for a retry that reads less (see <see cref="EditAttempts"/>), it is computed from
-/// the keys that the edit was planned on, of which those that it writes or copies must not change.
+/// before the edit was applied. An undo of a whole revision and a narrowed retry (see <see cref="EditAttempts"/>) read
+/// only the keys that they write or copy, which must not change. Their result is computed from the keys as planned.
 /// </summary>
 internal static class EditChecker
 {
@@ -17,7 +17,7 @@ internal static class EditChecker
     {
         var isWritten = result.Revision > 0;
         var before = state[!isWritten ? result.At.Value
-            : result.IsNarrowed || result.IsReplayed ? state[result.Revision].Base
+            : result.IsNarrowed || result.IsReplayed || edit.Reads is [] ? state[result.Revision].Base
             : result.Revision - 1];
         var (keys, what) = (before.Keys, $"the {edit.Label} at revision {result.At}");
         Require(
