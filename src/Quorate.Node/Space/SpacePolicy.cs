@@ -97,12 +97,13 @@ internal static class SpacePolicy
     }
 
     // Memory and disk space return only some time after a compaction. So history goes as a precaution, in small
-    // revisions, and a large one such as a mistaken delete stays until the alarm is near.
+    // revisions, and a large one such as a mistaken delete stays until the alarm is near. For memory, half of the
+    // history goes at once, because frequent small compactions leave the process larger.
     private static Compact? ForMemory(SpaceUsage usage)
     {
         var (used, limit) = (usage.MemoryBytes, usage.MemoryLimitBytes);
         return !IsMemoryLow(usage.Budget, used, limit) ? null : Precaution(
-            usage.Budget, need: used - (limit / 10 * 9), wanted: used - (limit / 2), step: limit / StepShare,
+            usage.Budget, need: used - (limit / 10 * 9), wanted: used, step: limit / StepShare,
             new(Resource.Memory, usage.Self));
     }
 
