@@ -114,6 +114,18 @@ public sealed class KeyCommandTests(RealNode node) : IClassFixture<RealNode>
         Assert.Equal(revision, Assert.IsType<CompactionRequest>(store.Seen.Last()).Revision);
     }
 
+    [Fact]
+    public async Task Compact_without_a_revision_succeeds_if_no_history_is_left()
+    {
+        var revision = (await node.Client.Kv.PutAsync("compacted", "1")).Header.Revision;
+        await node.Client.Kv.CompactAsync(revision);
+
+        var run = await node.RunAsync("compact");
+
+        Assert.Equal((0, $"compacted revision {revision}\n"), (run.ExitCode, run.Out));
+        Assert.Contains("already been compacted", (await node.RunAsync("compact", $"{revision}")).Error);
+    }
+
     [Theory]
     [InlineData("put", "foo", "bar")]
     [InlineData("get", "foo")]

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Quorate.Cli.Common;
+using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;
 
@@ -31,10 +32,19 @@ internal static class CompactCommand
         options.AddTo(command, printsKeys: true);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
-            var oldest = parsed.GetValue(revision) ?? await NewestAsync(call, cancellationToken);
-            var response = await call.AskAsync(
-                client => client.Kv.CompactAsync(oldest, parsed.GetValue(physical), cancellationToken),
-                cancellationToken);
+            var waits = parsed.GetValue(physical);
+            var response = parsed.GetValue(revision) is null ? await ReadAnyKeyAsync(call, cancellationToken) : null;
+            var oldest = parsed.GetValue(revision) ?? response!.Header.Revision;
+            try
+            {
+                response = await call.AskAsync<Answer>(
+                    async client => await client.Kv.CompactAsync(oldest, waits, cancellationToken), cancellationToken);
+            }
+            catch (QuorateException e) when (e.Reason == QuorateErrorReason.Compacted && response is not null && !waits)
+            {
+                // No history is left to discard. On a full disk, automatic compaction often gets there first.
+            }
+
             call.NewPrinter().PrintCompacted(response, oldest);
             return ExitCodes.Ok;
         });
@@ -42,10 +52,7 @@ internal static class CompactCommand
     }
 
     // Every response header has the current revision, so any read will do.
-    private static async Task<long> NewestAsync(ClientCall call, CancellationToken cancellationToken)
-    {
-        var response = await call.AskAsync(
+    private static async Task<Answer> ReadAnyKeyAsync(ClientCall call, CancellationToken cancellationToken) =>
+        await call.AskAsync(
             client => client.Kv.GetAsync(new byte[1], cancellationToken: cancellationToken), cancellationToken);
-        return response.Header.Revision;
-    }
 }
