@@ -21,6 +21,32 @@ public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
         Assert.True(TryTake(3, 3, 4));
     }
 
+    [Theory]
+    [InlineData(0, 5, false)]
+    [InlineData(25_000, 0, false)]
+    [InlineData(25_000, 5, true)]
+    public void Fragments_are_requested_only_for_a_backlog_under_a_limit_in_bytes(long bytes, long from, bool expected)
+    {
+        var watcher = new Watcher("key", new() { MaxBufferedBytes = bytes, StartRevision = from }, responsesMax: 1);
+
+        Assert.Equal(expected, watcher.ToRequest().Fragment);
+    }
+
+    [Fact]
+    public void Watch_that_has_caught_up_continues_without_fragments_until_it_is_interrupted()
+    {
+        var watcher = new Watcher("key", new() { MaxBufferedBytes = 25_000, StartRevision = 5 }, responsesMax: 1);
+        watcher.ToRequest();
+        watcher.OnCreated(default(AnswerHeader) with { Revision = 100 });
+        Assert.False(watcher.TryEndCatchUp());
+
+        watcher.TryTake(new() { Events = { new Protocol.Event { Kv = new() { ModRevision = 100 } } } }, default);
+
+        Assert.True(watcher.TryEndCatchUp());
+        Assert.True(watcher.ToRequest() is { Fragment: false, StartRevision: 101 });
+        Assert.True(watcher.ToRequest().Fragment);
+    }
+
     [Fact]
     public void Premature_progress_notification_does_not_make_a_paused_watch_skip_events()
     {

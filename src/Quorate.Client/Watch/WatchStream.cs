@@ -401,6 +401,7 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             watcher.State = WatcherState.Active;
             _active.Add(watcher.Id, watcher);
             watcher.OnCreated(header);
+            RecreateIfCaughtUp(watcher);
         }
 
         CreateNext();
@@ -415,6 +416,19 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         else if (!watcher.TryTake(response, header))
         {
             Leave(watcher, WatcherState.Parked);
+        }
+        else
+        {
+            RecreateIfCaughtUp(watcher);
+        }
+    }
+
+    private void RecreateIfCaughtUp(Watcher watcher)
+    {
+        if (watcher.TryEndCatchUp())
+        {
+            Leave(watcher, WatcherState.Waiting);
+            Enqueue(watcher);
         }
     }
 

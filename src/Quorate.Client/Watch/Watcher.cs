@@ -14,6 +14,9 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     // The approximate size of the objects that make up a response, or a key-value pair.
     private const int OverheadBytes = 200;
 
+    // A watch that lacks fewer revisions than this has caught up.
+    private const int BacklogRevisions = 32;
+
     private readonly long _addedAt = Stopwatch.GetTimestamp();
     private readonly List<Event> _pieces = [];
     private readonly Channel<WatchAnswer> _responses = Channel.CreateBounded<WatchAnswer>(
@@ -26,6 +29,8 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     private long _next = options.StartRevision;
     private long _bufferedBytes;
     private ulong _clusterId;
+    private long _createdAt;
+    private bool _usesFragments, _hasCaughtUp;
 
     /// <summary>The buffered responses.</summary>
     public ChannelReader<WatchAnswer> Responses => _responses.Reader;
@@ -54,6 +59,9 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     /// <summary>Builds the request that creates the watch, from the first revision that it has not received.</summary>
     public WatchCreateRequest ToRequest()
     {
+        // Fragments help only to keep a backlog within a limit in bytes. They are costly for etcd, whose time to split
+        // a response grows with the square of the number of events.
+        (_usesFragments, _hasCaughtUp) = (options.MaxBufferedBytes > 0 && _next > 0 && !_hasCaughtUp, false);
         _pieces.Clear();
         var request = new WatchCreateRequest
         {
@@ -62,7 +70,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
             StartRevision = _next,
             PrevKv = options.ReturnPrevious,
             WatchId = Id,
-            Fragment = true,
+            Fragment = _usesFragments,
 
             // Always request progress notifications. Without them, an idle watch's revision would not advance, and
             // could be compacted by the time the watch has to resume.
@@ -89,7 +97,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
             Fail(new QuorateException(QuorateErrorReason.Compacted, "the member has an older or different history"));
         }
 
-        _clusterId = header.ClusterId;
+        (_clusterId, _createdAt) = (header.ClusterId, header.Revision);
         _next = _next == 0 ? header.Revision + 1 : _next;
         if (!WasCreated && options.TellCreated)
         {
@@ -99,6 +107,13 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
         WasCreated = true;
         Refreshes = 0;
     }
+
+    /// <summary>
+    /// Returns true if the backlog has been received, so that the watch should be created again without fragments. Do
+    /// not call it after a progress notification, which etcd 3.4.23 may send ahead of events.
+    /// </summary>
+    public bool TryEndCatchUp() =>
+        _hasCaughtUp = _usesFragments && _pieces.Count == 0 && _next + BacklogRevisions > _createdAt;
 
     /// <summary>Records that all events up to the header's revision have been received.</summary>
     public void Reached(AnswerHeader header)
