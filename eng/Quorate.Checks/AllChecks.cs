@@ -41,6 +41,7 @@ internal sealed class AllChecks(CheckContext context) : ICheck
         "upgrade" when _old.Length > 0 => [["--old", _old]],
         "rot" => [["--lone"], ["--cluster"]],
         "full-disk" => [[], ["--leader"]],
+        "standby" when Needs.FindEtcdProgram("etcd") is { } etcd => [[], ["--etcd", etcd]],
         "soak" when !context.IsShort =>
             [["--seed", $"{Day}"], ["--seed", $"{2 * Day}", "--nodes", "5", "--round-trip-ms", "160"]],
 

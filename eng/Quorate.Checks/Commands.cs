@@ -20,7 +20,7 @@ public static class Commands
         new("security", c => new Security(c), "Rotate certificates, and send bad logins, under load."),
         new("locks", c => new LockRelease(c), "Acquire and release locks during kills and pauses."),
         new("contention", c => new Contention(c), "Run many transactions on the same keys."),
-        new("standby", c => new Standby(c), "Mirror to a standby through kills and a compaction."),
+        new("standby", c => new Standby(c), "Mirror to a standby through kills, a compaction and data loss."),
         new("dumps", c => new Dumps(c), "Load and save a dump that is larger than the shell's heap."),
         new("kill-leader", c => new KillLeader(c), "Kill the leader under load, and measure failover."),
         new("kill-all", c => new KillAll(c), "Kill all nodes under load, and look for lost writes."),

@@ -11,6 +11,8 @@ public class RealNode : ClusterFixture
 
     public string Name { get; init; } = "n1";
 
+    public ClientLimits? Limits { get; set; }
+
     public string PeerEndpoint => new Uri(Cluster.Nodes[0].PeerUrl).Authority;
 
     public override Task InitializeAsync() => IsUnconfigured ? Cluster.Nodes[0].StartAsync() : base.InitializeAsync();
@@ -30,5 +32,6 @@ public class RealNode : ClusterFixture
     {
         (node.Name, node.InitialCluster, node.StartsUnconfigured) = (Name, [], IsUnconfigured);
         node.Auth = new() { BcryptCost = 4 };
+        node.Limits = Limits ?? node.Limits;
     }
 }

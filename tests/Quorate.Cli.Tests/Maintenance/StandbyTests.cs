@@ -4,22 +4,9 @@ using Quorate.Client;
 
 namespace Quorate.Cli.Tests.Maintenance;
 
-/// <summary><c>make-mirror --standby</c> between separate clusters, which mirror the prefix <c>p/</c>.</summary>
-public sealed class StandbyTests : IAsyncLifetime
+/// <summary><c>make-mirror --standby</c> between separate clusters.</summary>
+public sealed class StandbyTests : StandbyFixture
 {
-    private const string PositionKey = "p/__quorate_mirror__", Following = "following changes";
-
-    private readonly RealNode _source = new(), _destination = new(), _third = new();
-
-    private IKvClient From => _source.Client.Kv;
-
-    private IKvClient To => _destination.Client.Kv;
-
-    public Task InitializeAsync() => Task.WhenAll(_source.InitializeAsync(), _destination.InitializeAsync());
-
-    public Task DisposeAsync() =>
-        Task.WhenAll(_source.DisposeAsync(), _destination.DisposeAsync(), _third.DisposeAsync());
-
     [Fact]
     public async Task Backlog_is_written_in_one_transaction_with_the_position()
     {
@@ -51,38 +38,6 @@ public sealed class StandbyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Restore_is_repaired_although_cluster_id_revision_and_last_change_are_the_same()
-    {
-        await _third.InitializeAsync();
-        await Task.WhenAll(From.PutAsync("p/lost", "1"), _third.Client.Kv.PutAsync("p/restored", "1"));
-        var last = await Task.WhenAll(From.PutAsync("p/last", "1"), _third.Client.Kv.PutAsync("p/last", "1"));
-        await SyncAsync();
-        var position = await ReadPositionAsync() with { SourceCluster = last[1].Header.ClusterId };
-        await To.PutAsync(PositionKey, position.ToBytes());
-
-        using var mirror = StartBetween(_third.Endpoint, _destination.Endpoint);
-
-        await mirror.AwaitAsync("Resuming after revision 3");
-        await AwaitEqualAsync(_third, _destination);
-    }
-
-    [Fact]
-    public async Task Source_that_lost_its_data_is_followed_only_once_it_is_restored()
-    {
-        await Task.WhenAll(_third.InitializeAsync(), From.PutAsync("p/a", "1"));
-        using var link = new FaultyLink(_source.Endpoint);
-        using var mirror = StartBetween(link.Endpoint, _destination.Endpoint);
-        await mirror.AwaitAsync(Following);
-
-        link.Reconnect(_third.Endpoint);
-        await mirror.AwaitErrorAsync("replaced by an empty cluster");
-        await AwaitEqualAsync();
-
-        await _third.Client.Kv.PutAsync("p/restored", "1");
-        await AwaitEqualAsync(_third, _destination);
-    }
-
-    [Fact]
     public async Task Idle_mirror_repairs_a_destination_that_was_restored()
     {
         await From.PutAsync("p/a", "old");
@@ -101,8 +56,8 @@ public sealed class StandbyTests : IAsyncLifetime
     [Fact]
     public async Task Late_write_of_a_replaced_mirror_has_no_effect()
     {
-        using var link = new FaultyLink(_destination.Endpoint);
-        using var first = StartBetween(_source.Endpoint, link.Endpoint);
+        using var link = new FaultyLink(Destination.Endpoint);
+        using var first = StartBetween(Source.Endpoint, link.Endpoint);
         await first.AwaitAsync(Following);
         link.IsCut = true;
         await From.PutAsync("p/a", "old");
@@ -137,7 +92,7 @@ public sealed class StandbyTests : IAsyncLifetime
     public async Task Lag_grows_while_a_policy_blocks_the_mirror_and_an_incomplete_standby_is_not_promoted()
     {
         await FillAsync(From, "p/", 100);
-        await _destination.RunAsync("policy", "set", "p/", "--max-keys=50");
+        await Destination.RunAsync("policy", "set", "p/", "--max-keys=50");
         var address = Ports.TakeAddress();
         using var mirror = Start($"--listen-metrics={address}");
         await mirror.AwaitErrorAsync("max-keys");
@@ -145,7 +100,7 @@ public sealed class StandbyTests : IAsyncLifetime
         await Wait.UntilAsync(async () => !await IsCaughtUpAsync(address));
         Assert.Contains("incomplete", (await RunAsync("--promote")).Error);
 
-        await _destination.RunAsync("policy", "set", "p/", "--max-keys=101");
+        await Destination.RunAsync("policy", "set", "p/", "--max-keys=101");
 
         await Wait.UntilAsync(() => IsCaughtUpAsync(address));
         await AwaitEqualAsync();
@@ -177,29 +132,29 @@ public sealed class StandbyTests : IAsyncLifetime
 
         Assert.Contains("was promoted", (await mirror.EndAsync()).Error);
         Assert.Contains("was promoted", (await RunAsync("--force")).Error);
-        Assert.Equal(["p/detached=1"], await ReadAsync(_destination));
+        Assert.Equal(["p/detached=1"], await ReadAsync(Destination));
     }
 
     [Fact]
     public async Task Chain_of_standbys_without_a_prefix_does_not_copy_positions()
     {
-        await Task.WhenAll(_third.InitializeAsync(), From.PutAsync("p/a", "1"));
-        using var first = LongRun.Start(_source, "make-mirror", _destination.Endpoint, "--standby");
+        await Task.WhenAll(Third.InitializeAsync(), From.PutAsync("p/a", "1"));
+        using var first = LongRun.Start(Source, "make-mirror", Destination.Endpoint, "--standby");
         await first.AwaitAsync(Following);
-        using var second = LongRun.Start(_destination, "make-mirror", _third.Endpoint, "--standby");
+        using var second = LongRun.Start(Destination, "make-mirror", Third.Endpoint, "--standby");
         await second.AwaitAsync("Compared 1 key ");
 
         await From.PutAsync("p/b", "2");
 
-        await AwaitEqualAsync(_source, _third);
-        Assert.Contains("2 keys", (await _destination.RunAsync("make-mirror", _third.Endpoint, "--verify")).Out);
+        await AwaitEqualAsync(Source, Third);
+        Assert.Contains("2 keys", (await Destination.RunAsync("make-mirror", Third.Endpoint, "--verify")).Out);
     }
 
     [Fact]
     public async Task Users_need_no_permission_outside_the_prefix()
     {
         await From.PutAsync("p/a", "1", new() { TimeToLive = TimeSpan.FromHours(1) });
-        foreach (var (node, access) in new[] { (_source, "read"), (_destination, "readwrite") })
+        foreach (var (node, access) in new[] { (Source, "read"), (Destination, "readwrite") })
         {
             string[] lines =
             [
@@ -222,14 +177,14 @@ public sealed class StandbyTests : IAsyncLifetime
     public async Task Swapped_sides_and_overlapping_prefixes_are_rejected_without_a_write()
     {
         await From.PutAsync("p/a", "1");
-        await AssertRejectedAsync("the source has 0", _destination, _source, "--prefix=p/");
+        await AssertRejectedAsync("the source has 0", Destination, Source, "--prefix=p/");
         await SyncAsync();
 
-        await AssertRejectedAsync("the source is a standby", _destination, _source, "--prefix=p/");
-        await AssertRejectedAsync("overlaps", _source, _destination, "--prefix=p/a", "--force");
-        await AssertRejectedAsync("overlaps", _source, _destination, "--force");
-        await AssertRejectedAsync("of the prefix 'p/'", _source, _destination, "--prefix=q/", "--dest-prefix=p/");
-        await AssertRejectedAsync("its own source", _source, _source, "--prefix=p/", "--no-dest-prefix", "--force");
+        await AssertRejectedAsync("the source is a standby", Destination, Source, "--prefix=p/");
+        await AssertRejectedAsync("overlaps", Source, Destination, "--prefix=p/a", "--force");
+        await AssertRejectedAsync("overlaps", Source, Destination, "--force");
+        await AssertRejectedAsync("of the prefix 'p/'", Source, Destination, "--prefix=q/", "--dest-prefix=p/");
+        await AssertRejectedAsync("its own source", Source, Source, "--prefix=p/", "--no-dest-prefix", "--force");
 
         static async Task AssertRejectedAsync(string reason, RealNode from, RealNode to, params string[] flags)
         {
@@ -265,49 +220,5 @@ public sealed class StandbyTests : IAsyncLifetime
         await From.PutAsync("p/a", "1");
 
         Assert.Contains("in 1 key", (await RunAsync("--verify")).Error);
-    }
-
-    private static Task FillAsync(IKvClient kv, string prefix, int count) => Task.WhenAll(
-        Enumerable.Range(0, count).Select(i => new Op.Put($"{prefix}{i:D4}", "1")).Chunk(100)
-            .Select(puts => kv.TxnAsync(new Txn { Then = puts })));
-
-    private static async Task<IEnumerable<string>> ReadAsync(RealNode node) =>
-        from kv in (await node.Client.Kv.GetAsync(KeyRange.Prefix("p/"))).KeyValues
-        where kv.Key != PositionKey
-        select $"{kv.Key}={kv.Value}";
-
-    private static async Task<bool> IsCaughtUpAsync(string address)
-    {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        var lines = (await http.GetStringAsync(new Uri($"http://{address}/metrics"))).Split('\n');
-        return lines.Contains("quorate_mirror_lag_seconds 0");
-    }
-
-    private static Task AwaitEqualAsync(RealNode from, RealNode to) =>
-        Wait.UntilAsync(async () => (await ReadAsync(from)).SequenceEqual(await ReadAsync(to)));
-
-    private static LongRun StartBetween(string from, string to, params string[] flags) =>
-        LongRun.StartAt(from, ["make-mirror", to, "--standby", "--prefix=p/", .. flags]);
-
-    private LongRun Start(params string[] flags) => StartBetween(_source.Endpoint, _destination.Endpoint, flags);
-
-    private Task AwaitEqualAsync() => AwaitEqualAsync(_source, _destination);
-
-    private async Task<StandbyPosition> ReadPositionAsync(long revision = 0) =>
-        StandbyPosition.Parse((await To.GetAsync(PositionKey, new() { Revision = revision })).First)!;
-
-    private async Task<TestRun> RunAsync(params string[] flags)
-    {
-        using var run = Start(flags);
-        return await run.EndAsync();
-    }
-
-    // Runs the mirror until the sides are equal, and returns its output.
-    private async Task<string> SyncAsync()
-    {
-        using var mirror = Start();
-        await mirror.AwaitAsync(Following);
-        await AwaitEqualAsync();
-        return (await mirror.StopAsync()).Out;
     }
 }

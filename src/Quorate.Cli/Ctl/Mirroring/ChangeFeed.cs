@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Quorate.Cli.Common;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Mirroring;
@@ -6,6 +7,9 @@ namespace Quorate.Cli.Ctl.Mirroring;
 /// <summary>Watches the source, and combines the revisions that have arrived into batches.</summary>
 internal sealed class ChangeFeed : IAsyncDisposable
 {
+    /// <summary>The error code for a revision that the source cannot send.</summary>
+    public const string RevisionTooLarge = "memory_budget";
+
     private const int BufferBytes = 32 << 20;
 
     // A batch of this size suggests that the watch has fallen behind.
@@ -19,6 +23,9 @@ internal sealed class ChangeFeed : IAsyncDisposable
     private readonly MirrorWriter _writer;
     private readonly CancellationTokenSource _closed;
     private readonly IAsyncEnumerator<WatchAnswer> _responses;
+
+    // A watch without events. It fails as soon as the connection is lost, while the other may still have a backlog.
+    private readonly Task _connection = Task.CompletedTask;
     private Task<bool> _arrival;
     private IReadOnlyList<WatchEvent> _events = [];
     private int _next;
@@ -31,6 +38,13 @@ internal sealed class ChangeFeed : IAsyncDisposable
     {
         (_pair, _writer, Revision) = (pair, writer, revision);
         _closed = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        if (detectsRollback)
+        {
+            var silent = new WatchOptions { DetectsRollback = true, IgnorePuts = true, IgnoreDeletes = true };
+            _connection = pair.Source.Call.Client.Watch.WatchAsync(pair.Source.PositionKey, silent)
+                .FirstAsync(_closed.Token).AsTask();
+        }
+
         var options = new WatchOptions
         {
             StartRevision = revision + 1,
@@ -60,6 +74,9 @@ internal sealed class ChangeFeed : IAsyncDisposable
         (_arrival, _activeAt) = (_responses.MoveNextAsync().AsTask(), Stopwatch.GetTimestamp());
     }
 
+    /// <summary>Throws if the connection was lost, so that later reads may have come from another source.</summary>
+    public Task CheckConnectionAsync() => _connection.IsCompleted ? _connection : Task.CompletedTask;
+
     /// <summary>Waits briefly until there is something to read.</summary>
     public async Task WaitAsync()
     {
@@ -75,6 +92,7 @@ internal sealed class ChangeFeed : IAsyncDisposable
     /// </summary>
     /// <param name="skipsVersions">If false, the batch ends before a revision that changes one of its keys.</param>
     /// <returns>The changes, and the number of events that they stand for.</returns>
+    /// <exception cref="CommandException">Its code may be <see cref="RevisionTooLarge"/>.</exception>
     public async Task<(List<MirrorChange> Changes, int Events)> ReadAsync(bool skipsVersions)
     {
         _closed.Token.ThrowIfCancellationRequested();
@@ -115,6 +133,16 @@ internal sealed class ChangeFeed : IAsyncDisposable
 
         if (events == 0 && _arrival.IsCompleted)
         {
+            if (_arrival.Exception?.GetBaseException() is QuorateException { ServerMessage: MirrorSide.OverBudget })
+            {
+                throw new CommandException(
+                    $"a revision after {Revision} is too large for the source to send; raise its "
+                    + "--memory-budget-bytes, or use --standby, which compares the keys instead")
+                {
+                    Code = RevisionTooLarge,
+                };
+            }
+
             // If the watch has failed, this throws.
             await _arrival;
         }
@@ -129,7 +157,7 @@ internal sealed class ChangeFeed : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _closed.CancelAsync();
-        await ((Task)_arrival).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_arrival, _connection).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _responses.DisposeAsync();
         _closed.Dispose();
     }

@@ -53,7 +53,8 @@ internal sealed class MirrorCommand(CliContext context)
 
     private readonly Option<bool> _force = new("--force")
     {
-        Description = "Let --standby overwrite a destination that it rejects, or --promote accept an incomplete one.",
+        Description =
+            "Let --standby overwrite a rejected or halted destination, or --promote accept an incomplete one.",
     };
 
     private readonly Option<string> _metrics = new("--listen-metrics")
@@ -141,7 +142,7 @@ internal sealed class MirrorCommand(CliContext context)
         if (parsed.GetValue(_standby))
         {
             var store = new StandbyStore(pair.Destination, parsed.GetValue(_operations));
-            var standby = new Standby(pair, store, new StandbyClaim(pair, store, parsed.GetValue(_force)), status);
+            var standby = new Standby(pair, store, status, parsed.GetValue(_force));
             await RunUntilStoppedAsync(standby.RunAsync, () => standby.ResumeHint);
         }
         else

@@ -39,23 +39,41 @@ internal sealed record MirrorPair(MirrorSide Source, MirrorSide Destination)
         // Both sides are known only as far as the page that ends first.
         var end = new[] { EndOf(Source, pages[0]), EndOf(Destination, pages[1]) }.Min();
         var found = UpToEnd(Destination, pages[1]).ToDictionary(static kv => kv.Key);
+        found.Remove(Destination.PositionKey);
         var wanted = new List<MirrorChange>();
         foreach (var kv in UpToEnd(Source, pages[0]))
         {
             AddChange(wanted, kv);
         }
 
-        var puts = wanted.FindAll(change => !found.Remove(change.Key, out var copy) || !Matches(change, copy));
-        found.Remove(Destination.PositionKey);
+        var puts = wanted.FindAll(change => !found.TryGetValue(change.Key, out var copy) || !Matches(change, copy));
+        var extra = found.Keys.Except(wanted.Select(static change => change.Key));
 
         // Deletes come first, so that they make space for the puts under a limit.
-        return new Page([.. found.Keys.Select(static key => new MirrorChange(key, null)), .. puts], wanted.Count, end);
+        return new Page([.. extra.Select(static key => new MirrorChange(key, null)), .. puts], wanted.Count, end)
+        {
+            Copies = found,
+            Originals = pages[0].KeyValues,
+        };
 
         IEnumerable<KeyValue> UpToEnd(MirrorSide side, GetAnswer page) =>
             page.KeyValues.TakeWhile(kv => end is not { } last || side.NameOf(kv.Key) <= last);
 
         bool Matches(MirrorChange change, KeyValue copy) => change.Source!.Value == copy.Value && (lease is null
             || (copy.Lease == LeaseId.None ? !change.IsLeased : change.IsLeased && copy.Lease == lease));
+    }
+
+    /// <summary>Compares one page with the current destination. Returns null if the revision is compacted.</summary>
+    public async Task<Page?> TryCompareAsync(Bytes? after, long revision, LeaseId lease, CancellationToken stop)
+    {
+        try
+        {
+            return await CompareAsync(after, (revision, 0), lease, stop);
+        }
+        catch (QuorateException e) when (e.Reason == QuorateErrorReason.Compacted)
+        {
+            return null;
+        }
     }
 
     /// <summary>Rejects a mirror within one cluster that would write to, or delete, the keys that it reads.</summary>
@@ -94,5 +112,12 @@ internal sealed record MirrorPair(MirrorSide Source, MirrorSide Destination)
     /// <param name="Repairs">The changes that would make the destination equal to the source.</param>
     /// <param name="Keys">How many keys the source has in the page.</param>
     /// <param name="Next">The name after which the next page starts; null if this was the last.</param>
-    public sealed record Page(List<MirrorChange> Repairs, int Keys, Bytes? Next);
+    public sealed record Page(List<MirrorChange> Repairs, int Keys, Bytes? Next)
+    {
+        /// <summary>What the destination has in the page.</summary>
+        public required Dictionary<Bytes, KeyValue> Copies { get; init; }
+
+        /// <summary>The keys that were read from the source, which may extend beyond the page.</summary>
+        public required IReadOnlyList<KeyValue> Originals { get; init; }
+    }
 }

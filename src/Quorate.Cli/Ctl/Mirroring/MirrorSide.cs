@@ -11,6 +11,9 @@ namespace Quorate.Cli.Ctl.Mirroring;
 /// </param>
 internal sealed class MirrorSide(ClientCall call, Bytes prefix, Action<QuorateException>? onRetry)
 {
+    /// <summary>The server's error for a response or a watch that does not fit its memory.</summary>
+    public const string OverBudget = "quorate: memory budget exceeded";
+
     private const int PageKeysMax = 1000, PageBytes = 4 << 20, PageGrowth = 4;
 
     private long _pageKeys = 16;
@@ -38,19 +41,22 @@ internal sealed class MirrorSide(ClientCall call, Bytes prefix, Action<QuorateEx
     public async Task<AnswerHeader> ReadHeaderAsync(CancellationToken stop) =>
         (await GetAsync(PositionKey, new() { CountOnly = true }, stop)).Header;
 
-    /// <summary>Whether a revision is neither compacted nor in the future.</summary>
-    public async Task<bool> HasRevisionAsync(long revision, CancellationToken stop)
+    /// <summary>Reads at a revision. Returns null if it is compacted for these keys, or in the future.</summary>
+    public async Task<GetAnswer?> TryGetAsync(KeyRange keys, GetOptions options, CancellationToken stop)
     {
         try
         {
-            await GetAsync(PositionKey, new() { CountOnly = true, Revision = revision }, stop);
-            return true;
+            return await GetAsync(keys, options, stop);
         }
         catch (QuorateException e) when (e.Reason is QuorateErrorReason.Compacted or QuorateErrorReason.FutureRevision)
         {
-            return false;
+            return null;
         }
     }
+
+    /// <summary>Whether all keys can be read at a revision.</summary>
+    public async Task<bool> HasRevisionAsync(long revision, CancellationToken stop) =>
+        await TryGetAsync(Keys, new() { CountOnly = true, Revision = revision }, stop) is not null;
 
     /// <summary>Counts the keys other than the position.</summary>
     public async Task<long> CountAsync(CancellationToken stop) =>
@@ -77,7 +83,7 @@ internal sealed class MirrorSide(ClientCall call, Bytes prefix, Action<QuorateEx
                 return await client.Kv.GetAsync(rest, new() { Limit = _pageKeys, Revision = revision }, stop);
             }
             catch (QuorateException e) when (e.Reason is QuorateErrorReason.Timeout or QuorateErrorReason.TooLarge
-                || e.ServerMessage == "quorate: memory budget exceeded")
+                || e.ServerMessage == OverBudget)
             {
                 _pageKeys = Math.Max(1, _pageKeys / PageGrowth);
                 throw;

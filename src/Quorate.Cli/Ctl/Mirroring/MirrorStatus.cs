@@ -19,8 +19,12 @@ internal sealed class MirrorStatus(CliContext context) : IDisposable
     private (string? Text, long At) _warning;
     private long _revision, _changes, _retries, _changedAt;
     private bool _isConsistent;
+    private volatile bool _isHalted;
 
     public MirrorLag Lag { get; } = new(context.Time);
+
+    /// <summary>Whether the mirror waits for an operator.</summary>
+    public bool IsHalted { get => _isHalted; set => _isHalted = value; }
 
     /// <summary>Runs a mirror, and meanwhile samples the source's revision and shows the progress.</summary>
     public async Task ObserveAsync(MirrorSide source, Func<CancellationToken, Task> run, CancellationToken stop)
@@ -57,9 +61,18 @@ internal sealed class MirrorStatus(CliContext context) : IDisposable
             if (_warning.Text is null || context.Time.GetElapsedTime(_warning.At) >= pause)
             {
                 _warning = (message, context.Time.GetTimestamp());
-                _display.Dispose();
-                context.Error.WriteLine($"warning: {TerminalText.Escape(message)} (retrying)");
+                Warn($"{message} (retrying)");
             }
+        }
+    }
+
+    /// <summary>Prints a warning in place of the progress line.</summary>
+    public void Warn(string message)
+    {
+        lock (_gate)
+        {
+            _display.Dispose();
+            context.Error.WriteLine($"warning: {TerminalText.Escape(message)}");
         }
     }
 
@@ -79,10 +92,12 @@ internal sealed class MirrorStatus(CliContext context) : IDisposable
         var lag = Lag.Read();
         lock (_gate)
         {
+            var (halted, consistent) = IsHalted ? (1, 0) : (0, _isConsistent ? 1 : 0);
             return Format("quorate_mirror_lag_seconds", lag.Time.TotalSeconds, "Age of the oldest missing revision.")
                 + Format("quorate_mirror_lag_revisions", lag.Revisions, "Revisions that the destination lacks.")
                 + Format("quorate_mirror_revision", _revision, "The last source revision that was mirrored.")
-                + Format("quorate_mirror_consistent", _isConsistent ? 1 : 0, "0 while the copy is incomplete.")
+                + Format("quorate_mirror_consistent", consistent, "0 while the copy is incomplete or halted.")
+                + Format("quorate_mirror_halted", halted, "1 if the source is not followed until an operator decides.")
                 + Format("quorate_mirror_changes_total", _changes, "Puts and deletes that were mirrored.")
                 + Format("quorate_mirror_retries_total", _retries, "Failures that were retried.");
         }
@@ -122,8 +137,9 @@ internal sealed class MirrorStatus(CliContext context) : IDisposable
                 var isActive = lag > IdleTime || context.Time.GetElapsedTime(_changedAt) < IdleTime;
                 if (_revision > 0 && (context.CanDraw || isActive))
                 {
+                    var state = IsHalted ? "halted " : _isConsistent ? "" : "copying ";
                     _display.Report(
-                        $"{(_isConsistent ? "" : "copying ")}at revision {_revision}", _changes, total: null,
+                        $"{state}at revision {_revision}", _changes, total: null,
                         string.Create(CultureInfo.InvariantCulture, $", lag {lag.TotalSeconds:F1} s"));
                 }
             }

@@ -6,42 +6,53 @@ namespace Quorate.Cli.Ctl.Mirroring;
 
 /// <summary>The mirror with <c>--standby</c>: keeps the destination equal to the source, through any failure.</summary>
 /// <remarks>
-/// Neither the cluster id nor the revision always reveals that the source was restored, so each new watch is
-/// accompanied by a scan that compares all keys. The same scan makes the initial copy and repairs the gap after a
-/// compaction. It alternates with the changes, and reads each page at the revision that they have reached. So it
-/// writes nothing to a correct standby, and may take longer than the source keeps its history.
+/// Each new watch is preceded by a <see cref="SourceCheck"/>. If that finds differences that are safe to repair, or if
+/// the standby is new, a scan copies them. The scan alternates with the changes, and reads each page at the revision
+/// that they have reached. So it may take longer than the source keeps its history.
 /// </remarks>
-internal sealed class Standby(MirrorPair pair, StandbyStore store, StandbyClaim claim, MirrorStatus status)
+internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus status, bool isForced)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleCheckInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleSaveInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LeaseTtl = TimeSpan.FromMinutes(1);
 
+    private readonly StandbyClaim _claim = new(pair, store, isForced);
+
     // The position to store with the next write.
     private StandbyPosition _position = new() { Revision = 0, SourcePrefix = "" };
     private Scan _scan = new();
     private long _savedAt, _checkedAt, _renewedAt;
-    private bool _hasStarted;
+    private bool _hasStarted, _skipsChanges;
 
     /// <summary>A message that explains how to resume the mirror.</summary>
-    public string ResumeHint => store.Position is { Consistent: true, Revision: var revision }
-        ? $"Mirrored up to revision {revision}; run the command again to resume"
-        : "The standby may be incomplete; run the command again to resume";
+    public string ResumeHint => store.Position switch
+    {
+        { Halted: not null, Revision: var revision } => $"The standby remains halted at revision {revision}",
+        { Consistent: true, Revision: var revision } =>
+            $"Mirrored up to revision {revision}; run the command again to resume",
+        _ => "The standby may be incomplete; run the command again to resume",
+    };
 
-    /// <summary>Runs until it is cancelled or loses the standby. Wrong credentials end it only at startup.</summary>
+    /// <summary>Runs until it is cancelled, loses the standby or meets an error that no retry can fix.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         while (true)
         {
             try
             {
-                await claim.AcquireAsync(stop);
-                await ResumeAsync(stop);
-                await FollowAsync(stop);
+                await store.LoadAsync(stop);
+                status.IsHalted = store.Position?.Halted is not null;
+                await _claim.AcquireAsync(stop);
+                await FollowAsync(await ResumeAsync(stop), stop);
+            }
+            catch (CommandException e) when (e.Code == ChangeFeed.RevisionTooLarge)
+            {
+                _skipsChanges = true;
+                status.Print($"A revision after {_position.Revision} is too large for the source to send");
             }
             catch (Exception e) when ((e as QuorateException ?? e.InnerException) is QuorateException fault
-                && (_hasStarted || !(fault.IsAboutSecurity || fault.Reason == QuorateErrorReason.Unsupported)))
+                && !IsPermanent(fault))
             {
                 status.OnRetry(
                     fault.Reason == QuorateErrorReason.Compacted ? "source: the watch was interrupted" : e.Message);
@@ -50,31 +61,107 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, StandbyClaim 
         }
     }
 
-    private async Task ResumeAsync(CancellationToken stop)
+    // A canceled watch has no inner exception, and its reason may pass. Credentials that have worked may work again,
+    // for example once a restore is complete.
+    private bool IsPermanent(QuorateException fault) =>
+        fault is { Reason: QuorateErrorReason.InvalidArgument, InnerException: not null }
+        || (!_hasStarted && (fault.IsAboutSecurity || fault.Reason == QuorateErrorReason.Unsupported));
+
+    // Returns the revision after which to follow the source.
+    private async Task<long> ResumeAsync(CancellationToken stop)
     {
-        var (stored, source) = (store.Position!, await pair.Source.ReadHeaderAsync(stop));
-        var gap = stored.Revision == 0 ? "Starting a new standby"
-            : stored.SourceCluster != source.ClusterId || stored.Revision > source.Revision
-                ? "The source was restored or replaced"
-            : !await pair.Source.HasRevisionAsync(stored.Revision, stop)
-                ? $"The source has compacted revision {stored.Revision}"
-            : null;
-        _scan = new Scan { IsRepairing = gap is not null || !stored.Consistent };
-        _position = stored with
-        {
-            SourceCluster = source.ClusterId,
-            Lease = await store.TryRenewLeaseAsync(stop) ? stored.Lease : 0,
-        };
+        var stored = store.Position!;
+        _position = stored with { Forced = isForced, Lease = await store.TryRenewLeaseAsync(stop) ? stored.Lease : 0 };
         _renewedAt = Stopwatch.GetTimestamp();
-        await ApplyAsync([], gap is null ? stored.Revision : source.Revision, count: 0, stop);
-        status.Print($"{gap ?? $"Resuming after revision {stored.Revision}"}; comparing all keys");
+        status.OnProgress(stored.Revision, changes: 0, stored.Consistent);
+        if (stored.Revision == 0)
+        {
+            return await StartOverAsync("Starting a new standby", stop);
+        }
+
+        var check = new SourceCheck(pair, _position);
+        var problem = stored.Halted ?? await check.CheckIdentityAsync(stop);
+        var hasChanges = problem is null && !_skipsChanges && await pair.Source.HasRevisionAsync(stored.Revision, stop);
+        if (problem is null)
+        {
+            status.Print(
+                (hasChanges || _skipsChanges ? "Resuming after" : "The source has compacted")
+                + $" revision {stored.Revision}; comparing all keys");
+            problem = await check.CompareAsync(() => CheckPositionAsync(stop), stop);
+        }
+
+        if (problem is not null)
+        {
+            // A flag that stays in a service's command line is not a decision about this source.
+            await (isForced && !stored.Forced && _savedAt == 0 ? Task.CompletedTask : HaltAsync(problem, stop));
+            return await StartOverAsync("Overwriting the standby because of --force", stop);
+        }
+
+        _position = check.EqualAt > 0 ? check.Updated with { Verified = check.EqualAt } : check.Updated;
+        if (check.EqualAt > 0 && !_skipsChanges && await pair.Source.HasRevisionAsync(check.EqualAt, stop))
+        {
+            _scan = new Scan { IsDone = true, Keys = check.Keys };
+            return check.EqualAt;
+        }
+
+        _scan = new Scan();
+        return hasChanges && await pair.Source.HasRevisionAsync(stored.Revision, stop)
+            ? stored.Revision
+            : (await pair.Source.ReadHeaderAsync(stop)).Revision;
     }
 
-    private async Task FollowAsync(CancellationToken stop)
+    private async Task<long> StartOverAsync(string reason, CancellationToken stop)
     {
-        await using var feed = new ChangeFeed(pair, store.Writer, _position.Revision, detectsRollback: true, stop);
+        var source = await pair.Source.ReadHeaderAsync(stop);
+        _position = _position with
+        {
+            Revision = source.Revision,
+            Consistent = false,
+            Halted = null,
+            Verified = 0,
+            Newest = null,
+            SourceCluster = source.ClusterId,
+        };
+        (_scan, status.IsHalted) = (new Scan(), false);
+        status.Print($"{reason}; comparing all keys");
+        return source.Revision;
+    }
+
+    // Waits for an operator. It ends only with an exception, for example after a promotion or a takeover.
+    private async Task HaltAsync(string problem, CancellationToken stop)
+    {
+        status.IsHalted = true;
+        status.Lag.OnMirrored(0);
+        await SaveAsync([], store.Position! with { Halted = problem, Forced = isForced }, stop);
+        status.Warn(
+            $"{problem}. Mirroring has stopped, and the standby keeps its keys. To switch over to it, run this command "
+            + "with --promote. To overwrite it with this source instead, which deletes the keys that the source lacks, "
+            + $"{(isForced ? "start the mirror once without --force, and then" : "restart the mirror")} with --force");
+        while (true)
+        {
+            await Task.Delay(IdleCheckInterval, stop);
+            await CheckPositionAsync(stop);
+        }
+    }
+
+    private async Task FollowAsync(long revision, CancellationToken stop)
+    {
+        await using var feed = new ChangeFeed(pair, store.Writer, revision, detectsRollback: true, stop);
         await feed.OpenAsync();
-        _hasStarted = true;
+
+        // From here on, a change of the source ends the watch.
+        if (await new SourceCheck(pair, _position).CheckIdentityAsync(stop) is { } problem)
+        {
+            await HaltAsync(problem, stop);
+        }
+
+        (_hasStarted, _skipsChanges) = (true, false);
+        if (_scan.IsDone)
+        {
+            await ApplyAsync([], revision, count: 0, stop);
+            await OnComparedAsync(revision, stop);
+        }
+
         while (true)
         {
             var (changes, events) = await feed.ReadAsync(skipsVersions: true);
@@ -84,9 +171,10 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, StandbyClaim 
                 await pair.Source.Call.Client.Watch.RequestProgressAsync(stop);
             }
 
+            _position = _position.WithNewest(changes.Select(static change => change.Source));
             await ApplyAsync(changes, feed.Revision, events, stop);
             await MaintainAsync(stop);
-            if (_scan.IsDone || !await TryScanPageAsync(stop))
+            if (_scan.IsDone || !await TryScanPageAsync(feed, stop))
             {
                 await feed.WaitAsync();
             }
@@ -94,35 +182,29 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, StandbyClaim 
     }
 
     // Returns false if the changes must first pass a compaction.
-    private async Task<bool> TryScanPageAsync(CancellationToken stop)
+    private async Task<bool> TryScanPageAsync(ChangeFeed feed, CancellationToken stop)
     {
         var revision = _position.Revision;
-        MirrorPair.Page page;
-        try
-        {
-            page = await pair.CompareAsync(_scan.Next, (revision, 0), new LeaseId(_position.Lease), stop);
-        }
-        catch (QuorateException e) when (e.Reason == QuorateErrorReason.Compacted)
+        if (await pair.TryCompareAsync(_scan.Next, revision, new LeaseId(_position.Lease), stop) is not { } page)
         {
             return false;
         }
 
-        if (page.Repairs.FindIndex(static change => StandbyPosition.IsKey(change.Key)) is >= 0 and var other)
-        {
-            throw StandbyClaim.Overlap(page.Repairs[other].Key);
-        }
-
+        await feed.CheckConnectionAsync();
+        StandbyClaim.RejectOverlap(page);
         _scan.Add(page, revision);
+        _position = _position.WithNewest(page.Originals);
         await ApplyAsync(page.Repairs, revision, page.Repairs.Count, stop);
-        if (_scan.IsDone)
-        {
-            await MaintainAsync(stop);
-            status.Print(
-                $"Compared {Plural.Of(_scan.Keys, "key")} and updated {_scan.Repairs} as of revision {revision}; "
-                + "following changes");
-        }
-
+        await (_scan.IsDone ? OnComparedAsync(revision, stop) : Task.CompletedTask);
         return true;
+    }
+
+    private async Task OnComparedAsync(long revision, CancellationToken stop)
+    {
+        await MaintainAsync(stop);
+        status.Print(
+            $"Compared {Plural.Of(_scan.Keys, "key")} and updated {_scan.Repairs} as of revision {revision}; "
+            + "following changes");
     }
 
     private async Task ApplyAsync(List<MirrorChange> changes, long revision, int count, CancellationToken stop)
@@ -134,25 +216,42 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, StandbyClaim 
             _position = _position with { Lease = lease.Id.Value };
         }
 
-        var reached = _position with { Revision = revision, Consistent = _scan.IsConsistentAt(revision) };
+        var isConsistent = _scan.IsConsistentAt(revision);
+        var reached = _position with
+        {
+            Revision = revision,
+            Consistent = isConsistent,
+            Verified = isConsistent && (count > 0 || !_position.Consistent) ? revision : _position.Verified,
+        };
         await store.Writer.WriteAsync(
             changes, (part, isLast) => SaveAsync(part, isLast ? reached : _position with { Consistent = false }, stop));
         _position = reached;
-        status.OnProgress(revision, count, reached.Consistent);
-        status.Lag.OnMirrored(reached.Consistent ? revision : 0);
+        status.OnProgress(revision, count, isConsistent);
+        status.Lag.OnMirrored(isConsistent ? revision : 0);
     }
 
-    // Without changes to write, the stored position must still stay ahead of compaction, and a restore of the
-    // destination must still be noticed.
+    // Without changes to write, the stored position must still stay ahead of compaction.
     private async Task MaintainAsync(CancellationToken stop)
     {
         var stored = store.Position!;
-        var isDue = !stored.Consistent || Stopwatch.GetElapsedTime(_savedAt) >= IdleSaveInterval;
-        if (isDue && _position.Consistent && _position != stored)
+        var isIdle = Stopwatch.GetElapsedTime(_savedAt) >= IdleSaveInterval;
+        if (isIdle && _savedAt != 0 && stored.Consistent && _position.Consistent)
         {
-            await SaveAsync([], _position, stop);
+            // No event has followed the stored revision for a while, so it was not premature.
+            var settled = Math.Min(stored.Revision, _position.Revision);
+            _position = _position with { Verified = Math.Max(_position.Verified, settled) };
         }
-        else if (Stopwatch.GetElapsedTime(_checkedAt) >= IdleCheckInterval)
+
+        var isDue = isIdle || !stored.Consistent || stored.Halted is not null;
+        await (isDue && _position.Consistent && _position != stored
+            ? SaveAsync([], _position, stop)
+            : CheckPositionAsync(stop));
+    }
+
+    // Notices a takeover, a promotion or a restore of the destination while there is nothing to write.
+    private async Task CheckPositionAsync(CancellationToken stop)
+    {
+        if (Stopwatch.GetElapsedTime(_checkedAt) >= IdleCheckInterval)
         {
             await store.CheckAsync(stop);
             await OnPositionConfirmedAsync(stop);
@@ -177,24 +276,21 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, StandbyClaim 
         }
     }
 
-    /// <summary>The progress of one comparison of all keys.</summary>
+    /// <summary>The progress of one copy or repair of all keys.</summary>
     private sealed class Scan
     {
         private long _readAt;
 
-        /// <summary>Whether the keys that have not been compared yet are expected to differ.</summary>
-        public bool IsRepairing { get; init; }
-
-        public bool IsDone { get; private set; }
+        public bool IsDone { get; set; }
 
         public Bytes? Next { get; private set; }
 
-        public long Keys { get; private set; }
+        public long Keys { get; set; }
 
         public long Repairs { get; private set; }
 
         // After a premature progress notification from etcd, a page can be ahead of the changes that follow.
-        public bool IsConsistentAt(long revision) => (!IsRepairing && Repairs == 0) || (IsDone && revision >= _readAt);
+        public bool IsConsistentAt(long revision) => IsDone && revision >= _readAt;
 
         public void Add(MirrorPair.Page page, long revision)
         {

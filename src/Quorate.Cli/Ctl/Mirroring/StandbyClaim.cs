@@ -17,16 +17,19 @@ internal sealed class StandbyClaim(MirrorPair pair, StandbyStore store, bool isF
 
     private bool IsForced => isForced && _epoch == 0;
 
-    /// <summary>The error for the position of another standby, whose prefix overlaps with this one.</summary>
-    public static CommandException Overlap(Bytes key) => new(
-        $"the destination prefix overlaps with the standby whose position is {MirrorPair.Quote(key)}; "
-        + "use another --dest-prefix");
+    /// <summary>Throws if the destination's page has the position of another standby.</summary>
+    public static void RejectOverlap(MirrorPair.Page page)
+    {
+        if (page.Repairs.FindIndex(static change => StandbyPosition.IsKey(change.Key)) is >= 0 and var other)
+        {
+            throw Overlap(page.Repairs[other].Key);
+        }
+    }
 
-    /// <summary>Loads the position and takes it over.</summary>
+    /// <summary>Takes over the position that the store has loaded.</summary>
     /// <exception cref="CommandException">The mirror must exit.</exception>
     public async Task AcquireAsync(CancellationToken stop)
     {
-        await store.LoadAsync(stop);
         Validate(store.Position);
         if (_epoch == 0)
         {
@@ -39,9 +42,9 @@ internal sealed class StandbyClaim(MirrorPair pair, StandbyStore store, bool isF
             throw Overlap(other.Key);
         }
 
-        if (!IsForced)
+        if (isNew && !IsForced)
         {
-            await (isNew ? RejectSwapAsync(stop) : RejectLostSourceAsync(store.Position!, stop));
+            await RejectSwapAsync(stop);
         }
 
         if (_epoch == 0 || store.Position?.Epoch != _epoch)
@@ -57,6 +60,10 @@ internal sealed class StandbyClaim(MirrorPair pair, StandbyStore store, bool isF
             throw Overlap(rival.Key);
         }
     }
+
+    private static CommandException Overlap(Bytes key) => new(
+        $"the destination prefix overlaps with the standby whose position is {MirrorPair.Quote(key)}; "
+        + "use another --dest-prefix");
 
     // Finds the position of a standby whose prefix is the start of this side's, as far as the user may read.
     private static async Task<KeyValue?> FindEnclosingAsync(MirrorSide side, int lengthMax, CancellationToken stop)
@@ -141,20 +148,6 @@ internal sealed class StandbyClaim(MirrorPair pair, StandbyStore store, bool isF
             throw new CommandException(
                 $"the destination is not a standby yet and has {Plural.Of(found, "key")}, but the source has "
                 + $"{wanted}; {ForceAdvice}");
-        }
-    }
-
-    // A source that has lost its disks must not empty the standby. The mirror retries until the source is restored.
-    private async Task RejectLostSourceAsync(StandbyPosition stored, CancellationToken stop)
-    {
-        var source = await pair.Source.ReadHeaderAsync(stop);
-        if ((source.ClusterId != stored.SourceCluster || source.Revision < stored.Revision)
-            && await pair.Source.CountAsync(stop) == 0 && await pair.Destination.CountAsync(stop) > 0)
-        {
-            throw new QuorateException(
-                QuorateErrorReason.Refused,
-                "the source was replaced by an empty cluster, so the standby keeps its keys; restore the source, or "
-                + "switch over with --promote");
         }
     }
 }

@@ -20,6 +20,21 @@ internal sealed partial record StandbyPosition
     /// <summary>Whether the standby has been put into service. No mirror may write to it then.</summary>
     public bool Promoted { get; init; }
 
+    /// <summary>Why the source is no longer followed; null if it is. Only an operator clears it.</summary>
+    public string? Halted { get; init; }
+
+    /// <summary>Whether the last mirror had <c>--force</c>. If the next has it too, the flag was left behind.</summary>
+    public bool Forced { get; init; }
+
+    /// <summary>
+    /// The last revision of the source that the standby was certainly equal to; 0 if none is known. It trails
+    /// <see cref="Revision"/> during a repair, and briefly after a progress notification, which may be premature.
+    /// </summary>
+    public long Verified { get; init; }
+
+    /// <summary>The most recently created key that was seen in the source, even if it has been deleted since.</summary>
+    public Creation? Newest { get; init; }
+
     public ulong SourceCluster { get; init; }
 
     public required string SourcePrefix { get; init; }
@@ -56,6 +71,15 @@ internal sealed partial record StandbyPosition
     }
 
     public Bytes ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, Json.Default.StandbyPosition);
+
+    /// <summary>Updates <see cref="Newest"/> from keys of the source. Of equally new keys, the last one wins.</summary>
+    public StandbyPosition WithNewest(IEnumerable<KeyValue?> keys) =>
+        keys.Reverse().MaxBy(static kv => kv?.CreateRevision) is { } kv && kv.CreateRevision >= (Newest?.Revision ?? 0)
+            ? this with { Newest = new(Convert.ToBase64String(kv.Key.Span), kv.CreateRevision) }
+            : this;
+
+    /// <summary>A key of the source, in Base64, and the revision that created it.</summary>
+    public sealed record Creation(string Key, long Revision);
 
     [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
     [JsonSerializable(typeof(StandbyPosition))]

@@ -1,0 +1,145 @@
+using Quorate.Cli.Common;
+using Quorate.Client;
+
+namespace Quorate.Cli.Ctl.Mirroring;
+
+/// <summary>
+/// Checks that the source continues the history that a standby has mirrored. It writes nothing. Each method returns why
+/// the source must not be followed, or null.
+/// </summary>
+/// <remarks>
+/// A source that was wiped or restored can keep its cluster id, and soon passes its old revision. But its keys at that
+/// revision then differ from the standby's. Leased keys prove nothing, because they expire in the standby too.
+/// </remarks>
+internal sealed class SourceCheck(MirrorPair pair, StandbyPosition position)
+{
+    private const string Replaced = "the source was replaced or restored";
+
+    // A larger jump suggests --bump-revision, for which etcd recommends ten times as much.
+    private const long GapRevisionsMax = 100_000_000;
+
+    private long _copies, _deletes;
+    private bool _hasUnknownKey;
+
+    /// <summary>The revision at which the comparison found no difference; 0 if there is none.</summary>
+    public long EqualAt { get; private set; }
+
+    /// <summary>How many keys of the source were compared.</summary>
+    public long Keys { get; private set; }
+
+    /// <summary>The position, updated with the newest of those keys.</summary>
+    public StandbyPosition Updated { get => field ?? position; private set; }
+
+    private long Verified => position.Verified > 0 ? position.Verified : position.Revision;
+
+    /// <summary>Checks the cluster id, the revision and the newest key.</summary>
+    public async Task<string?> CheckIdentityAsync(CancellationToken stop)
+    {
+        var source = await pair.Source.ReadHeaderAsync(stop);
+        var seen = Math.Max(position.Revision, position.Newest?.Revision ?? 0);
+        return source.ClusterId != position.SourceCluster ? $"{Replaced}: it has another cluster id"
+            : source.Revision < seen ? $"{Replaced}: it went back from revision {seen} to {source.Revision}"
+            : position.Newest is { } newest && await HasCreatedAsync(newest, newest.Revision, stop) == false
+                ? $"{Replaced}: its revision {newest.Revision} is not the one that was mirrored"
+            : null;
+    }
+
+    /// <summary>Compares all keys, at the standby's last verified revision if the source still has it.</summary>
+    /// <param name="onPage">Runs after each page.</param>
+    /// <param name="stop">Cancels the comparison.</param>
+    public async Task<string?> CompareAsync(Func<Task> onPage, CancellationToken stop)
+    {
+        var (after, revision, isEqual) = (default(Bytes?), Verified, true);
+        while (true)
+        {
+            var page = await pair.TryCompareAsync(after, revision, new LeaseId(position.Lease), stop);
+            await onPage();
+            if (page is null)
+            {
+                (revision, isEqual) = ((await pair.Source.ReadHeaderAsync(stop)).Revision, after is null);
+                continue;
+            }
+
+            if (await FindLossAsync(page, isExact: revision == Verified, stop) is { } key)
+            {
+                return $"{Replaced}: it did not have the standby's value of {MirrorPair.Quote(key)} at revision "
+                    + $"{Verified}";
+            }
+
+            (after, Keys, isEqual) = (page.Next, Keys + page.Keys, isEqual && page.Repairs.Count == 0);
+            Updated = Updated.WithNewest(page.Originals);
+            if (after is null)
+            {
+                EqualAt = isEqual ? revision : 0;
+                return await CheckDeletesAsync(revision, stop);
+            }
+        }
+    }
+
+    // Returns a key whose mirrored value the source should have, but does not. Counts the other differences.
+    private async Task<Bytes?> FindLossAsync(MirrorPair.Page page, bool isExact, CancellationToken stop)
+    {
+        StandbyClaim.RejectOverlap(page);
+        _copies += page.Copies.Values.Count(static copy => copy.Lease == LeaseId.None);
+        var suspects = new List<KeyValue>();
+        foreach (var repair in page.Repairs)
+        {
+            var isOld = repair.Source is { } kv ? kv.ModRevision <= Verified : isExact;
+            if (!page.Copies.TryGetValue(repair.Key, out var copy))
+            {
+                _hasUnknownKey |= isOld && !isExact && position.Consistent && !repair.IsLeased;
+            }
+            else if (copy.Lease == LeaseId.None)
+            {
+                _deletes += repair.Source is null ? 1 : 0;
+                suspects.AddRange(isOld && repair.Source?.Value != copy.Value ? [copy] : []);
+            }
+        }
+
+        foreach (var copy in suspects.DistinctBy(static copy => copy.ModRevision))
+        {
+            if (await IsVerifiedAsync(copy, stop))
+            {
+                return copy.Key;
+            }
+        }
+
+        return null;
+    }
+
+    // Without the history, a deleted key looks like a lost one. But a source that created the standby's newest key at
+    // the same revision has also had all the older ones.
+    private async Task<string?> CheckDeletesAsync(long revision, CancellationToken stop)
+    {
+        var seemsRestored = _hasUnknownKey || revision - Verified > GapRevisionsMax;
+        if (_deletes <= (seemsRestored ? 0 : _copies / 2))
+        {
+            return null;
+        }
+
+        return position.Newest is { } newest && (await HasCreatedAsync(newest, newest.Revision, stop)
+            ?? await HasCreatedAsync(newest, Math.Max(revision, newest.Revision), stop)) == true
+            ? null
+            : $"the source lacks {_deletes} of the standby's {Plural.Of(_copies, "key")}, and no longer has the "
+                + "history that would show whether they were deleted or lost";
+    }
+
+    // Returns null if the source has compacted the revision.
+    private async Task<bool?> HasCreatedAsync(StandbyPosition.Creation key, long revision, CancellationToken stop) =>
+        await pair.Source.TryGetAsync(
+            (Bytes)Convert.FromBase64String(key.Key), new() { Revision = revision, KeysOnly = true }, stop) is { } read
+            ? read.First?.CreateRevision == key.Revision
+            : null;
+
+    // Whether a copy is from the verified revision, rather than from another client or from an incomplete change. Each
+    // transaction of a mirror also writes the position, so the destination's history shows that, while it lasts.
+    private async Task<bool> IsVerifiedAsync(KeyValue copy, CancellationToken stop)
+    {
+        var side = pair.Destination;
+        var stored = (await side.TryGetAsync(side.PositionKey, new() { Revision = copy.ModRevision }, stop))?.First;
+        return StandbyPosition.Parse(stored) is { Revision: > 0, Promoted: false } then
+            ? stored!.ModRevision == copy.ModRevision && (position.Consistent || then.Revision < position.Verified
+                || (then.Revision == position.Verified && then.Consistent))
+            : position.Consistent;
+    }
+}
