@@ -34,7 +34,7 @@ manifest() {
 #
 #   kubectl apply -f deploy/kubernetes.yaml
 HEADER
-  helm template quorate "$chart" --set serviceAccount.create=false | sed '/^# Source: /d; /^$/d'
+  helm template quorate "$chart" --set serviceAccount.create=false | sed '/^# Source: /d; /^ *$/d'
 }
 
 version=$(sed -En 's/.*<Version(Prefix|Suffix)>(.+)<.*/\2/p' Directory.Build.props | paste -sd -)

@@ -35,6 +35,11 @@ http{{ if include "quorate.tlsSecret" . }}s{{ end }}
 {{ .Release.Namespace }}/{{ include "quorate.name" . }}
 {{- end }}
 
+{{/* Empty unless pods with empty volumes may form a new cluster. */}}
+{{- define "quorate.bootstraps" -}}
+{{ if and .Values.bootstrap (not .Values.restore.from) }}true{{ end }}
+{{- end }}
+
 {{/* In seconds since 1970. */}}
 {{- define "quorate.restoreDeadline" -}}
 {{ mustToDate "2006-01-02T15:04:05Z07:00" .Values.restore.deadline | unixEpoch }}
@@ -68,6 +73,9 @@ volumeMounts:
   {{- end }}
 envFrom:
   - configMapRef: {name: {{ $name }}-maintenance, optional: true}
+  {{- if include "quorate.bootstraps" . }}
+  - configMapRef: {name: {{ $name }}-replicas, optional: true}
+  {{- end }}
   {{- with .Values.s3.existingSecret }}
   - secretRef: {name: {{ quote . }}}
   {{- end }}
@@ -86,7 +94,7 @@ env:
   # The members to bootstrap or restore. Do not extend the list: further pods wait to be added.
   - name: MEMBERS
     value: "{{ join ",\\\n      " $members }}"
-  {{- if or .Values.restore.from (not .Values.bootstrap) }}
+  {{- if not (include "quorate.bootstraps" .) }}
   - {name: QUORATE_INITIAL_CLUSTER_STATE, value: existing}
   {{- end }}
   {{- if eq $scheme "https" }}

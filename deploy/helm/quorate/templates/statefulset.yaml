@@ -61,6 +61,10 @@ spec:
           {{- include "quorate.container" . | nindent 10 }}
             # Unlike the flag, this variable does not stop an image that lacks the setting.
             - {name: ETCD_RESTORE_WAITS_FOR_ALL, value: "true"}
+          {{- if include "quorate.bootstraps" . }}
+          command:
+            {{- list "sh" "-c" (.Files.Get "files/start.sh") "start.sh" | toYaml | nindent 12 }}
+          {{- end }}
           args:
             - serve
             - --name=$(POD_NAME)
