@@ -2,14 +2,16 @@
 
 import json
 import subprocess
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from chart import ALL_VALUES, BEFORE_CHART, MANIFEST, by_kind, render
+from chart import ALL_VALUES, BEFORE_CHART, MANIFEST, NAMESPACE, by_kind, render
 
 
 @pytest.mark.parametrize(("values", "message"), [
     ("tls.enabled=true", "enabled"),
-    ("replicas=1", "Lower initialMembers"),
+    ("replicas=1", "lose its quorum unless you remove members first"),
     ("fullnameOverride=a.b", "DNS label"),
     ("tls.clientCertAuth=true", "needs tls.existingSecret"),
     ("tls.existingSecret=a,tls.certManager.issuerRef.name=b", "only one"),
@@ -21,6 +23,75 @@ from chart import ALL_VALUES, BEFORE_CHART, MANIFEST, by_kind, render
 def test_invalid_values_are_rejected(values, message):
     with pytest.raises(ValueError, match=message):
         render("--set", values)
+
+
+def resources(version, *kinds):
+    return {"groupVersion": version,
+            "resources": [{"name": f"{kind.lower()}s", "kind": kind, "namespaced": True} for kind in kinds]}
+
+
+@pytest.fixture
+def upgrade():
+    """Renders the chart against a fake API server that has a release with the given readiness of each pod."""
+    objects = {
+        "/version": {"major": "1", "minor": "34", "gitVersion": "v1.34.0"},
+        "/api": {"versions": ["v1"]},
+        "/apis": {"groups": [{"name": "apps", "versions": [{"groupVersion": "apps/v1", "version": "v1"}]}]},
+        "/api/v1": resources("v1", "Pod", "Service", "ServiceAccount", "ConfigMap"),
+        "/apis/apps/v1": resources("apps/v1", "StatefulSet"),
+    }
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self):
+            found = objects.get(self.path.split("?")[0])
+            self.send_response(200 if found else 404)
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(json.dumps(found).encode() if found else b"")
+
+    def run(readiness, values):
+        objects[f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/quorate"] = by_kind(
+            render("--set", f"replicas={len(readiness)}"))["StatefulSet"]
+        for index, ready in enumerate(readiness):
+            if ready is not None:
+                conditions = [{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": str(ready)}]
+                objects[f"/api/v1/namespaces/{NAMESPACE}/pods/quorate-{index}"] = {
+                    "apiVersion": "v1", "kind": "Pod", "status": {"conditions": conditions}}
+        return render("--is-upgrade", "--dry-run=server", "--disable-openapi-validation", "--kubeconfig=/dev/null",
+                      f"--kube-apiserver=http://127.0.0.1:{server.server_port}",
+                      "--set", f"networkPolicy.enabled=false,podDisruptionBudget.enabled=false,{values}")
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever).start()
+        yield run
+        server.shutdown()
+
+
+@pytest.mark.parametrize(("readiness", "values", "member"), [
+    ([True] * 5, "replicas=3", "quorate-3"),
+    ([True, True, True, False, True], "replicas=3", "quorate-4"),
+    ([True] * 3, "replicas=1,initialMembers=1", "quorate-1"),
+])
+def test_an_upgrade_that_stops_a_member_is_rejected(upgrade, readiness, values, member):
+    with pytest.raises(ValueError, match=f"would stop {member}, which is still a member"):
+        upgrade(readiness, values)
+
+
+@pytest.mark.parametrize(("readiness", "values"), [
+    ([True] * 5, "replicas=5"),
+    ([True] * 3, "replicas=5"),
+    ([True] * 3, "replicas=3,initialMembers=1"),
+    ([True] * 3, "replicas=0"),
+    ([True, True, True, False, None], "replicas=3"),
+])
+def test_other_upgrades_are_accepted(upgrade, readiness, values):
+    upgrade(readiness, values)
+
+
+def test_scaling_restarts_no_pod():
+    small, grown = (by_kind(render("--set", f"initialMembers=1,replicas={size}"))["StatefulSet"] for size in [1, 3])
+
+    assert grown["spec"]["template"] == small["spec"]["template"]
 
 
 def test_the_manifest_changes_only_the_pod_template_of_an_existing_stateful_set():

@@ -11,14 +11,14 @@ image:
   pullPolicy: ""
 imagePullSecrets: []
 
-# The number of pods. Changing it does not change the cluster's membership.
+# The number of pods. Changing it does not change the cluster's membership, so remove members before you lower it.
 replicas: 3
 # How many of the pods bootstrap or restore the cluster. Further pods wait to be added. Do not raise it to scale up.
 initialMembers: 3
 # Set this to false once the cluster runs, so that pods with empty volumes never form a new, empty cluster.
 bootstrap: true
 
-# Kubernetes does not allow changing these after installation. The store quota is half of the volume.
+# `helm upgrade` alone cannot change these: see "Growing the volumes". The store quota is half of the volume.
 persistence:
   size: 10Gi
   storageClass: ""

@@ -7,7 +7,9 @@
 
 {{- with .Values }}
 {{- if and .replicas (lt (int .replicas) (int .initialMembers)) }}
-{{- fail "replicas is less than initialMembers, but a bootstrap or restore needs them all. Lower initialMembers too." }}
+{{- fail (print "replicas is less than initialMembers, but a bootstrap or restore needs them all. A running cluster "
+  "can lose its quorum unless you remove members first: follow docs/operations/kubernetes.md#scaling-down. "
+  "For a new installation, see docs/operations/kubernetes.md#installing.") }}
 {{- end }}
 {{- if and .tls.existingSecret .tls.certManager.issuerRef }}
 {{- fail "Set only one of tls.existingSecret and tls.certManager.issuerRef." }}
@@ -40,6 +42,19 @@
 {{- $flag := printf "--listen-peer-urls=%s://" (include "quorate.scheme" $) }}
 {{- if not (or (contains $flag (toJson .spec)) (lookup "v1" "ConfigMap" $.Release.Namespace (print $name "-maintenance"))) }}
 {{- fail "A rolling update cannot turn TLS on or off. See docs/operations/kubernetes.md#tls-and-authentication." }}
+{{- end }}
+
+{{- /* Only members are ready. With no replicas, the whole cluster is stopped on purpose. */}}
+{{- if $.Values.replicas }}
+{{- range untilStep (int $.Values.replicas) (int .spec.replicas) 1 }}
+{{- $pod := printf "%s-%d" $name . }}
+{{- range dig "status" "conditions" list (lookup "v1" "Pod" $.Release.Namespace $pod) }}
+{{- if and (eq .type "Ready") (eq .status "True") }}
+{{- fail (print "Lowering replicas would stop " $pod ", which is still a member and counts toward the quorum. "
+  "Follow docs/operations/kubernetes.md#scaling-down. If you have just removed it, retry once its pod is not ready.") }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
