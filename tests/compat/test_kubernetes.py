@@ -6,8 +6,8 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from chart import BEFORE_CHART, MANIFEST
-from cluster import until
+from chart import BEFORE_CHART, MANIFEST, by_kind
+from cluster import PATIENCE, until
 from containers import guide
 from s3 import CREDENTIALS, ENDPOINT, start_s3
 from stateful_set import StatefulSet
@@ -19,9 +19,36 @@ SECURE = {
 }
 
 
+class ConfigMaps(dict):
+    def __bool__(self):
+        """Pod uses this to decide whether its maintenance container waits."""
+        return "quorate-maintenance" in self
+
+
+class Kube(StatefulSet):
+    """Adds the chart's own ConfigMap, and `kubectl wait`."""
+
+    def __init__(self, network):
+        super().__init__(network)
+        self.config_maps = ConfigMaps()
+
+    def apply(self, manifests, replicas=None):
+        self.config_maps.pop("quorate-replicas", None)
+        if config_map := by_kind(manifests).get("ConfigMap"):
+            self.config_maps[config_map["metadata"]["name"]] = config_map["data"]
+        super().apply(manifests, replicas)
+
+    def kubectl(self, arguments):
+        if arguments[:2] != ["wait", "--for=condition=Ready=false"]:
+            return super().kubectl(arguments)
+        pods = [self.pods[name.removeprefix("pod/")] for name in arguments[2:]]
+        until("loss of readiness", lambda: not any(pod.passes("readiness") for pod in pods))
+        return "true"
+
+
 @pytest.fixture
 def kube(network):
-    return StatefulSet(network)
+    return Kube(network)
 
 
 def follow(kube, *headings):
@@ -37,6 +64,21 @@ def install(kube, **values):
 
 def upgrade(kube, values):
     kube.run(f"helm upgrade quorate deploy/helm/quorate --reset-then-reuse-values --set {values}")
+
+
+def install_plain(kube, values):
+    kube.run(f"helm install quorate deploy/helm/quorate --set {values}")
+
+
+def add_new_pods(kube, first):
+    for name in list(kube.pods)[first:]:
+        until(f"adding {name}", lambda name=name: kube.pods["quorate-0"].shell(
+            f"quorate member add {name} --peer-urls $SCHEME://{name}.$DOMAIN:2380"), interval=0.5)
+
+
+def replace(kube, lost, healthy):
+    (script,) = guide("operations/kubernetes.md", "Replacing a lost volume")
+    kube.run(script.replace("lost=quorate-2 healthy=quorate-0", f"lost={lost} healthy={healthy}"))
 
 
 def assert_login_required(kube):
@@ -146,3 +188,91 @@ def test_the_manifest_upgrades_an_existing_cluster_and_restores_a_file(kube):
     follow(kube, "Restoring a backup", "From a file")
 
     assert_cluster(kube, 3, "green")
+
+
+@pytest.mark.parametrize("values", [{}, {"tls": SECURE["tls"] | {"clientCertAuth": True}}], ids=["password", "mtls"])
+def test_a_new_installation_with_more_pods_than_initial_members_starts(kube, values):
+    (kube.network.folder / "values.yaml").write_text(json.dumps(SECURE | values))
+    follow(kube, "TLS and authentication")
+    kube.run("helm install quorate deploy/helm/quorate --values values.yaml --set initialMembers=1")
+    kube.wait_for("readiness", "quorate-0")
+    kube.pods["quorate-0"].quorate("put", "color", "green")
+
+    add_new_pods(kube, 1)
+
+    assert_cluster(kube, 3, "green")
+
+
+def test_an_installation_that_is_upgraded_before_it_has_formed_starts(kube):
+    install_plain(kube, "initialMembers=1,replicas=1,extraArgs={--mistyped}")
+    assert kube.pods["quorate-0"].process.wait(PATIENCE)
+
+    upgrade(kube, "replicas=3,extraArgs={--bcrypt-cost=4} --is-upgrade")
+    kube.recreate("quorate-0")
+
+    kube.wait_for("readiness", "quorate-0")
+
+
+@pytest.mark.parametrize(("initial", "size"), [(1, 2), (1, 3), (3, 5)])
+def test_a_grown_cluster_starts_no_second_store_when_its_initial_members_lose_their_volumes(kube, initial, size):
+    install_plain(kube, f"initialMembers={initial},replicas={initial}")
+    kube.pods["quorate-0"].quorate("put", "color", "green")
+    upgrade(kube, f"replicas={size}")
+    add_new_pods(kube, initial)
+    assert_cluster(kube, size, "green")
+
+    kube.lose_volumes(*INITIAL[:initial])
+
+    assert_waiting(kube, "unconfigured", *INITIAL[:initial])
+
+
+def test_a_cluster_that_was_grown_without_helm_starts_no_second_store(kube):
+    install(kube, initialMembers=1, replicas=1)
+    kube.scale(3)
+    add_new_pods(kube, 1)
+    assert_cluster(kube, 3, "green")
+
+    kube.lose_volumes("quorate-0")
+
+    assert_waiting(kube, "unconfigured", "quorate-0")
+    kube.recreate("quorate-0")
+    assert kube.pods["quorate-0"].status()["nodeState"] == "unconfigured"
+    replace(kube, "quorate-0", "quorate-1")
+    assert_cluster(kube, 3, "green")
+
+
+def test_only_an_empty_volume_waits_for_the_added_pods_after_a_restart_of_all(kube):
+    install(kube, initialMembers=1, replicas=1)
+    upgrade(kube, "replicas=3")
+    add_new_pods(kube, 1)
+    assert_cluster(kube, 3, "green")
+    kube.delete("quorate-1")
+    kube.delete("quorate-2")
+    kube.recreate("quorate-0")
+    kube.wait_for("startup", "quorate-0")
+
+    # The first pod to respond has no data either, so only the last one knows about the cluster.
+    kube.lose_volumes("quorate-0")
+    kube.deleted_claims.add("data-quorate-1")
+    kube.create("quorate-1")
+    first = kube.pods["quorate-0"]
+    until("a decision", lambda: first.data.exists() or "Waiting for quorate-2" in first.log())
+    assert not first.data.exists()
+
+    kube.create("quorate-2")
+    assert_waiting(kube, "unconfigured", "quorate-0")
+
+
+@pytest.mark.parametrize(("size", "stopped"), [(2, []), (5, ["quorate-3", "quorate-4"])])
+def test_the_guide_deletes_no_volume_that_the_quorum_needs(kube, size, stopped):
+    install_plain(kube, f"initialMembers={size},replicas={size}")
+    kube.wait_for("readiness", *kube.pods)
+    for name in stopped:
+        kube.delete(name)
+    (script,) = guide("operations/kubernetes.md", "Replacing a lost volume")
+    deletion = script.split("until ")[0].replace("quorate-2", "quorate-1").replace("--wait 1m", "--wait 3s")
+    pod = kube.pods["quorate-1"]
+
+    kube.run(f"{deletion} true; true")
+
+    assert kube.pods["quorate-1"] is pod and not kube.deleted_claims
