@@ -128,9 +128,9 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             return $"\"{name}\" is not a member of a cluster yet and is trying to join one: {response}";
         }
 
-        // The startup flags list other members, so do not suggest starting a new cluster. Clients would end up divided
-        // between two clusters.
-        if (settings.InitialCluster.Count > 1)
+        // The startup flags name a cluster, which may have grown since, so do not suggest starting a new one. Clients
+        // would end up divided between two clusters.
+        if (settings.InitialCluster.Count > 0 && !settings.InitialClusterIsAssumed)
         {
             return $"\"{name}\" is not a member of a cluster yet: if it is a member that has lost its data, run "
                 + $"`{TypedCommand.Replace(name, settings.AdvertisePeerUrls)}` against a current member; if it is a "

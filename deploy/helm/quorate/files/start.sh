@@ -35,7 +35,5 @@ if [ ! -e /var/lib/quorate/data/identity ] && [ "${QUORATE_INITIAL_CLUSTER_STATE
   echo "Not bootstrapping, because $pod has the data of a cluster."
   echo "See docs/operations/kubernetes.md#replacing-a-lost-volume."
   export QUORATE_INITIAL_CLUSTER_STATE=existing
-  # With two names in the list, the node's status does not suggest starting a new cluster.
-  set -- "$@" "--initial-cluster=$MEMBERS,$pod=$SCHEME://$pod.$DOMAIN:2380"
 fi
 exec quorate "$@"
