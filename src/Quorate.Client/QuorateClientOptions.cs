@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
@@ -73,6 +74,7 @@ public sealed partial record QuorateClientOptions
     public bool RequireLeader { get => _needsLeader; set => _needsLeader = value; }
 
     /// <summary>Gets the same setting as <see cref="RequireLeader"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool NeedsLeader { get => _needsLeader; init => _needsLeader = value; }
 
     /// <summary>
@@ -84,6 +86,7 @@ public sealed partial record QuorateClientOptions
     public TimeSpan KeepAlivePingDelay { get => _silenceMax; set => _silenceMax = value; }
 
     /// <summary>Gets the same setting as <see cref="KeepAlivePingDelay"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public TimeSpan SilenceMax { get => _silenceMax; init => _silenceMax = value; }
 
     /// <summary>
@@ -109,6 +112,7 @@ public sealed partial record QuorateClientOptions
     public int MaxBufferedWatchResponses { get => _watchResponsesMax; set => _watchResponsesMax = value; }
 
     /// <summary>Gets the same setting as <see cref="MaxBufferedWatchResponses"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public int WatchAnswersMax { get => _watchResponsesMax; init => _watchResponsesMax = value; }
 
     /// <summary>
@@ -119,6 +123,7 @@ public sealed partial record QuorateClientOptions
     public int MaxKeyWatches { get => _keyWatchesMax; set => _keyWatchesMax = value; }
 
     /// <summary>Gets the same setting as <see cref="MaxKeyWatches"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public int KeyWatchesMax { get => _keyWatchesMax; init => _keyWatchesMax = value; }
 
     /// <summary>

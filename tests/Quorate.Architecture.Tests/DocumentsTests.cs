@@ -37,6 +37,19 @@ public sealed partial class DocumentsTests
     }
 
     [Fact]
+    public void Readmes_of_packages_have_no_links_that_work_only_in_the_repository()
+    {
+        string[] bundled = ["Protocol", "Raft", "Mvcc", "Storage", "Node"];
+        Finding.AssertNone(
+            from place in OutsideCode()
+            where place.File.Split('/') is ["src", var project, "README.md"] && !bundled.Contains(project[8..])
+            from Match link in Link().Matches(place.Line)
+            let target = link.Groups["target"].Value
+            where !target.Contains("://") && !target.StartsWith('#')
+            select new Finding(place.File, place.Number, $"links to {target}, which the package does not contain"));
+    }
+
+    [Fact]
     public void Paths_between_backticks_exist()
     {
         Finding.AssertNone(

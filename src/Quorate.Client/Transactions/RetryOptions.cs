@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Quorate.Client;
 
 /// <summary>Configures the number of attempts of a transaction and the backoff between them.</summary>
@@ -8,6 +10,7 @@ public sealed record RetryOptions
     public int MaxAttempts { get => Tries; init => Tries = value; }
 
     /// <summary>Gets the same setting as <see cref="MaxAttempts"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public int Tries { get; init; } = 6;
 
     /// <summary>
@@ -18,6 +21,7 @@ public sealed record RetryOptions
     public TimeSpan InitialDelay { get => FirstPause; init => FirstPause = value; }
 
     /// <summary>Gets the same setting as <see cref="InitialDelay"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public TimeSpan FirstPause { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Gets the maximum delay between attempts.</summary>
@@ -25,6 +29,7 @@ public sealed record RetryOptions
     public TimeSpan MaxDelay { get => PauseMax; init => PauseMax = value; }
 
     /// <summary>Gets the same setting as <see cref="MaxDelay"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public TimeSpan PauseMax { get; init; } = TimeSpan.FromMilliseconds(2500);
 
     /// <summary>The backoff after a given number of attempts, before jitter.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Quorate.Client;
 
 /// <summary>Options for a watch.</summary>
@@ -24,6 +26,7 @@ public sealed record WatchOptions
     public bool ProgressNotify { get => TellProgress; init => TellProgress = value; }
 
     /// <summary>Gets the same setting as <see cref="ProgressNotify"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool TellProgress { get; init; }
 
     /// <summary>
@@ -32,6 +35,7 @@ public sealed record WatchOptions
     public bool CreatedNotify { get => TellCreated; init => TellCreated = value; }
 
     /// <summary>Gets the same setting as <see cref="CreatedNotify"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool TellCreated { get; init; }
 
     /// <summary>
