@@ -166,6 +166,68 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>, ID
         Assert.NotEqual(LeaseId.None, stored.Lease);
     }
 
+    [Theory]
+    [InlineData("is canceled")]
+    [InlineData("needs a lease")]
+    [InlineData("meets a failed reservation")]
+    public async Task Distant_increment_is_applied_once_although_another_caller(string trouble)
+    {
+        using var cancellation = new CancellationTokenSource();
+        var (rivals, reservations, other) = (0, 0, Task.FromResult(0L));
+        var (distant, _) = CountedClient(BeforeCallAsync, TimeSpan.FromSeconds(20));
+
+        var increment = distant.Kv.IncrementAsync(_key, 1000);
+        other = trouble == "needs a lease"
+            ? distant.Kv.IncrementAsync(_key, 1_000_000, TimeSpan.FromHours(1))
+            : distant.Kv.IncrementAsync(_key, 1_000_000, cancellation.Token);
+
+        await increment;
+        await ((Task)other).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        var stored = (await _kv.GetAsync(_key)).First!;
+        Assert.Equal($"{rivals + (trouble == "is canceled" ? 1000 : 1_001_000)}", $"{stored.Value}");
+        Assert.Equal(trouble == "needs a lease", stored.Lease != LeaseId.None);
+
+        // A rival wins against every conditional write.
+        async Task BeforeCallAsync(string method)
+        {
+            if (method == "Txn")
+            {
+                rivals++;
+                await _kv.IncrementAsync(_key);
+            }
+            else if (method is "Range" or "LeaseGrant" or "LeaseRevoke" || reservations++ > 0)
+            {
+                await Task.Yield();
+            }
+            else if (trouble == "is canceled")
+            {
+                await cancellation.CancelAsync();
+                await Task.WhenAny(other);
+            }
+            else if (trouble == "meets a failed reservation")
+            {
+                throw new RpcException(new(StatusCode.Aborted, "quorate: basis lost"));
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Invalid_TTL_fails_only_its_own_increment()
+    {
+        var queued = new TaskCompletionSource();
+        var (client, _) = CountedClient(_ => queued.Task);
+        var invalid = client.Kv.IncrementAsync(_key, 100, TimeSpan.MaxValue);
+        Task<long>[] others = [client.Kv.IncrementAsync(_key), client.Kv.IncrementAsync(_key, 1, TimeSpan.FromDays(1))];
+
+        queued.SetResult();
+
+        Assert.Equal(new long[] { 1, 2 }, await Task.WhenAll(others));
+        var error = await Assert.ThrowsAsync<QuorateException>(() => invalid);
+        Assert.Equal(QuorateErrorReason.InvalidArgument, error.Reason);
+        Assert.NotEqual(LeaseId.None, (await _kv.GetAsync(_key)).First!.Lease);
+    }
+
     [Fact]
     public async Task Increment_keeps_the_lease_of_the_key_and_throws_on_overflow_or_a_non_decimal_value()
     {

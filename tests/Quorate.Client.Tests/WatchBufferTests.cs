@@ -89,6 +89,23 @@ public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
         }
     }
 
+    [Fact]
+    public async Task Watch_of_an_oversized_key_does_not_end_the_other_watches()
+    {
+        using var limit = new CancellationTokenSource(Wait.Limit);
+        await using var client = new QuorateClient(SecureNode.Patient(node.Endpoint));
+        await using var healthy =
+            client.Watch.WatchAsync("healthy", new() { CreatedNotify = true }, limit.Token).GetAsyncEnumerator();
+        await healthy.MoveNextAsync();
+
+        var error = await Assert.ThrowsAsync<QuorateException>(
+            async () => await client.Watch.WatchAsync(new string('x', 3 << 20)).FirstAsync(limit.Token));
+        await client.Kv.PutAsync("healthy", "1");
+
+        Assert.Equal(QuorateErrorReason.TooLarge, error.Reason);
+        Assert.True(await healthy.MoveNextAsync());
+    }
+
     // Receives a fragment with an event of 10 kB for each revision.
     private bool TryTake(params long[] revisions)
     {

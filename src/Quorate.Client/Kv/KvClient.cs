@@ -148,9 +148,11 @@ internal sealed class KvClient(Caller caller, LeaseClient leases, TransactionCli
         options, (leased, startedAt) => SendAsync(KvRequests.Of(key, value, leased), startedAt, cancellationToken),
         cancellationToken);
 
-    // Grants a lease for a put's TTL, runs the write, and revokes the lease if it was not used. All three steps share
-    // one call timeout.
-    private async Task<T> WithLeaseAsync<T>(
+    /// <summary>
+    /// Grants a lease for a put's TTL, runs the write, and revokes the lease if it was not used. All three steps share
+    /// one call timeout.
+    /// </summary>
+    public async Task<T> WithLeaseAsync<T>(
         PutOptions options, Func<PutOptions, long, Task<T>> write, CancellationToken cancellationToken)
     {
         var (timeToLive, startedAt) = (options.TimeToLive!.Value, Stopwatch.GetTimestamp());

@@ -6,7 +6,7 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class UpdateQueue(UpdateQueues owner, Bytes key, bool combines)
 {
-    private const int BackoffShiftMax = 8;
+    private const int BackoffShiftMax = 8, PriorityConflicts = 2;
 
     private static readonly TransactionOptions Priority = new() { HasPriority = true, Label = "atomic update" };
 
@@ -16,7 +16,7 @@ internal sealed class UpdateQueue(UpdateQueues owner, Bytes key, bool combines)
     private KeyValue? _current;
     private bool _hasRead;
     private int _conflicts;
-    private bool _hasPriorityFailed;
+    private int _conflictsBeforePriority = PriorityConflicts;
 
     public Bytes Key => key;
 
@@ -83,7 +83,7 @@ internal sealed class UpdateQueue(UpdateQueues owner, Bytes key, bool combines)
             }
             else if (await TryWriteAsync(batch, abandoned).ConfigureAwait(false))
             {
-                (_conflicts, _hasPriorityFailed) = (0, false);
+                (_conflicts, _conflictsBeforePriority) = (0, PriorityConflicts);
                 Settle(batch, static one => one.Confirm());
             }
             else
@@ -104,20 +104,27 @@ internal sealed class UpdateQueue(UpdateQueues owner, Bytes key, bool combines)
 
     // A client that is farther away than the other writers of a busy key would never win a conditional write.
     private Task<bool> TryWriteAsync(PendingUpdate[] batch, CancellationToken abandoned) =>
-        owner.Transactions is { } transactions && _conflicts >= 2 && batch[0].Age > Tenth && !_hasPriorityFailed
+        owner.Transactions is { } transactions && _conflicts >= _conflictsBeforePriority && batch[0].Age > Tenth
             ? TryWriteWithPriorityAsync(transactions, batch, abandoned)
             : TryCompareAndSetAsync(batch, abandoned);
 
     private async Task<bool> TryCompareAndSetAsync(PendingUpdate[] batch, CancellationToken abandoned)
     {
-        var (read, (value, timeToLive)) = (_current, Compute(batch));
-        if (!TryMarkInFlight(batch))
+        var (read, (value, timeToLive)) = (_current, Prepare(batch));
+        var options = new PutOptions { TimeToLive = timeToLive, IgnoreLease = read is not null && timeToLive is null };
+        var isSent = false;
+        TxnAnswer response;
+        try
         {
+            response = await KvClient.TxnAsync(owner.Kv, options, CreateTxn, abandoned).ConfigureAwait(false);
+        }
+        catch (QuorateException error) when (!isSent)
+        {
+            // The lease was not granted, which concerns only those who asked for it.
+            Settle(Array.FindAll(batch, one => one.TimeToLive == timeToLive), one => one.Fail(error));
             return false;
         }
 
-        var options = new PutOptions { TimeToLive = timeToLive, IgnoreLease = read is not null && timeToLive is null };
-        var response = await KvClient.TxnAsync(owner.Kv, options, CreateTxn, abandoned).ConfigureAwait(false);
         _current = ((GetAnswer)response.Answers[^1]).First;
         if (response.Succeeded && value is { } written)
         {
@@ -129,40 +136,75 @@ internal sealed class UpdateQueue(UpdateQueues owner, Bytes key, bool combines)
         return response.Succeeded;
 
         // If every update has thrown, the transaction only confirms that they saw the current version.
-        Txn CreateTxn(PutOptions? put) => new()
+        Txn CreateTxn(PutOptions? put)
         {
-            If = [read is null ? Compare.Missing(key) : Compare.Unchanged(read)],
-            Then = value is { } next
-                ? [new Op.Put(key, next, put), new Op.Get(key, new GetOptions { KeysOnly = true })]
-                : [new Op.Get(key)],
-            Else = [new Op.Get(key)],
-        };
+            isSent = true;
+            return new()
+            {
+                If = [read is null ? Compare.Missing(key) : Compare.Unchanged(read)],
+                Then = value is { } next
+                    ? [new Op.Put(key, next, put), new Op.Get(key, new GetOptions { KeysOnly = true })]
+                    : [new Op.Get(key)],
+                Else = [new Op.Get(key)],
+            };
+        }
     }
 
     private async Task<bool> TryWriteWithPriorityAsync(
         TransactionClient transactions, PendingUpdate[] batch, CancellationToken abandoned)
     {
-        // If this attempt fails, for example because the server is etcd, continue with conditional writes.
-        _hasPriorityFailed = true;
+        // If this attempt fails, conditional writes follow, and report any error that lasts.
+        _conflictsBeforePriority = _conflicts + 1 + PriorityConflicts;
         ITransaction transaction = transactions.Begin(Priority with { TimeLimit = owner.Timeout });
         await using (transaction.ConfigureAwait(false))
         {
             try
             {
                 _current = await transaction.GetAsync(key, abandoned).ConfigureAwait(false);
-                if (Compute(batch) is not ({ } value, null) || !TryMarkInFlight(batch))
+                if (Prepare(batch) is not ({ } value, var timeToLive))
                 {
                     return false;
                 }
 
-                transaction.Put(key, value, _current?.Lease ?? default);
-                await transaction.CommitAsync(abandoned).ConfigureAwait(false);
-                _hasRead = false;
-                return true;
+                var options = new PutOptions { TimeToLive = timeToLive, Lease = _current?.Lease ?? default };
+                return await (timeToLive is null
+                    ? CommitAsync(options)
+                    : ((KvClient)owner.Kv).WithLeaseAsync(options, (put, _) => CommitAsync(put), abandoned))
+                    .ConfigureAwait(false);
+
+                async Task<bool> CommitAsync(PutOptions put)
+                {
+                    transaction.Put(key, value, put.Lease);
+                    await transaction.CommitAsync(abandoned).ConfigureAwait(false);
+                    _hasRead = false;
+                    return true;
+                }
             }
             catch (QuorateException error) when (error.Reason != QuorateErrorReason.OutcomeUnknown)
             {
+                // etcd cannot reserve keys.
+                _conflictsBeforePriority =
+                    error.Reason == QuorateErrorReason.Unsupported ? int.MaxValue : _conflictsBeforePriority;
                 return false;
+            }
+        }
+    }
+
+    // Computes a write and marks it as in flight. It omits the callers that have left, even during the computation,
+    // because their errors say that nothing was written.
+    private (Bytes? Value, TimeSpan? TimeToLive) Prepare(PendingUpdate[] batch)
+    {
+        while (true)
+        {
+            var waiting = Array.FindAll(batch, static one => !one.Done.IsCompleted);
+            var write = Compute(waiting);
+            lock (owner.Gate)
+            {
+                if (!Array.Exists(waiting, static one => one.Done.IsCompleted))
+                {
+                    Array.ForEach(waiting, static one => one.IsInFlight = true);
+                    return write;
+                }
             }
         }
     }
@@ -182,17 +224,6 @@ internal sealed class UpdateQueue(UpdateQueues owner, Bytes key, bool combines)
         }
 
         return write;
-    }
-
-    // Fails if a caller has left meanwhile, because its error says that nothing was written.
-    private bool TryMarkInFlight(PendingUpdate[] batch)
-    {
-        lock (owner.Gate)
-        {
-            var areAllWaiting = !batch.Any(static one => one.Done.IsCompleted);
-            Array.ForEach(batch, one => one.IsInFlight = areAllWaiting);
-            return areAllWaiting;
-        }
     }
 
     private void Settle(PendingUpdate[] batch, Action<PendingUpdate> settle)

@@ -448,7 +448,12 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
     // A watch that was never created times out, because the configured endpoints may be wrong.
     private void GiveUp(ICallFault fault, Endpoint endpoint, bool isRoundOver, TimeSpan patience)
     {
-        if (fault is { MayPass: false, IsNotDone: true })
+        if (fault.Reason == QuorateErrorReason.TooLarge && FindLargestNew() is { } oversized)
+        {
+            // One request has ended the stream. The other watches resume.
+            FailAll(watcher => watcher == oversized, fault.ToException(endpoint));
+        }
+        else if (fault is { MayPass: false, IsNotDone: true })
         {
             FailAll(static _ => true, fault.ToException(endpoint));
         }
@@ -460,6 +465,14 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         FailAll(
             static watcher => watcher.DetectsRollback,
             new QuorateException(QuorateErrorReason.Compacted, "the watch was interrupted; read the keys again"));
+    }
+
+    private Watcher? FindLargestNew()
+    {
+        lock (_gate)
+        {
+            return _creating.MaxBy(static watcher => watcher.KeyBytes);
+        }
     }
 
     private void FailAll(Func<Watcher, bool> condition, Exception why)

@@ -53,6 +53,9 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     /// <inheritdoc cref="WatchOptions.DetectsRollback"/>
     public bool DetectsRollback => options.DetectsRollback;
 
+    /// <summary>The size of the watched range's bounds.</summary>
+    public int KeyBytes => keys.Key.Length + keys.End.Length;
+
     /// <summary>The time since the watch was added.</summary>
     public TimeSpan Age => Stopwatch.GetElapsedTime(_addedAt);
 
