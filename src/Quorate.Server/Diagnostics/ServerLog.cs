@@ -171,4 +171,9 @@ internal static partial class ServerLog
         "Cannot accept client connections on {EndPoint}: too many open files. Raise the limit (ulimit -n, "
         + "LimitNOFILE).")]
     public static partial void TooManyFiles(this ILogger logger, EndPoint endPoint);
+
+    [LoggerMessage(
+        2015, LogLevel.Warning,
+        "Port {Port} accepts only IPv4 connections, because it cannot be opened for IPv6: {Why}.")]
+    public static partial void ListensOnlyOnIPv4(this ILogger logger, int port, string why);
 }

@@ -243,6 +243,9 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
         {
             clientPorts = ClientPorts.Open(options.ListenClientUrls);
             metricsPorts = ClientPorts.Open(options.ListenMetricsUrls);
+            string[] urls = [.. options.ListenClientUrls, .. options.ListenMetricsUrls, .. options.ListenPeerUrls];
+            clientPorts.AddIPv6(urls, logger);
+            metricsPorts.AddIPv6(urls, logger);
             var hasPortZero = options.ListenClientUrls.Any(
                 static url => NodeUrl.TryParse(url, out var parsed) && parsed is { IsUnix: false, Port: 0 });
             settings.DeriveClientUrls(

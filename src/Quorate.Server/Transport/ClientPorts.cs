@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Logging;
 
 namespace Quorate.Server;
 
@@ -23,7 +24,7 @@ internal sealed class ClientPorts : IDisposable
     /// <summary>The bound addresses, with the port that the system chose for port 0.</summary>
     public IReadOnlyCollection<EndPoint> EndPoints => _ports.Keys;
 
-    /// <summary>A URL for each of the <see cref="EndPoints"/>, or two if it is served with and without TLS.</summary>
+    /// <summary>A URL for each address that the URLs name, or two if it is served with and without TLS.</summary>
     public IReadOnlyList<string> Urls => _urls;
 
     /// <summary>Binds every address of the URLs and starts listening.</summary>
@@ -44,6 +45,20 @@ internal sealed class ClientPorts : IDisposable
         {
             ports.Dispose();
             throw;
+        }
+    }
+
+    /// <summary>Adds the <see cref="DualStack">IPv6 side</see> of each listener on <c>0.0.0.0</c>.</summary>
+    /// <param name="urls">All listen URLs of the node, including those that are not bound yet.</param>
+    /// <param name="logger">Receives a warning if a port cannot be opened.</param>
+    public void AddIPv6(IReadOnlyList<string> urls, ILogger logger)
+    {
+        foreach (var (endPoint, port) in _ports.ToArray())
+        {
+            if (DualStack.TryListen(endPoint, urls, StartListening, logger) is { } socket)
+            {
+                _ports.Add(socket.LocalEndPoint!, port with { Socket = socket });
+            }
         }
     }
 
@@ -91,7 +106,13 @@ internal sealed class ClientPorts : IDisposable
         var socket = ListenUrl.BindAny(wanted);
         var endPoint = wanted is IPEndPoint ? socket.LocalEndPoint! : wanted;
         _ports.Add(endPoint, new ClientPort(socket));
-        if (endPoint is IPEndPoint)
+        StartListening(socket);
+        return endPoint;
+    }
+
+    private static void StartListening(Socket socket)
+    {
+        if (socket.AddressFamily != AddressFamily.Unix)
         {
             // Connections inherit these options.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
@@ -100,7 +121,6 @@ internal sealed class ClientPorts : IDisposable
         }
 
         socket.Listen(Backlog);
-        return endPoint;
     }
 }
 

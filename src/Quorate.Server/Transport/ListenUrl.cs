@@ -7,7 +7,8 @@ namespace Quorate.Server;
 /// <summary>
 /// A URL to listen on: <c>http://127.0.0.1:2379</c>, <c>https://127.0.0.1:2379</c>, <c>unix:///run/quorate.sock</c> or
 /// <c>unixs:///run/quorate.sock</c>. The host is an IP address, <c>localhost</c> (both loopback addresses), or a name,
-/// which stands for those of its addresses that this machine has.
+/// which stands for those of its addresses that this machine has. A node serves both IP versions on <c>0.0.0.0</c>
+/// and on <c>[::]</c>.
 /// </summary>
 public readonly record struct ListenUrl
 {

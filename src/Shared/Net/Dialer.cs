@@ -27,6 +27,9 @@ internal sealed class Dialer(
     /// </summary>
     public TimeSpan LookupWait { get; init; } = Timeout.InfiniteTimeSpan;
 
+    /// <summary>Whether a host's IPv4 addresses are always tried before its IPv6 addresses.</summary>
+    public bool PrefersIPv4 { get; init; }
+
     /// <summary>
     /// Calls the system's resolver on a dedicated thread. On Unix, the asynchronous methods of <see cref="Dns"/> block
     /// a thread pool thread, so a dead name server would starve the pool.
@@ -53,7 +56,8 @@ internal sealed class Dialer(
     public async Task<Socket> ConnectAsync(string host, int port, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var addresses = await ResolveAsync(host, cancellationToken).ConfigureAwait(false);
-        var remotes = addresses.Select(one => new IPEndPoint(one.IsIPv4MappedToIPv6 ? one.MapToIPv4() : one, port));
+        var remotes = addresses.Select(one => new IPEndPoint(one.IsIPv4MappedToIPv6 ? one.MapToIPv4() : one, port))
+            .OrderBy(remote => PrefersIPv4 && remote.AddressFamily != AddressFamily.InterNetwork);
         var winner = await RaceAsync([.. remotes], timeout, cancellationToken).ConfigureAwait(false);
         _hosts.GetValueOrDefault(host)?.Prefer(((IPEndPoint)winner.Remote).Address);
         return winner.Socket!;

@@ -25,6 +25,28 @@ public sealed class TcpPeerTransportTests
         Assert.Equal(sent, await near.ReadAsync(sent.Length));
     }
 
+    [FactNeeding(Needs.IPv6)]
+    public async Task Member_that_listens_on_the_ipv4_wildcard_dials_ipv4_first()
+    {
+        var options = new TcpPeerOptions
+        {
+            ListenUrls = ["http://0.0.0.0:0"],
+            Time = new FakeTimeProvider(),
+            Resolve = static (_, _) => Task.FromResult<IPAddress[]>([IPAddress.IPv6Loopback, IPAddress.Loopback]),
+        };
+        var source = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var transport = TcpPeerTransport.Bind(options, NullLogger.Instance);
+        transport.Listen(connection =>
+        {
+            source.SetResult(connection.Remote);
+            return null;
+        });
+
+        transport.Dial($"http://peer.invalid:{transport.BoundTo[0].Port}", new Recorder());
+
+        Assert.StartsWith("127.0.0.1:", await source.Task.WaitAsync(TcpParts.Patience));
+    }
+
     [Fact]
     public async Task Exception_while_dialing_fails_that_connection_but_not_the_transport()
     {

@@ -27,7 +27,13 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
         _options = options;
         _logger = logger;
         _listeners = listeners;
-        _dialer = new Dialer(options.Resolve, options.Time) { LookupWait = options.DialTimeout };
+        _dialer = new Dialer(options.Resolve, options.Time)
+        {
+            LookupWait = options.DialTimeout,
+
+            // Members that listen on 0.0.0.0 may have certificates that cover only their IPv4 source addresses.
+            PrefersIPv4 = BoundTo.Any(DualStack.IsIPv4Wildcard),
+        };
     }
 
     /// <summary>Gets the bound TCP addresses, with the port that the system chose for port 0.</summary>
@@ -60,6 +66,15 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
             foreach (var url in options.ListenUrls)
             {
                 BindUrl(url, listeners);
+            }
+
+            foreach (var listener in listeners.ToArray())
+            {
+                var endPoint = listener.Socket.LocalEndPoint;
+                if (DualStack.TryListen(endPoint, options.ListenUrls, StartListening, logger) is { } socket)
+                {
+                    listeners.Add(listener with { Socket = socket });
+                }
             }
 
             bound = true;
@@ -110,7 +125,7 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
             foreach (var endPoint in url.EndPoints())
             {
                 listeners.Add(new Listener(ListenUrl.BindAny(endPoint), url.IsTls));
-                listeners[^1].Socket.Listen(Backlog);
+                StartListening(listeners[^1].Socket);
             }
         }
         catch (SocketException exception)
@@ -118,6 +133,8 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
             throw new IOException($"Cannot listen for peers on {url}: {exception.Message}", exception);
         }
     }
+
+    private static void StartListening(Socket socket) => socket.Listen(Backlog);
 
     private async Task AcceptAllAsync(Listener listener)
     {
