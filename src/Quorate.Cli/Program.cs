@@ -10,7 +10,9 @@ internal static class Program
     public static int Main(string[] args)
     {
         var isEtcd = ProgramName.IsEtcd;
-        args = isEtcd ? [ServeCommand.Name, .. args] : args;
+
+        // etcd's subcommands get one error as unknown commands, instead of one for each flag that serve lacks.
+        args = isEtcd && args is not ["grpc-proxy" or "gateway", ..] ? [ServeCommand.Name, .. args] : args;
         ProcessSetup.EnableSigint(args);
         DescriptorLimit.Raise();
         using var console = OperatingSystem.IsWindows() ? new WindowsConsole() : null;

@@ -57,6 +57,7 @@ public sealed class CallTests
     [InlineData("use `quorate member remove NAME`", "member", "rm", "n1")]
     [InlineData("use `quorate leader step-down`", "leader", "resign")]
     [InlineData("`curl -X POST HOST:PORT/shutdown`", "shutdown")]
+    [InlineData("'gateway': Quorate has no proxy mode", "gateway", "start", "--endpoints", "127.0.0.1:1")]
     [InlineData("quorate: unknown command 'kv': omit it, as in `quorate put", "kv", "put", "a", "b")]
     [InlineData("quorate: unknown command 'set': use `quorate put", "set", "status", "ok")]
     [InlineData("quorate member: unknown command 'node' (see quorate member", "member", "node", "list")]

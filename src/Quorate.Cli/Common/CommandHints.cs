@@ -56,6 +56,8 @@ internal static class CommandHints
         ("stop kill shutdown down quit exit", "stop a node with Ctrl-C or SIGTERM, or the whole cluster with "
             + "`curl -X POST HOST:PORT/shutdown`"),
         ("kv", "omit it, as in `quorate put KEY VALUE`"),
+        ("grpc-proxy gateway", "Quorate has no proxy mode; give the clients the members' endpoints, or run this "
+            + "command with the original etcd"),
     ];
 
     /// <summary>Returns a suggestion for an unknown subcommand, as a clause; null if there is none.</summary>

@@ -62,6 +62,14 @@ public sealed class SetupTests
             etcdctl member list | cut -d, -f3
             """));
 
+    [TheoryNeeding(Needs.Etcd, Needs.Namespaces)]
+    [InlineData("grpc-proxy start --endpoints=127.0.0.1:2379 --listen-addr 127.0.0.1:23790 --data-dir d")]
+    [InlineData("gateway")]
+    public async Task Under_the_name_etcd_the_proxy_commands_fail_with_one_error(string command) => Assert.Matches(
+        @"^quorate: unknown command '[a-z-]+': Quorate has no proxy mode.*\nexit 2$",
+        await Sandbox.RunAsync(
+            $"ln -s \"$QUORATE_CALLED_AS\" etcd; timeout 60 ./etcd {command} 2>&1 || echo exit $?"));
+
     private static async Task<(string Etcd, string Quorate)> RunBothAsync(string script)
     {
         var both = await Task.WhenAll(new[] { "etcd", Sandbox.Serve }.Select(
