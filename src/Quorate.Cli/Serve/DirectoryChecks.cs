@@ -9,6 +9,9 @@ internal static class DirectoryChecks
 {
     public static bool IsInitialized(string path) => File.Exists(Path.Join(path, IdentityFile.Name));
 
+    /// <summary>Whether Quorate or etcd has started on the directory, so bootstrap flags may be stale.</summary>
+    public static bool HasMember(string path) => IsInitialized(path) || EtcdDirectory.IsAt(path);
+
     /// <summary>Returns the etcd data directory that must be converted before this node starts, if any.</summary>
     public static string? FindUnconverted(ServeSettings settings) =>
         settings.Node.InMemory ? null

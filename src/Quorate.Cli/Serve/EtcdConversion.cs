@@ -57,7 +57,7 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
                 + $"alone may lack the latest writes. {login} On one member, run:";
             yield return Chain(Save(ClientFlags()));
             yield return "Stop all etcd members. If there are several, copy that snapshot to the same place on each, "
-                + "and restore it with the same --initial-cluster and --initial-cluster-token.";
+                + "and restore it with the same --initial-cluster.";
         }
         else if (state == EtcdState.NeedsReplay)
         {
@@ -119,7 +119,7 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
         ];
     }
 
-    // A lone member takes its name and URL from the settings, which may have changed since a restore.
+    // A lone member takes its name and any certain URL from the settings, which may have changed since a restore.
     private List<StartMember>? FindMembers(out string doubt)
     {
         var members = EtcdMembers.Read(_source, _wal, out doubt);
@@ -129,16 +129,20 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
             return null;
         }
 
-        return members is [_] ? [new StartMember(settings.Name, _node.AdvertisePeerUrls)] : members;
+        return members is [var only]
+            ? [new StartMember(settings.Name, _node.PeerHostIsAssumed ? only.PeerUrls : _node.AdvertisePeerUrls)]
+            : members;
     }
 
+    // The cluster token keeps its default. It is part of the cluster id, and etcd's members need not agree on theirs.
     private string Restore(string[] file, List<StartMember>? members)
     {
-        var list = members?.SelectMany(static one => one.PeerUrls, static (one, url) => $"{one.Name}={url}");
+        var list = members?.SelectMany(
+            static one => one.PeerUrls, static (one, url) => $"{one.Name}={NodeUrl.ReplaceWildcard(url)}");
         string[] arguments =
         [
             "snapshot", "restore", .. file, "--name", settings.Name, "--data-dir", _target, .. Flag("--wal-dir", _wal),
-            "--initial-cluster-token", _node.InitialClusterToken, "--initial-cluster",
+            "--initial-cluster",
         ];
         return $"{ShellLine.Of(called, arguments)} "
             + (list is null ? "\"$MEMBERS\"" : ShellLine.Quoted(string.Join(',', list)));

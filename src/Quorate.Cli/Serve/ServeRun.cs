@@ -51,13 +51,13 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             : Task.Delay(Timeout.Infinite, stop.Token);
         try
         {
-            _settings = _settings.Discovery is { } domain ? SrvStart.Resolve(_settings, domain) : _settings;
             if (DirectoryChecks.FindUnconverted(_settings) is { } etcd)
             {
                 error.WriteLine($"quorate {Command}: {new EtcdConversion(etcd, _settings, Called).Explain()}");
                 return ExitCodes.Error;
             }
 
+            _settings = _settings.Discovery is { } domain ? SrvStart.Resolve(_settings, domain) : _settings;
             _settings = DirectoryChecks.Check(_settings);
             using var traces = _settings.Traces is { } to
                 ? TraceExport.Start(to, _settings.Name, loggers.CreateLogger(Category))

@@ -29,17 +29,19 @@ public sealed class ConversionTests
         Assert.True(output.Contains(advice) && output.Contains("all converted"), output);
     }
 
-    // The members restart without --initial-cluster, or with the partial list that they joined with.
+    // The members restart without --initial-cluster, with the partial list that they joined with, or with other
+    // bootstrap flags that etcd ignores by then.
     [TheoryNeeding(Needs.Etcd, Needs.Namespaces)]
     [InlineData("")]
     [InlineData("--initial-cluster n$i=http://127.0.0.$i:2380 --snapshot-count 2")]
+    [InlineData("--initial-cluster-token t$i --initial-advertise-peer-urls http://127.0.0.$i:1")]
     public async Task Printed_commands_keep_the_members_together(string later)
     {
         var output = await Sandbox.RunAsync($$"""
             flags() {
               echo --name n$i --listen-client-urls http://127.0.0.$i:2379 --advertise-client-urls http://127.0.0.$i:2379
-              echo --listen-peer-urls http://127.0.0.$i:2380 --initial-advertise-peer-urls http://127.0.0.$i:2380
-              echo --data-dir n$i.etcd {{later}} $first
+              echo --listen-peer-urls http://127.0.0.$i:2380 --data-dir n$i.etcd {{later}}
+              [ -z "$first" ] || echo $first --initial-advertise-peer-urls http://127.0.0.$i:2380
             }
             start_all() {
               for i in 1 2 3; do "$@" $(flags) >log$i 2>&1 & pid="$pid $!"; done
@@ -48,6 +50,7 @@ public sealed class ConversionTests
               done
             }
             first="--initial-cluster n1=http://127.0.0.1:2380,n2=http://127.0.0.2:2380,n3=http://127.0.0.3:2380"
+            first="$first --initial-cluster-token first"
             start_all etcd; stop; first=; start_all etcd; etcdctl put old value
             for i in 1 2 3; do {{Sandbox.Serve}} $(flags) 2>advice || grep '^    ' advice >commands$i; done
             sh -c "$(head -n 1 commands1)"; stop
@@ -58,6 +61,26 @@ public sealed class ConversionTests
             """);
 
         Assert.True(output.Contains("members: 3, old: value"), output);
+    }
+
+    [TheoryNeeding(Needs.Etcd, Needs.Namespaces)]
+    [InlineData("--data-dir n1.etcd --initial-cluster gone=http://127.0.0.2:2380")]
+    [InlineData("--data-dir n1.etcd --initial-cluster n1=http://127.0.0.1:1 --initial-advertise-peer-urls http://a:2")]
+    [InlineData("--discovery http://127.0.0.1:1/gone")]
+    [InlineData("--discovery-srv gone.invalid")]
+    public async Task Stale_bootstrap_flags_neither_block_a_conversion_nor_move_the_member(string stale)
+    {
+        var output = await Sandbox.RunAsync($$"""
+            start etcd --name n1 --initial-advertise-peer-urls http://127.0.0.9:2380 \
+              --initial-cluster n1=http://127.0.0.9:2380 --listen-peer-urls http://127.0.0.9:2380
+            etcdctl put old value; stop
+            set -- --name n1 --listen-peer-urls http://0.0.0.0:2380 {{stale}}
+            {{Sandbox.Serve}} "$@" 2>advice || cat advice
+            grep '^    ' advice >commands; sh -e commands; start {{Sandbox.Serve}} "$@"
+            echo "peer:$(etcdctl member list | cut -d, -f4), old: $(etcdctl get old --print-value-only)"
+            """);
+
+        Assert.True(output.Contains("peer: http://127.0.0.9:2380, old: value"), output);
     }
 
     [FactNeeding(Needs.Etcd, Needs.Namespaces)]

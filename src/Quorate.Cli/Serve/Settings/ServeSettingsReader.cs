@@ -34,7 +34,7 @@ internal sealed class ServeSettingsReader(
         ResolveBackup();
         CheckCombinations();
         _node.DataDirectory = ReadDataDirectory(_node.MemberName, _node.InMemory);
-        addresses.ResolveCluster(isRestart: !_node.InMemory && DirectoryChecks.IsInitialized(_node.DataDirectory));
+        addresses.ResolveCluster(isRestart: !_node.InMemory && DirectoryChecks.HasMember(_node.DataDirectory));
         _node.DiscoveryDomain = _values.DiscoverySrv?.TrimEnd('.');
         _node.RootPassword = PasswordSettings.ReadRoot(raw);
         _node.RequestTimeout = draft.RequestTimeout;

@@ -90,7 +90,12 @@ internal sealed class ServeStart
         var values = new EtcdValues(sources, draft.Warnings);
         var raw = new GivenSettings(sources, values.Find, Parse(values));
         var settings = new ServeSettingsReader(raw, draft, _hostName, _environment).Read();
-        var isRestart = !settings.Node.InMemory && DirectoryChecks.IsInitialized(settings.DataDirectory);
+        settings = settings with
+        {
+            EtcdDataDirectory = style is null ? EtcdDirectoryOf(file is null ? forEtcd : new(inFile)) : null,
+        };
+        var isRestart = DirectoryChecks.FindUnconverted(settings) is not null
+            || (!settings.Node.InMemory && DirectoryChecks.IsInitialized(settings.DataDirectory));
         var foreign = new ForeignSettings(EtcdOthers.All, sources, isRestart);
         settings.Node.ForcesNewCluster = sources.Find(EtcdOthers.NewCluster.Name) is { } forced
             && EtcdOthers.NewCluster.Asks(forced.Text);
@@ -105,7 +110,6 @@ internal sealed class ServeStart
         return settings with
         {
             Notes = [.. settings.Notes, .. variables.Notes],
-            EtcdDataDirectory = style is null ? EtcdDirectoryOf(file is null ? forEtcd : new(inFile)) : null,
             Warnings =
             [
                 .. draft.Warnings, .. file?.Warnings ?? [], .. FindConflicts(new(inFile), forEtcd), .. foreign.Warnings,
