@@ -97,6 +97,9 @@ internal sealed class CertificateReport(CliContext context, CertificateDirectory
         var hosts = nodes.Select(HostOf).ToArray();
         var ports = hosts.Select((host, i) => ClientPort + (PortStep * hosts[..i].Count(host.Equals))).ToArray();
         var cluster = string.Join(',', nodes.Select((node, i) => $"{node.Name}={Url(hosts[i], ports[i] + 1)}"));
+        Paragraph(
+            "These commands bootstrap a new, empty cluster. If yours already exists, keep its members' settings and "
+            + "see docs/operations/tls.md.");
         foreach (var (i, node) in nodes.Index())
         {
             var (host, port) = (hosts[i], ports[i]);

@@ -28,6 +28,7 @@ public sealed class CertCommandTests : IDisposable
             select $"{stem}.{extension}",
             Snapshot().Keys);
         Assert.Equal(["localhost", "127.0.0.1", "::1"], CertificateAuthority.HostsOf(Load("node-n2")));
+        Assert.Contains("These commands bootstrap a new, empty cluster.", run.Out);
         Assert.Contains("n1=https://127.0.0.1:2380,n2=https://127.0.0.1:2390,n3=https://127.0.0.1:2400", run.Out);
         Assert.Contains("--peer-client-cert-auth --peer-cert-allowed-cn quorate-node", run.Out);
         Assert.Contains($"{Load("client-root").NotAfter.ToUniversalTime():yyyy-MM-dd}", run.Out);
