@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Quorate.Client;
@@ -11,7 +12,7 @@ namespace Quorate.Extensions;
 internal sealed class ElectionRunner(
     string name, LeaderElectionOptions options, IQuorateClient client, CancellationSignal stopping,
     IServiceScopeFactory scopes, ILogger logger)
-    : IHostedLifecycleService, IAsyncDisposable, IDisposable
+    : IHostedLifecycleService, IHealthCheck, IAsyncDisposable, IDisposable
 {
     // Without a quorum, resigning cannot succeed and must not hold up the shutdown.
     private static readonly TimeSpan ResignTimeout = TimeSpan.FromSeconds(3);
@@ -21,7 +22,7 @@ internal sealed class ElectionRunner(
     private Task _campaigning = Task.CompletedTask;
     private volatile Task _term = Task.CompletedTask;
     private Task? _stopped;
-    private bool _isFailing;
+    private volatile QuorateException? _failure;
 
     private Supervisor Supervisor => LeaseClient.SupervisorOf(client.Lease);
 
@@ -51,6 +52,11 @@ internal sealed class ElectionRunner(
 
     /// <inheritdoc/>
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(LoopHealth.Of(_failure, $"campaign with the keys under '{name}/'"));
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -91,9 +97,9 @@ internal sealed class ElectionRunner(
             }
             catch (QuorateException error)
             {
-                var isRepeat = _isFailing && Outage.IsTransient(error);
+                var isRepeat = _failure is not null && Outage.IsTransient(error);
                 logger.CampaignFailed(isRepeat ? LogLevel.Debug : LogLevel.Warning, name, error.Message);
-                _isFailing = true;
+                _failure = error;
             }
             catch (Exception error)
             {
@@ -109,7 +115,6 @@ internal sealed class ElectionRunner(
     private async Task CampaignAsync()
     {
         var lease = await client.Lease.KeepNewAsync(options.LeaseDuration, stopping.Token).ConfigureAwait(false);
-        _isFailing = false;
 
         // Treat the lease as lost once the host's shutdown timeout expires, so that disposing the client does not
         // resign. This leader's work may still be running then, and resigning would let a second leader start alongside
@@ -120,6 +125,7 @@ internal sealed class ElectionRunner(
             var hold = new HoldOptions { Lease = lease, LeaseLost = lost, OnWaiting = OnWaiting };
             var leadership = await client.Election.CampaignAsync(name, options.Identity, hold, stopping.Token)
                 .ConfigureAwait(false);
+            _failure = null;
             await (_term = LeadAsync(leadership)).ConfigureAwait(false);
         }
         finally
@@ -161,6 +167,7 @@ internal sealed class ElectionRunner(
 
     private void OnWaiting(KeyValue leader)
     {
+        _failure = null;
         var key = leader.Key.ToString();
         if (leader.Lease == LeaseId.None || key.LastIndexOf('/') > name.Length)
         {

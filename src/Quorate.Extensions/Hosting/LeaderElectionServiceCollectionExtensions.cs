@@ -97,5 +97,7 @@ public static class LeaderElectionServiceCollectionExtensions
                 new SafeLogger(loggers.CreateLogger("Quorate.LeaderElection")));
         });
         services.AddSingleton<IHostedService>(provider => provider.GetRequiredKeyedService<ElectionRunner>(name));
+        LoopHealth.Add(
+            services, $"quorate_election_{name}", provider => provider.GetRequiredKeyedService<ElectionRunner>(name));
     }
 }
