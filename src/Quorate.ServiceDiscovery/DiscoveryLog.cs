@@ -21,6 +21,9 @@ internal static partial class DiscoveryLog
         "Failed to remove the registration of '{Service}': {Cause}. It remains until its lease expires.")]
     public static partial void DeregistrationFailed(this ILogger logger, string service, string cause);
 
+    [LoggerMessage(406, LogLevel.Error, "Not registering '{Service}': {Cause}")]
+    public static partial void NotRegistering(this ILogger logger, string service, string cause);
+
     [LoggerMessage(410, LogLevel.Warning,
         "Failed to read the services under '{Prefix}': {Cause}. Using the last known endpoints, if any.")]
     public static partial void CatalogFailed(this ILogger logger, string prefix, string cause);
@@ -38,6 +41,6 @@ internal static partial class DiscoveryLog
         this ILogger logger, ServiceAddress address, string service, double seconds, string cause);
 
     [LoggerMessage(414, LogLevel.Warning,
-        "No registered instance of '{Service}' is reachable. Trying {Address}, which recently lost its registration.")]
+        "No registered instance of '{Service}' is reachable. Trying {Address}, whose lease recently expired.")]
     public static partial void UsingRemovedInstance(this ILogger logger, string service, ServiceAddress address);
 }

@@ -44,6 +44,9 @@ public static class QuorateServiceDiscoveryExtensions
             name, provider.GetRequiredService<IOptionsMonitor<ServiceRegistrationOptions>>().Get(name), provider,
             CreateLogger(provider)));
         services.AddSingleton(provider => provider.GetRequiredKeyedService<ServiceRegistration>(name));
+        LoopHealth.Add(
+            services, $"quorate_registration_{name}",
+            provider => provider.GetRequiredKeyedService<ServiceRegistration>(name));
         return services.AddLogging().AddHostedService<RegistrationService>();
     }
 
@@ -83,6 +86,7 @@ public static class QuorateServiceDiscoveryExtensions
                 provider.GetService<TimeProvider>() ?? TimeProvider.System, CreateLogger(provider));
         });
         services.AddHostedService(static provider => provider.GetRequiredService<ServiceCatalog>());
+        LoopHealth.Add(services, "quorate_discovery", static provider => provider.GetRequiredService<ServiceCatalog>());
         services.AddSingleton<IServiceEndpointProviderFactory, EndpointProviderFactory>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHttpMessageHandlerBuilderFilter, FailoverFilter>());
         return services;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.ServiceDiscovery;
 using Quorate.Client;
 
 namespace Quorate.ServiceDiscovery;
@@ -12,14 +13,16 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
 {
     public string Authority => $"{Host}:{Port}";
 
-    /// <summary>Decodes a registration, or returns null if it is invalid.</summary>
-    public static ServiceAddress? Decode(Bytes value)
+    /// <summary>Decodes a registration and the ID of its application, or returns null if it is invalid.</summary>
+    public static (ServiceAddress Address, string? Owner)? Decode(Bytes value)
     {
         try
         {
             using var json = JsonDocument.Parse(value.Memory);
             var scheme = FindText(json.RootElement, "Metadata");
-            return Parse(FindText(json.RootElement, "Addr") ?? "", IsHttp(scheme) ? scheme : null);
+            return Parse(FindText(json.RootElement, "Addr") ?? "", IsHttp(scheme) ? scheme : null) is { } address
+                ? (address, FindText(json.RootElement, "Owner"))
+                : null;
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
         {
@@ -38,7 +41,19 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
     }
 
     // The metadata is a string, because gRPC for Go compares it with ==, which panics for a JSON object.
-    public Bytes Encode() => new JsonObject { ["Op"] = 0, ["Addr"] = Authority, ["Metadata"] = Scheme }.ToJsonString();
+    public Bytes Encode(string owner) =>
+        new JsonObject { ["Op"] = 0, ["Addr"] = Authority, ["Metadata"] = Scheme, ["Owner"] = owner }.ToJsonString();
+
+    /// <summary>Converts the address of a service for the service discovery library, or returns null.</summary>
+    public ServiceEndpoint? ToEndpoint(string service, ServiceEndpointProviderOptions options)
+    {
+        if (ServiceEndpoint.TryParse(ToString(), out var endpoint) && options.ShouldApplyHostNameMetadata(endpoint))
+        {
+            endpoint.Features.Set<IHostNameFeature>(new HostNameFeature(service));
+        }
+
+        return endpoint;
+    }
 
     public override string ToString() => Scheme is null ? Authority : $"{Scheme}://{Authority}";
 
@@ -49,4 +64,6 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
         .Where(one => one.Value.ValueKind == JsonValueKind.String)
         .Where(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
         .Select(static one => one.Value.GetString()).LastOrDefault();
+
+    private sealed record HostNameFeature(string HostName) : IHostNameFeature;
 }

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.ServiceDiscovery;
+
 namespace Quorate.ServiceDiscovery;
 
 /// <summary>Options for finding the services that are registered in Quorate.</summary>
@@ -15,6 +17,13 @@ public sealed class ServiceEndpointProviderOptions
     /// </summary>
     public IDictionary<string, string> Targets { get; } =
         new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// Gets or sets whether requests to an endpoint carry the service's name in the <c>Host</c> header. TLS then
+    /// validates the certificate against that name instead of the registered address.
+    /// </summary>
+    /// <value>The default returns <see langword="false"/>, as in Microsoft's providers.</value>
+    public Func<ServiceEndpoint, bool> ShouldApplyHostNameMetadata { get; set; } = static _ => false;
 
     /// <summary>Gets or sets the service key of the client to use, or null for the default client.</summary>
     public object? ClientKey { get; set; }

@@ -11,7 +11,8 @@ public sealed class ServiceRegistrationOptions
 
     /// <summary>
     /// Gets the URLs to register, such as <c>https://orders1.example.com:8443</c> or <c>http://*:8080</c>. If the list
-    /// is empty, the addresses that the web server listens on are registered.
+    /// is empty, the addresses that the web server listens on are registered, but loopback addresses only if the
+    /// cluster is on this machine.
     /// </summary>
     public IList<string> Addresses { get; } = [];
 
@@ -28,7 +29,7 @@ public sealed class ServiceRegistrationOptions
     public TimeSpan CheckInterval { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Gets or sets which health checks decide whether the instance is registered.</summary>
-    /// <value>The default is all of them.</value>
+    /// <value>The default is all of them. Checks with the tag <c>quorate-background</c> never count.</value>
     public Func<HealthCheckRegistration, bool>? HealthCheckPredicate { get; set; }
 
     /// <summary>Gets or sets how long to keep serving at shutdown, so that callers see the removal first.</summary>

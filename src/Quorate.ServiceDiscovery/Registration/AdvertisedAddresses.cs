@@ -4,12 +4,16 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
+using Quorate.Client;
+using Quorate.Client.Calls;
 
 namespace Quorate.ServiceDiscovery;
 
 /// <summary>Turns the addresses that an application listens on into addresses that callers can reach.</summary>
 internal static class AdvertisedAddresses
 {
+    private const string InProcessEndpoint = "in-process";
+
     /// <exception cref="InvalidOperationException">An address is invalid, or there is none.</exception>
     public static ServiceAddress[] Find(string service, ServiceRegistrationOptions options, IServer? server)
     {
@@ -31,6 +35,31 @@ internal static class AdvertisedAddresses
                     + "address must look like http://host:8080 or https://host:8443.");
         }
     }
+
+    /// <summary>Removes the loopback addresses, unless the whole cluster seems to be on this machine.</summary>
+    public static async Task<ServiceAddress[]> KeepReachableAsync(
+        ServiceAddress[] addresses, IQuorateClient client, CancellationToken cancellationToken)
+    {
+        ServiceAddress[] external = [.. addresses.Where(static one => !IsLoopback(new Uri($"{one}")))];
+        if (external.Length == addresses.Length)
+        {
+            return addresses;
+        }
+
+        // The peer URL of a single member shows nothing: it may be the default, or the name of a local container.
+        var (header, members) =
+            await client.Cluster.GetMembersAsync(isStaleAllowed: true, cancellationToken).ConfigureAwait(false);
+        var isRemote = (header.Endpoint != InProcessEndpoint && IsRemote(header.Endpoint))
+            || (members.Count > 1 && members.SelectMany(static one => one.PeerUrls).Any(IsRemote));
+        return isRemote ? external : addresses;
+    }
+
+    private static bool IsRemote(string endpoint) =>
+        EndpointAddress.TryParse(endpoint, defaultsToTls: false, out _) is { SocketPath: null, Url: var url }
+        && !IsLoopback(url);
+
+    private static bool IsLoopback(Uri url) =>
+        url.IsLoopback || url.Host is "0.0.0.0" or "[::]" || url.Host.EndsWith(".localhost", StringComparison.Ordinal);
 
     private static bool IsTcp(string url) => BindingAddress.Parse(url) is { IsUnixPipe: false, IsNamedPipe: false };
 

@@ -10,9 +10,11 @@ internal sealed class RegistrationService(IEnumerable<ServiceRegistration> regis
     /// <inheritdoc/>
     public Task StartedAsync(CancellationToken cancellationToken)
     {
+        // The ID tells callers whether two registrations of one address come from the same application.
+        var owner = Guid.NewGuid().ToString("N");
         foreach (var registration in registrations)
         {
-            registration.Start();
+            registration.Start(owner);
         }
 
         return Task.CompletedTask;

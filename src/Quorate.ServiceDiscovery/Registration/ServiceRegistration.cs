@@ -8,8 +8,13 @@ namespace Quorate.ServiceDiscovery;
 
 /// <summary>Keeps one key for each address of a service under a lease, while the application is healthy.</summary>
 internal sealed class ServiceRegistration(
-    string name, ServiceRegistrationOptions options, IServiceProvider services, ILogger logger) : IDisposable
+    string name, ServiceRegistrationOptions options, IServiceProvider services, ILogger logger)
+    : IHealthCheck, IDisposable
 {
+    private const string LoopbackOnly =
+        "The application listens only on loopback, which callers on other machines cannot reach. Listen on another "
+        + "address, for example with ASPNETCORE_URLS=http://*:8080, or set Addresses in AddQuorateRegistration.";
+
     // Without a quorum, the removal cannot succeed and must not hold up the shutdown.
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(30);
@@ -24,11 +29,17 @@ internal sealed class ServiceRegistration(
     private IKeptLease? _lostLease;
     private bool _isRegistered;
     private bool _isUnhealthy;
-    private bool _isFailing;
+    private bool _mayDropLoopback = options.Addresses.Count == 0;
+    private string _owner = "";
+    private volatile bool _isUnreachable;
+    private volatile QuorateException? _failure;
+
+    private string Keys => $"{options.Prefix}{name.ToLowerInvariant()}/";
 
     /// <exception cref="InvalidOperationException">An address is invalid, or there is none.</exception>
-    public void Start()
+    public void Start(string owner)
     {
+        _owner = owner;
         _addresses = AdvertisedAddresses.Find(name, options, services.GetService<IServer>());
         _running = Task.Run(() =>
             LeaseClient.SupervisorOf(_client.Lease).RunAsync($"registration {name}", RunAsync, _stopping.Token));
@@ -54,10 +65,16 @@ internal sealed class ServiceRegistration(
         }
     }
 
+    /// <inheritdoc/>
+    public Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(_isUnreachable
+        ? HealthCheckResult.Unhealthy(LoopbackOnly)
+        : LoopHealth.Of(_failure, $"read and write the keys under '{Keys}'"));
+
     /// <summary>Removes the registration in the background, if the host is disposed without having stopped.</summary>
     public void Dispose() => _ = StopAsync(CancellationToken.None);
 
-    private string KeyOf(ServiceAddress address) => $"{options.Prefix}{name.ToLowerInvariant()}/{address.Authority}";
+    private string KeyOf(ServiceAddress address) => $"{Keys}{address.Authority}";
 
     private async Task RunAsync()
     {
@@ -65,18 +82,33 @@ internal sealed class ServiceRegistration(
         {
             try
             {
+                if (_mayDropLoopback)
+                {
+                    _addresses = await AdvertisedAddresses.KeepReachableAsync(_addresses, _client, _stopping.Token)
+                        .ConfigureAwait(false);
+                    (_mayDropLoopback, _isUnreachable) = (false, _addresses.Length == 0);
+                }
+
+                if (_isUnreachable)
+                {
+                    logger.NotRegistering(name, LoopbackOnly);
+                    return;
+                }
+
                 await ReconcileAsync().ConfigureAwait(false);
-                _isFailing = false;
+                _failure = null;
             }
             catch (QuorateException error)
             {
-                logger.RegistrationFailed(_isFailing ? LogLevel.Debug : LogLevel.Warning, name, error.Message);
-                _isFailing = true;
+                var level = LoopHealth.IsNews(error, _failure) ? LogLevel.Warning : LogLevel.Debug;
+                logger.RegistrationFailed(level, name, error.Message);
+                _failure = error;
             }
 
+            var isFailing = _failure is not null;
             using var wake = CancellationTokenSource.CreateLinkedTokenSource(
-                _stopping.Token, _isFailing ? default : _lease?.Lost ?? default);
-            await Task.Delay(_isFailing ? RetryDelay : options.CheckInterval, wake.Token)
+                _stopping.Token, isFailing ? default : _lease?.Lost ?? default);
+            await Task.Delay(isFailing ? RetryDelay : options.CheckInterval, wake.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
             _stopping.Token.ThrowIfCancellationRequested();
         }
@@ -127,7 +159,7 @@ internal sealed class ServiceRegistration(
         limit.CancelAfter(HealthTimeout);
         try
         {
-            var report = await _health.CheckHealthAsync(options.HealthCheckPredicate, limit.Token)
+            var report = await _health.CheckHealthAsync(IsRelevant, limit.Token)
                 .WaitAsync(limit.Token).ConfigureAwait(false);
             var failed = report.Entries.Where(static one => one.Value.Status == HealthStatus.Unhealthy);
             return report.Status == HealthStatus.Unhealthy
@@ -139,6 +171,10 @@ internal sealed class ServiceRegistration(
             return $"the health checks took more than {HealthTimeout.TotalSeconds} s";
         }
     }
+
+    // A denied loop must not block its own recovery, or remove all instances of a service at once.
+    private bool IsRelevant(HealthCheckRegistration check) =>
+        !check.Tags.Contains(LoopHealth.Tag) && options.HealthCheckPredicate?.Invoke(check) != false;
 
     // A lease that the client considers lost may still hold the keys, because the cluster does not count time without
     // a leader. It is revoked only after the keys have moved to the new lease, so that callers see no gap.
@@ -153,7 +189,7 @@ internal sealed class ServiceRegistration(
         }
 
         var put = new PutOptions { Lease = lease.Id };
-        var write = new Txn { Then = [.. _addresses.Select(one => new Op.Put(KeyOf(one), one.Encode(), put))] };
+        var write = new Txn { Then = [.. _addresses.Select(one => new Op.Put(KeyOf(one), one.Encode(_owner), put))] };
         await _client.Kv.TxnAsync(write, _stopping.Token).ConfigureAwait(false);
         _ = RevokeAsync(_lostLease);
         (_lostLease, _isRegistered) = (null, true);

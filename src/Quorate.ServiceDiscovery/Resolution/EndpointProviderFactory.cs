@@ -15,12 +15,13 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, IOptions<S
         var host = query.EndpointName is { } endpoint ? $"_{endpoint}.{query.ServiceName}" : query.ServiceName;
         var allowsAll = query.IncludedSchemes.Count == 0 && options.Value.AllowAllSchemes;
         provider = new Provider(
-            catalog, host, allowsAll ? null : options.Value.ApplyAllowedSchemes(query.IncludedSchemes));
+            catalog, host, query, allowsAll ? null : options.Value.ApplyAllowedSchemes(query.IncludedSchemes));
         return true;
     }
 
     // The schemes are in order of preference, as in https+http://orders. Null allows all.
-    private sealed class Provider(ServiceCatalog catalog, string host, IReadOnlyList<string>? schemes)
+    private sealed class Provider(
+        ServiceCatalog catalog, string host, ServiceEndpointQuery query, IReadOnlyList<string>? schemes)
         : IServiceEndpointProvider
     {
         public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
@@ -31,16 +32,19 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, IOptions<S
                 return;
             }
 
-            var (watch, keyPrefix) = catalog.Locate(host);
-            await watch.Attempted.WaitAsync(cancellationToken).ConfigureAwait(false);
-            endpoints.AddChangeToken(watch.NextChange);
-            var instances = watch.Find(keyPrefix);
+            var name = query.ServiceName;
+            var looksLikeDns = name == "localhost" || name.AsSpan().ContainsAny('.', ':')
+                || (Uri.TryCreate(query.ToString(), UriKind.Absolute, out var url) && !url.IsDefaultPort);
+            await catalog.WhenReady(host, looksLikeDns).WaitAsync(cancellationToken).ConfigureAwait(false);
+            endpoints.AddChangeToken(catalog.NextChange);
+            var instances = catalog.Find(host).Registered;
             var scheme = schemes?.FirstOrDefault(one => instances.Any(instance => instance.Serves(one)));
             foreach (var instance in instances.Where(one => schemes is null || (scheme != null && one.Serves(scheme))))
             {
                 var address = instance.Address with { Scheme = scheme ?? instance.Address.Scheme };
-                if (ServiceEndpoint.TryParse($"{address}", out var endpoint))
+                if (address.ToEndpoint(name, catalog.Options) is { } endpoint)
                 {
+                    instance.IsOffered = true;
                     endpoint.Features.Set<IServiceEndpointProvider>(this);
                     endpoints.Endpoints.Add(endpoint);
                 }

@@ -6,17 +6,21 @@ using Microsoft.Extensions.ServiceDiscovery;
 namespace Quorate.ServiceDiscovery;
 
 /// <summary>
-/// Steers the requests of HTTP clients away from instances that have just failed. A crashed instance stays registered
-/// until its lease expires, and for as long as the cluster has no quorum. Retries alone would often choose it again,
-/// and its failures would open a circuit breaker for the whole service.
+/// Steers the requests of HTTP clients away from instances that have just failed or left. A crashed instance stays
+/// registered until its lease expires, and for as long as the cluster has no quorum. Retries alone would often choose
+/// it again, and its failures would open a circuit breaker for the whole service.
 /// </summary>
 /// <remarks>
-/// A network fault between a service and the cluster expires the leases of healthy instances. So a request that cannot
-/// be sent anywhere else goes to an instance that was registered until recently.
+/// The instance is chosen before a request is sent, and the request is never sent again. No error proves that it has
+/// not run, because .NET retries and follows redirects below this handler (dotnet/runtime#86714).
 /// </remarks>
 internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHandlerBuilderFilter
 {
     private static readonly HttpRequestOptionsKey<Route> RouteKey = new("Quorate.ServiceDiscovery.Route");
+
+    // A timeout in an outer handler looks like any other cancellation. One that comes sooner is no sign of a fault.
+    private static readonly TimeSpan SilenceMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ExpiryLookupWait = TimeSpan.FromSeconds(1);
 
     /// <inheritdoc/>
     public Action<HttpMessageHandlerBuilder> Configure(Action<HttpMessageHandlerBuilder> next) => builder =>
@@ -29,8 +33,15 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
     /// <param name="Original">The URL before service discovery.</param>
     private sealed record Route(Uri Original)
     {
+        /// <summary>The host without the name of an endpoint, as in <c>_grpc.orders</c>.</summary>
+        public string Name => Original.Host is ['_', ..] host ? host[(host.IndexOf('.') + 1)..] : Original.Host;
+
         /// <summary>Whether an attempt of the request went to an instance from the catalog.</summary>
         public bool UsesCatalog { get; set; }
+
+        /// <summary>Whether no provider knew the service, so that its name was left to DNS.</summary>
+        public bool IsLeftToDns(Uri resolved) => (resolved.Host == Name || resolved.Host == Original.Host)
+            && (resolved.IsDefaultPort || resolved.Port == Original.Port);
     }
 
     private sealed class RouteRecorder : DelegatingHandler
@@ -52,128 +63,118 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
     {
         private ServiceCatalog Catalog => field ??= services.GetRequiredService<ServiceCatalog>();
 
-        protected override Task<HttpResponseMessage> SendAsync(
+        private ServiceDiscoveryOptions Options =>
+            field ??= services.GetRequiredService<IOptions<ServiceDiscoveryOptions>>().Value;
+
+        protected override async Task<HttpResponseMessage> SendAsync(
             HttpRequestMessage request, CancellationToken cancellationToken)
         {
             // Service discovery replaces the URL even if it leaves the name to DNS.
-            if (!request.Options.TryGetValue(RouteKey, out var route) || request.RequestUri is not { } resolved
-                || ReferenceEquals(resolved, route.Original))
+            if (request.Options.TryGetValue(RouteKey, out var route) && request.RequestUri is { } resolved
+                && !ReferenceEquals(resolved, route.Original)
+                && await ChooseAsync(route, resolved, cancellationToken).ConfigureAwait(false) is var (one, scheme))
             {
-                return base.SendAsync(request, cancellationToken);
+                route.UsesCatalog = true;
+                var address = one.Address with { Scheme = scheme };
+                if (route.IsLeftToDns(resolved) && address.ToEndpoint(route.Name, Catalog.Options) is { } endpoint)
+                {
+                    request.Headers.Host ??= endpoint.Features.Get<IHostNameFeature>()?.HostName;
+                }
+
+                var url = new UriBuilder(resolved) { Scheme = scheme, Host = address.Host, Port = address.Port }.Uri;
+                return await SendToAsync(request, one, url, cancellationToken).ConfigureAwait(false);
             }
 
-            if (resolved.Host == route.Original.Host)
-            {
-                return SendByDnsAsync(request, route, cancellationToken);
-            }
-
-            var registered = Catalog.Find(route.Original.Host).Where(one => one.Serves(resolved.Scheme)).ToList();
-            var instance =
-                registered.Find(one => one.Address.Host == resolved.Host && one.Address.Port == resolved.Port);
-
-            // If the resilience handler follows service discovery, its retries name the same instance, even after that
-            // has left the catalog.
-            if (instance is null ? route.UsesCatalog : instance.IsAvoided)
-            {
-                instance = Pick(registered) ?? instance;
-            }
-
-            return instance is null
-                ? base.SendAsync(request, cancellationToken)
-                : SendWithFailoverAsync(request, route, resolved.Scheme, instance, cancellationToken);
+            return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
         }
 
-        private async Task<HttpResponseMessage> SendByDnsAsync(
-            HttpRequestMessage request, Route route, CancellationToken cancellationToken)
+        // Returns null to leave the URL as it is. The URL may be out of date: if the resilience handler follows service
+        // discovery, its retries name the same instance, even after that has left the catalog.
+        private async ValueTask<(ServiceInstance, string Scheme)?> ChooseAsync(
+            Route route, Uri resolved, CancellationToken cancellationToken)
         {
+            var (registered, removed) = Catalog.Find(route.Original.Host);
+            var isOffered = registered.Concat(removed.Select(static one => one.Instance))
+                .Any(one => one.IsOffered && IsResolved(one));
+            var isLeftToDns = !isOffered && route.IsLeftToDns(resolved);
+            if (isLeftToDns ? registered.Length + removed.Length == 0 : !isOffered && !route.UsesCatalog)
+            {
+                return null;
+            }
+
+            var schemes = isLeftToDns
+                ? Options.ApplyAllowedSchemes(route.Original.Scheme.Split('+'))
+                : [resolved.Scheme];
+            if (Pick(Registered(), skipsAvoided: true) is { } usable)
+            {
+                return usable;
+            }
+
+            // A network fault between a service and the cluster expires the leases of healthy instances.
+            await Task.WhenAll(removed.Select(static Task (one) => one.MayBeUsed))
+                .WaitAsync(ExpiryLookupWait, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            (registered, removed) = Catalog.Find(route.Original.Host);
+            var expired = removed.Where(static one => one.MayBeUsed is { IsCompletedSuccessfully: true, Result: true })
+                .Select(static one => one.Instance).Shuffle();
+            ServiceInstance[] candidates = [.. Registered(), .. expired];
+            var choice = Pick(candidates, skipsAvoided: true)
+                ?? Pick(isLeftToDns ? Registered() : candidates, skipsAvoided: false);
+            if (choice is var (chosen, _) && !registered.Contains(chosen) && chosen.TryMarkAsFallback())
+            {
+                Catalog.Logger.UsingRemovedInstance(chosen.Service, chosen.Address);
+            }
+
+            return choice is not null || isLeftToDns ? choice : throw new HttpRequestException(
+                HttpRequestError.NameResolutionError, $"No instance of '{route.Original.Host}' is registered.");
+
+            bool IsResolved(ServiceInstance one) =>
+                one.Address.Host == resolved.Host && one.Address.Port == resolved.Port;
+
+            // Configuration may have sent the name to DNS. Its instances are then never offered.
+            IEnumerable<ServiceInstance> Registered() => registered.Where(IsResolved)
+                .Concat(registered.Where(one => !isLeftToDns || one.IsOffered).Shuffle());
+
+            (ServiceInstance, string)? Pick(IEnumerable<ServiceInstance> instances, bool skipsAvoided) => (
+                from scheme in schemes
+                from one in instances
+                where one.Serves(scheme) && (!skipsAvoided || one.TryUse(Catalog.Time))
+                select ((ServiceInstance, string)?)(one, scheme)).FirstOrDefault();
+        }
+
+        private async Task<HttpResponseMessage> SendToAsync(
+            HttpRequestMessage request, ServiceInstance instance, Uri url, CancellationToken cancellationToken)
+        {
+            // .NET resends a request without content if the server closes the connection, whatever its method.
+            var isUnsafe = request.Method == HttpMethod.Post || request.Method == HttpMethod.Patch;
+            using var empty = isUnsafe && request.Content is null ? new ByteArrayContent([]) : null;
+            var (resolved, responses, sentAt) = (request.RequestUri, instance.Responses, Catalog.Time.GetTimestamp());
+            (request.RequestUri, request.Content) = (url, request.Content ?? empty);
             try
             {
-                return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+                var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+                instance.OnResponded();
+                return response;
             }
-            catch (HttpRequestException error) when (error.HttpRequestError is HttpRequestError.NameResolutionError)
+            catch (Exception error) when (error is HttpRequestException or OperationCanceledException)
             {
-                var options = services.GetRequiredService<IOptions<ServiceDiscoveryOptions>>().Value;
-                foreach (var scheme in options.ApplyAllowedSchemes(route.Original.Scheme.Split('+')))
+                var isSilent = instance.Responses == responses && Catalog.Time.GetElapsedTime(sentAt) >= SilenceMin;
+                if (request.RequestUri?.Authority != url.Authority)
                 {
-                    if (PickNext(route, scheme, tried: []) is { } instance)
-                    {
-                        return await SendWithFailoverAsync(request, route, scheme, instance, cancellationToken)
-                            .ConfigureAwait(false);
-                    }
+                    // The instance responded with a redirect, and its target failed.
+                    instance.OnResponded();
+                }
+                else if ((isSilent || !cancellationToken.IsCancellationRequested) && instance.OnFailed(Catalog.Time))
+                {
+                    Catalog.Logger.InstanceFailed(
+                        instance.Address, instance.Service, ServiceInstance.AvoidanceTime.TotalSeconds, error.Message);
                 }
 
                 throw;
             }
-        }
-
-        private async Task<HttpResponseMessage> SendWithFailoverAsync(
-            HttpRequestMessage request, Route route, string scheme, ServiceInstance instance,
-            CancellationToken cancellationToken)
-        {
-            var resolved = request.RequestUri!;
-            List<ServiceAddress> tried = [];
-            route.UsesCatalog = true;
-            while (true)
+            finally
             {
-                var (_, host, port) = instance.Address;
-                request.RequestUri = new UriBuilder(resolved) { Scheme = scheme, Host = host, Port = port }.Uri;
-                try
-                {
-                    return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-                }
-                catch (HttpRequestException error)
-                {
-                    OnFailed(instance, route, error);
-                    tried.Add(instance.Address);
-
-                    // Only a request that was never sent is safe to send elsewhere, whatever its method.
-                    if (error.HttpRequestError is not
-                            (HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError)
-                        || PickNext(route, scheme, tried) is not { } next)
-                    {
-                        throw;
-                    }
-
-                    instance = next;
-                }
-                finally
-                {
-                    request.RequestUri = resolved;
-                }
+                (request.RequestUri, request.Content) = (resolved, request.Content == empty ? null : request.Content);
             }
-        }
-
-        private ServiceInstance? PickNext(Route route, string scheme, List<ServiceAddress> tried)
-        {
-            var host = route.Original.Host;
-            if (Pick(Catalog.Find(host).Where(IsUntried)) is { } registered)
-            {
-                return registered;
-            }
-
-            var removed = Pick(Catalog.FindRemoved(host).Where(IsUntried));
-            if (removed?.TryMarkAsFallback() == true)
-            {
-                Catalog.Logger.UsingRemovedInstance(host, removed.Address);
-            }
-
-            return removed;
-
-            bool IsUntried(ServiceInstance one) => one.Serves(scheme) && !tried.Contains(one.Address);
-        }
-
-        private static ServiceInstance? Pick(IEnumerable<ServiceInstance> instances) =>
-            instances.Where(static one => !one.IsAvoided).Shuffle().FirstOrDefault();
-
-        private void OnFailed(ServiceInstance instance, Route route, HttpRequestException error)
-        {
-            if (!instance.IsAvoided)
-            {
-                Catalog.Logger.InstanceFailed(
-                    instance.Address, route.Original.Host, ServiceInstance.AvoidanceTime.TotalSeconds, error.Message);
-            }
-
-            instance.OnFailed();
         }
     }
 }

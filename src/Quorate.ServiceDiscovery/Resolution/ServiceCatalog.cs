@@ -1,5 +1,7 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Primitives;
 using Quorate.Client;
 
 namespace Quorate.ServiceDiscovery;
@@ -8,43 +10,69 @@ namespace Quorate.ServiceDiscovery;
 /// Maps host names to their registered instances. It lives as long as the application, because the service discovery
 /// library disposes a provider after a few idle seconds, and an outage may begin before the next request.
 /// </summary>
-internal sealed class ServiceCatalog : IHostedService, IDisposable
+internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
 {
+    private static readonly Task<bool> No = Task.FromResult(false);
+
     private readonly CancellationTokenSource _stopped = new();
-    private readonly Dictionary<string, (WatchedPrefix Watch, string KeyPrefix)> _targets;
+    private readonly Lock _gate = new();
+    private readonly IQuorateClient _client;
+    private readonly Dictionary<string, WatchedPrefix> _targets;
     private readonly WatchedPrefix _services;
-    private readonly string _prefix;
+    private readonly WatchedPrefix[] _watches;
+    private volatile State _state = new([], []);
 
     public ServiceCatalog(
         IQuorateClient client, ServiceEndpointProviderOptions options, TimeProvider time, ILogger logger)
     {
-        (_prefix, Logger) = (options.Prefix, logger);
-        _services = new WatchedPrefix(client, _prefix, time, logger, _stopped.Token);
+        (_client, Options, Time, Logger) = (client, options, time, logger);
         _targets = options.Targets.ToDictionary(
-            static target => target.Key, target => Watch($"{target.Value}/"), StringComparer.OrdinalIgnoreCase);
+            static target => target.Key,
+            target => new WatchedPrefix(client, $"{target.Value}/", _ => target.Key.ToLowerInvariant(), logger),
+            StringComparer.OrdinalIgnoreCase);
+        _services = new WatchedPrefix(client, options.Prefix, ServiceOf, logger);
+        _watches = [_services, .. _targets.Values];
+        foreach (var watch in _watches)
+        {
+            watch.Start(Update, _stopped.Token);
+        }
 
-        (WatchedPrefix, string) Watch(string keys) => (new(client, keys, time, logger, _stopped.Token), keys);
+        // A key that belongs to no service still claims its address.
+        string ServiceOf(string key) =>
+            key.Split('/', 2) is [var name, _] && !_targets.ContainsKey(name) ? name : "";
     }
+
+    public ServiceEndpointProviderOptions Options { get; }
+
+    public TimeProvider Time { get; }
 
     public ILogger Logger { get; }
 
-    /// <summary>Returns where the instances of a service are registered.</summary>
-    public (WatchedPrefix Watch, string KeyPrefix) Locate(string host) =>
-        _targets.TryGetValue(host, out var target) ? target : (_services, $"{_prefix}{host.ToLowerInvariant()}/");
+    /// <summary>Signals the next change. Get it before the instances, so that no change is missed.</summary>
+    public IChangeToken NextChange => new CancellationChangeToken(_state.Replaced.Token);
 
-    /// <summary>Returns the last known instances of a service.</summary>
-    public ServiceInstance[] Find(string host)
+    /// <summary>
+    /// Completes when the first read for a service has succeeded or failed. A name that looks like one from DNS does
+    /// not wait, because the read itself may need it, for example to get a token from an identity provider.
+    /// </summary>
+    public Task WhenReady(string host, bool looksLikeDns) =>
+        _targets.TryGetValue(host, out var target) ? target.Attempted
+        : looksLikeDns ? Task.CompletedTask
+        : _services.Attempted;
+
+    /// <summary>Returns the last known instances of a service, and those that were recently removed.</summary>
+    public (ServiceInstance[] Registered, Removal[] Removed) Find(string host)
     {
-        var (watch, keyPrefix) = Locate(host);
-        return watch.Find(keyPrefix);
+        var (state, service) = (_state, host.ToLowerInvariant());
+        return (
+            state.Services.GetValueOrDefault(service, []),
+            [.. state.Removals[service].Where(one => one.IsRecent(Time))]);
     }
 
-    /// <summary>Returns the instances of a service that have recently lost their registration.</summary>
-    public ServiceInstance[] FindRemoved(string host)
-    {
-        var (watch, keyPrefix) = Locate(host);
-        return watch.FindRemoved(keyPrefix);
-    }
+    /// <inheritdoc/>
+    public Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(_watches.Select(static one => one.Health).MinBy(static one => one.Status));
 
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -54,4 +82,78 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _stopped.Cancel();
+
+    // Two versions of one key conflict, and so do two keys unless one application is known to have written both.
+    private static bool Conflicts(ServiceInstance one, ServiceInstance other) => one.Stored.Key == other.Stored.Key
+        ? one.Service == other.Service
+        : one.Owner is null || one.Owner != other.Owner;
+
+    private void Update()
+    {
+        State previous;
+        lock (_gate)
+        {
+            previous = _state;
+            ServiceInstance[] all = [.. _watches.SelectMany(static one => one.Instances)];
+            var claims = all.ToLookup(static one => one.Address.Authority, StringComparer.Ordinal);
+            foreach (var one in all)
+            {
+                one.IsSuperseded |= claims[one.Address.Authority].Any(other => other.Supersedes(one));
+            }
+
+            ServiceInstance[] registered = [.. all.Where(static one => !one.IsSuperseded)];
+            var older = previous.Removed.Where(one => one.IsRecent(Time))
+                .Select(one => IsClaimed(one.Instance) ? one with { MayBeUsed = No } : one);
+            var newer = previous.Registered.Except(registered)
+                .Select(one => new Removal(one, Time.GetTimestamp(), IsClaimed(one) ? No : HasExpiredAsync(one)));
+            _state = new(registered, [.. older, .. newer]);
+
+            bool IsClaimed(ServiceInstance one) => claims[one.Address.Authority].Any(other => Conflicts(one, other));
+        }
+
+        _ = LeaseClient.SupervisorOf(_client.Lease)
+            .ObserveAsync("service discovery callback", previous.Replaced.CancelAsync());
+    }
+
+    // A watch does not show why a key was deleted, but the history does. Without that proof, as with etcd, the
+    // instance counts as removed on purpose.
+    private async Task<bool> HasExpiredAsync(ServiceInstance instance)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token);
+        limit.CancelAfter(Removal.Lifetime);
+        while (true)
+        {
+            try
+            {
+                var history = await _client.History
+                    .GetChangesAsync(instance.Stored.Key, new() { KeysOnly = true }, limit.Token).ConfigureAwait(false);
+                return await history.Changes.FirstOrDefaultAsync(limit.Token).ConfigureAwait(false)
+                    is { After: null, AuthorKind: ChangeAuthorKind.Lease };
+            }
+            catch (QuorateException error) when (Outage.IsTransient(error) && !limit.IsCancellationRequested)
+            {
+                await Task.Delay(Outage.RetryDelay, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            catch (Exception error) when (error is QuorateException or NotSupportedException
+                or OperationCanceledException or ObjectDisposedException)
+            {
+                return false;
+            }
+        }
+    }
+
+    private sealed record State(ServiceInstance[] Registered, Removal[] Removed)
+    {
+        public CancellationTokenSource Replaced { get; } = new();
+
+        public Dictionary<string, ServiceInstance[]> Services { get; } = Registered
+            .GroupBy(static one => one.Service, StringComparer.Ordinal)
+            .ToDictionary(
+                static service => service.Key,
+                static service => service.DistinctBy(static one => one.Address).ToArray(), StringComparer.Ordinal);
+
+        public ILookup<string, Removal> Removals { get; } =
+            Removed.ToLookup(static one => one.Instance.Service, StringComparer.Ordinal);
+    }
 }

@@ -1,26 +1,86 @@
-using System.Diagnostics;
+using Quorate.Client;
 
 namespace Quorate.ServiceDiscovery;
 
 /// <summary>One version of a registration, and whether this process has recently failed to reach it.</summary>
-internal sealed class ServiceInstance(ServiceAddress address)
+/// <param name="service">The host name that callers use, in lowercase.</param>
+/// <param name="stored">The registration.</param>
+/// <param name="address">The registered address.</param>
+/// <param name="owner">The ID of the application that registered, or null if it stored none.</param>
+internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAddress address, string? owner)
 {
     /// <summary>How long other instances are preferred after a failure.</summary>
     public static readonly TimeSpan AvoidanceTime = TimeSpan.FromSeconds(5);
 
-    private long _failedAt;
+    private readonly Lock _gate = new();
+    private long? _avoidedSince;
+    private long _responses;
     private bool _isFallback;
+    private volatile bool _isOffered;
+
+    public string Service => service;
+
+    public KeyValue Stored => stored;
 
     public ServiceAddress Address => address;
 
-    public bool IsAvoided => Volatile.Read(ref _failedAt) is not 0 and var at
-        && Stopwatch.GetElapsedTime(at) < AvoidanceTime;
+    public string? Owner => owner;
 
-    public void OnFailed() => Volatile.Write(ref _failedAt, Stopwatch.GetTimestamp());
+    /// <summary>Whether the service discovery library has received this address from the catalog.</summary>
+    public bool IsOffered { get => _isOffered; set => _isOffered = value; }
 
-    /// <summary>Records that the instance is used after its removal. Returns true only the first time.</summary>
-    public bool TryMarkAsFallback() => !Interlocked.Exchange(ref _isFallback, true);
+    /// <summary>Whether another application has registered the address since. This is never reset.</summary>
+    public bool IsSuperseded { get; set; }
+
+    public long Responses => Volatile.Read(ref _responses);
 
     /// <summary>Whether the instance can serve a request with this scheme.</summary>
     public bool Serves(string scheme) => address.Scheme is null || address.Scheme == scheme;
+
+    /// <summary>
+    /// Whether this registration shows that the application of another one at the same address is gone. A key without
+    /// a lease, such as an alias that an operator wrote, does not stand for a running application.
+    /// </summary>
+    public bool Supersedes(ServiceInstance other) => stored.ModRevision > other.Stored.ModRevision
+        && owner != other.Owner && stored.Lease != LeaseId.None && other.Stored.Lease != LeaseId.None;
+
+    /// <summary>
+    /// Returns whether to send a request here. After a failure, one request per <see cref="AvoidanceTime"/> is allowed
+    /// until the instance responds.
+    /// </summary>
+    public bool TryUse(TimeProvider time)
+    {
+        lock (_gate)
+        {
+            if (_avoidedSince is { } since && time.GetElapsedTime(since) < AvoidanceTime)
+            {
+                return false;
+            }
+
+            _avoidedSince = _avoidedSince is null ? null : time.GetTimestamp();
+            return true;
+        }
+    }
+
+    public void OnResponded()
+    {
+        lock (_gate)
+        {
+            (_avoidedSince, _responses) = (null, _responses + 1);
+        }
+    }
+
+    /// <summary>Records a failure. Returns true if it is the first since the last response.</summary>
+    public bool OnFailed(TimeProvider time)
+    {
+        lock (_gate)
+        {
+            var isFirst = _avoidedSince is null;
+            _avoidedSince = time.GetTimestamp();
+            return isFirst;
+        }
+    }
+
+    /// <summary>Records that the instance is used after its removal. Returns true only the first time.</summary>
+    public bool TryMarkAsFallback() => !Interlocked.Exchange(ref _isFallback, true);
 }

@@ -1,98 +1,80 @@
-using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
+using System.Text;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Primitives;
 using Quorate.Client;
 
 namespace Quorate.ServiceDiscovery;
 
 /// <summary>Follows the registrations under one key prefix, and keeps the last known ones during an outage.</summary>
-internal sealed class WatchedPrefix
+/// <param name="client">The client.</param>
+/// <param name="prefix">The key prefix.</param>
+/// <param name="serviceOf">Returns the service of a key, given the part after the prefix.</param>
+/// <param name="logger">The logger.</param>
+internal sealed class WatchedPrefix(
+    IQuorateClient client, string prefix, Func<string, string> serviceOf, ILogger logger)
 {
     // Reading the prefix again notices a restore from a backup that the watch cannot detect.
     private static readonly TimeSpan ResyncInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan RemovedLifetime = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StaleReadDelay = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource _attempted = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ConditionalWeakTable<KeyValue, ServiceInstance?> _decoded = [];
-    private readonly IQuorateClient _client;
-    private readonly string _prefix;
-    private readonly TimeProvider _time;
-    private readonly ILogger _logger;
-    private volatile State _state = new([], []);
-    private bool _isFailing;
+    private readonly Lock _gate = new();
+    private volatile Dictionary<KeyValue, ServiceInstance?>? _decoded;
+    private QuorateException? _failure;
 
-    public WatchedPrefix(
-        IQuorateClient client, string prefix, TimeProvider time, ILogger logger, CancellationToken stopped)
-    {
-        (_client, _prefix, _time, _logger) = (client, prefix, time, logger);
-        _ = Task.Run(() => RunAsync(stopped), CancellationToken.None);
-    }
-
-    /// <summary>Completes when the first read has succeeded or failed.</summary>
+    /// <summary>Completes when a read has succeeded, or when even a stale read has failed.</summary>
     public Task Attempted => _attempted.Task;
 
-    /// <summary>Signals the next change. Get it before the instances, so that no change is missed.</summary>
-    public IChangeToken NextChange => new CancellationChangeToken(_state.Replaced.Token);
+    /// <summary>The valid registrations. An unchanged registration keeps its object.</summary>
+    public IEnumerable<ServiceInstance> Instances => _decoded?.Values.OfType<ServiceInstance>() ?? [];
 
-    /// <summary>Returns the valid registrations whose keys start with a prefix.</summary>
-    public ServiceInstance[] Find(string keyPrefix)
+    public HealthCheckResult Health => LoopHealth.Of(Volatile.Read(ref _failure), $"read the keys under '{prefix}'");
+
+    public void Start(Action onChanged, CancellationToken stopped)
     {
-        var state = _state;
-        if (state.Services.TryGetValue(keyPrefix, out var found))
+        var supervisor = LeaseClient.SupervisorOf(client.Lease);
+        foreach (var loop in (Func<Action, CancellationToken, Task>[])[FollowAsync, ReadStaleAsync])
         {
-            return found;
+            _ = Task.Run(
+                () => supervisor.RunAsync("service discovery", () => loop(onChanged, stopped), stopped),
+                CancellationToken.None);
         }
-
-        // Any host name can be looked up, so only registered services are cached.
-        found = Select(state.Keys, keyPrefix);
-        return found.Length == 0 ? found : state.Services[keyPrefix] = found;
     }
 
-    /// <summary>Returns the registrations that were removed within the last minute.</summary>
-    public ServiceInstance[] FindRemoved(string keyPrefix) =>
-        Select(_state.RecentlyRemoved(_time).Select(static one => one.Stored), keyPrefix);
-
-    private ServiceInstance[] Select(IEnumerable<KeyValue> keys, Bytes prefix) =>
-    [
-        .. keys.Where(one => one.Key.Span.StartsWith(prefix.Span))
-            .Select(one => _decoded.GetValue(one, Decode)).OfType<ServiceInstance>()
-            .DistinctBy(static one => one.Address),
-    ];
-
-    private ServiceInstance? Decode(KeyValue stored)
+    private async Task FollowAsync(Action onChanged, CancellationToken stopped)
     {
-        if (ServiceAddress.Decode(stored.Value) is { } address)
+        try
         {
-            return new ServiceInstance(address);
+            using var view = await OpenAsync(stopped).ConfigureAwait(false);
+            await foreach (var snapshot in view.WatchAsync(stopped).ConfigureAwait(false))
+            {
+                Publish(snapshot.Values, isStale: false, onChanged);
+            }
         }
-
-        _logger.InvalidRegistration(Interval.Show(stored.Key));
-        return null;
+        finally
+        {
+            _attempted.TrySetResult();
+        }
     }
 
-    private async Task RunAsync(CancellationToken stopped)
+    // Without a quorum, the registrations that one member has are better than none.
+    private async Task ReadStaleAsync(Action onChanged, CancellationToken stopped)
     {
-        var supervisor = LeaseClient.SupervisorOf(_client.Lease);
-        await supervisor.RunAsync("service discovery", FollowAsync, stopped).ConfigureAwait(false);
-
-        async Task FollowAsync()
+        await Task.Delay(StaleReadDelay, stopped).ConfigureAwait(false);
+        while (_decoded is null)
         {
             try
             {
-                using var view = await OpenAsync(stopped).ConfigureAwait(false);
-                await foreach (var snapshot in view.WatchAsync(stopped).ConfigureAwait(false))
-                {
-                    var previous = _state;
-                    _state = previous.Next(snapshot, _time);
-                    _attempted.TrySetResult();
-                    _ = supervisor.ObserveAsync("service discovery callback", previous.Replaced.CancelAsync());
-                }
+                var stale = await client.Kv.GetAsync(KeyRange.Prefix(prefix), new() { IsStaleAllowed = true }, stopped)
+                    .ConfigureAwait(false);
+                Publish(stale.KeyValues, isStale: true, onChanged);
             }
-            finally
+            catch (QuorateException)
             {
+                // The linearizable read fails too, and reports the cause.
                 _attempted.TrySetResult();
+                await Task.Delay(StaleReadDelay, stopped).ConfigureAwait(false);
             }
         }
     }
@@ -104,7 +86,7 @@ internal sealed class WatchedPrefix
             try
             {
                 var view = await PrefixView
-                    .OpenAsync(_client, KeyRange.Prefix(_prefix), ResyncInterval, OnStatus, stopped)
+                    .OpenAsync(client, KeyRange.Prefix(prefix), ResyncInterval, OnStatus, stopped)
                     .ConfigureAwait(false);
                 OnStatus(null);
                 return view;
@@ -112,40 +94,49 @@ internal sealed class WatchedPrefix
             catch (QuorateException error)
             {
                 OnStatus(error);
-                _attempted.TrySetResult();
             }
 
             await Task.Delay(RetryDelay, stopped).ConfigureAwait(false);
         }
     }
 
-    private void OnStatus(QuorateException? error)
+    private void Publish(IEnumerable<KeyValue> keys, bool isStale, Action onChanged)
     {
-        var wasFailing = Interlocked.Exchange(ref _isFailing, error is not null);
-        if (error is not null && !wasFailing)
+        lock (_gate)
         {
-            _logger.CatalogFailed(_prefix, error.Message);
+            if (_decoded is var known && (known is null || !isStale))
+            {
+                _decoded = keys.ToDictionary(
+                    static one => one, one => known?.TryGetValue(one, out var same) == true ? same : Decode(one));
+                onChanged();
+            }
         }
-        else if (error is null && wasFailing)
-        {
-            _logger.CatalogRecovered(_prefix);
-        }
+
+        _attempted.TrySetResult();
     }
 
-    private sealed record State(IEnumerable<KeyValue> Keys, (KeyValue Stored, long At)[] Removed)
+    private ServiceInstance? Decode(KeyValue stored)
     {
-        public CancellationTokenSource Replaced { get; } = new();
-
-        public ConcurrentDictionary<string, ServiceInstance[]> Services { get; } = new(StringComparer.Ordinal);
-
-        public IEnumerable<(KeyValue Stored, long At)> RecentlyRemoved(TimeProvider time) =>
-            Removed.Where(one => time.GetElapsedTime(one.At) < RemovedLifetime);
-
-        public State Next(PrefixSnapshot snapshot, TimeProvider time)
+        if (ServiceAddress.Decode(stored.Value) is var (address, owner))
         {
-            var now = time.GetTimestamp();
-            var known = Keys.Select(one => (Stored: one, At: now)).Concat(RecentlyRemoved(time));
-            return new(snapshot.Values, [.. known.Where(one => !snapshot.ContainsKey(one.Stored.Key))]);
+            var rest = Encoding.UTF8.GetString(stored.Key.Span[Encoding.UTF8.GetByteCount(prefix)..]);
+            return new ServiceInstance(serviceOf(rest), stored, address, owner);
+        }
+
+        logger.InvalidRegistration(Interval.Show(stored.Key));
+        return null;
+    }
+
+    private void OnStatus(QuorateException? error)
+    {
+        var previous = Interlocked.Exchange(ref _failure, error);
+        if (error is not null && LoopHealth.IsNews(error, previous))
+        {
+            logger.CatalogFailed(prefix, error.Message);
+        }
+        else if (error is null && previous is not null)
+        {
+            logger.CatalogRecovered(prefix);
         }
     }
 }

@@ -1,6 +1,8 @@
 using System.Net;
+using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 using Quorate.Client;
 using Quorate.Extensions.Tests.Integrations;
 using Quorate.Testing;
@@ -21,7 +23,9 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
         var stored = await StoredAsync();
 
         Assert.Equal($"{Keys}{service.Address}", stored.Key);
-        Assert.Equal($$"""{"Op":0,"Addr":"{{service.Address}}","Metadata":"http"}""", stored.Value);
+        Assert.Matches(
+            $$"""^\{"Op":0,"Addr":"{{service.Address}}","Metadata":"http","Owner":"[0-9a-f]{32}"\}$""",
+            $"{stored.Value}");
         Assert.NotEqual(LeaseId.None, stored.Lease);
     }
 
@@ -137,6 +141,62 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
     public async Task Startup_fails_without_a_valid_address(string? url, string message) => Assert.Contains(
         message, (await Assert.ThrowsAsync<InvalidOperationException>(() => StartWorkerAsync(url))).Message);
 
+    [Theory]
+    [InlineData("n1.invalid:2379", "localhost")]
+    [InlineData("localhost:2379", "n1.invalid", "n2.invalid")]
+    [InlineData("in-process", "n1.invalid", "n2.invalid")]
+    public async Task A_loopback_listener_is_not_registered_in_a_cluster_on_other_machines(
+        string endpoint, params string[] peers)
+    {
+        var client = WithTopology(endpoint, peers);
+        var log = new TestLog();
+
+        await using var service = await WebService.StartAsync(
+            client, _name, services => services.AddSingleton<ILoggerProvider>(log).AddHealthChecks());
+        await Wait.UntilAsync(() => log.Lines.Any(line => line.Contains($"'{_name}'")));
+
+        Assert.Equal(0, await node.CountAsync(Keys));
+        Assert.Contains(log.LinesFrom(LogLevel.Error), static line => line.Contains("ASPNETCORE_URLS"));
+        var health = await service.App.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+    }
+
+    [Fact]
+    public async Task A_loopback_address_that_is_set_explicitly_is_registered_in_any_cluster()
+    {
+        var client = WithTopology("n1.invalid:2379", ["n1.invalid"]);
+
+        await using var service = await WebService.StartAsync(
+            client, _name, configure: static options => options.Addresses.Add("http://localhost:5000"));
+
+        Assert.Equal($"{Keys}localhost:5000", (await StoredAsync()).Key);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("localhost:2379", "container")]
+    [InlineData("unix:///run/quorate.sock", "127.0.0.1", "[::1]")]
+    public async Task A_loopback_listener_is_registered_in_a_local_cluster(string? endpoint, params string[] peers)
+    {
+        var client = endpoint is null ? node.InProcess : WithTopology(endpoint, peers);
+
+        await using var service = await WebService.StartAsync(client, _name);
+
+        Assert.Equal($"{Keys}{service.Address}", (await StoredAsync()).Key);
+    }
+
+    // The client uses the local node, but reports this endpoint and these members.
+    private IQuorateClient WithTopology(string endpoint, string[] peers)
+    {
+        var cluster = Forwarder.Create<IClusterClient>((_, _) => ListAsync());
+        return Forwarder.Create<IQuorateClient>((method, arguments) =>
+            method.ReturnType == typeof(IClusterClient) ? cluster : method.Invoke(node.Client, arguments));
+
+        async Task<MembersAnswer> ListAsync() => new(
+            (await node.Client.Cluster.GetMembersAsync()).Header with { Endpoint = endpoint },
+            [.. peers.Select(static host => new ClusterMember(1, host, [$"http://{host}:2380"], [], false))]);
+    }
+
     private Task<App> StartWorkerAsync(string? url, string? host = null) => App.StartAsync(
         node.Client, services => services.AddQuorateRegistration(_name, options =>
         {
@@ -155,5 +215,20 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
         KeyValue? stored = null;
         await Wait.UntilAsync(async () => (stored = await ReadAsync(node.Client)) is not null);
         return stored!;
+    }
+
+    public class Forwarder : DispatchProxy
+    {
+        private Func<MethodInfo, object?[]?, object?> _handle = null!;
+
+        public static T Create<T>(Func<MethodInfo, object?[]?, object?> handle)
+            where T : class
+        {
+            var proxy = Create<T, Forwarder>();
+            ((Forwarder)(object)proxy)._handle = handle;
+            return proxy;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => _handle(targetMethod!, args);
     }
 }

@@ -1,14 +1,12 @@
 using System.Net;
-using System.Net.Sockets;
 using Grpc.Health.V1;
 using Grpc.HealthCheck;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.ServiceDiscovery;
 using Quorate.Client;
 using Quorate.Extensions.Tests.Integrations;
 using Quorate.Testing;
@@ -26,7 +24,7 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
     {
         await using var first = await WebService.StartAsync(node.Client, _name);
         await node.UntilCountAsync(Keys, 1);
-        await using var caller = await StartCallerAsync(node.Client);
+        await using var caller = await Caller.StartAsync(node.Client);
         var http = caller.Get<HttpClient>();
         Assert.Equal(first.Address, await http.GetStringAsync($"http://{_name}"));
 
@@ -38,13 +36,43 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task A_rolling_replacement_loses_no_post_of_a_caller_that_does_not_retry()
+    {
+        await using var old = await WebService.StartAsync(
+            node.Client, _name, configure: static options => options.DrainDelay = 2 * Wait.Limit);
+        await node.UntilCountAsync(Keys, 1);
+        await using var caller = await Caller.StartAsync(node.Client);
+        using var drained = new CancellationTokenSource();
+        List<string?> responses = [await PostAsync()];
+
+        await using var next = await WebService.StartAsync(node.Client, _name);
+        await PostUntilAsync(() => Task.FromResult(responses[^1] == next.Address));
+        var stopping = old.App.StopAsync(drained.Token);
+        await PostUntilAsync(async () => (await caller.ResolveAsync($"http://{_name}")).Length == 1);
+        await caller.CatchUpAsync();
+        await drained.CancelAsync();
+        await stopping;
+        responses.AddRange(await Task.WhenAll(PostAsync(), PostAsync()));
+
+        Assert.DoesNotContain(null, responses);
+
+        Task<string?> PostAsync() => caller.TrySendAsync(HttpMethod.Post, $"http://{_name}");
+
+        Task PostUntilAsync(Func<Task<bool>> holds) => Wait.UntilAsync(async () =>
+        {
+            responses.Add(await PostAsync());
+            return await holds();
+        });
+    }
+
+    [Fact]
     public async Task A_grpc_client_reaches_a_named_endpoint()
     {
         await using var service = await WebService.StartAsync(node.Client, $"_grpc.{_name}", isGrpc: true);
         service.App.Services.GetRequiredService<HealthServiceImpl>()
             .SetStatus("", HealthCheckResponse.Types.ServingStatus.Serving);
         await node.UntilCountAsync($"services/_grpc.{_name}/", 1);
-        await using var caller = await StartCallerAsync(node.Client, services => services
+        await using var caller = await Caller.StartAsync(node.Client, services => services
             .AddGrpcClient<Health.HealthClient>(options => options.Address = new($"http://_grpc.{_name}")));
 
         var response = await caller.Get<Health.HealthClient>().CheckAsync(new());
@@ -68,12 +96,12 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
 
         await node.Client.Kv.PutAsync($"Go/{_name}-other/0", """{"Addr":"192.0.2.9:9"}""");
         var log = new TestLog();
-        await using var caller = await StartCallerAsync(node.Client, services => services
+        await using var caller = await Caller.StartAsync(node.Client, services => services
             .AddSingleton<ILoggerProvider>(log)
             .AddQuorateServiceEndpointProvider(options => options.Targets["orders"] = $"Go/{_name}"));
 
-        Assert.Equal(["http://192.0.2.1:1/", "http://[2001:db8::1]:2/"], await ResolveAsync(caller, "http://orders"));
-        Assert.Contains("https://tls.example.com:3/", await ResolveAsync(caller, "https+http://orders"));
+        Assert.Equal(["http://192.0.2.1:1/", "http://[2001:db8::1]:2/"], await caller.ResolveAsync("http://orders"));
+        Assert.Contains("https://tls.example.com:3/", await caller.ResolveAsync("https+http://orders"));
         Assert.Equal(5, WarningsOf(log).Count(static line => line.StartsWith("Ignoring the key")));
     }
 
@@ -81,11 +109,11 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
     public async Task Configuration_overrides_a_service_and_an_unknown_name_is_left_to_dns()
     {
         await node.Client.Kv.PutAsync($"{Keys}1", """{"Addr":"192.0.2.1:1"}""");
-        await using var caller = await StartCallerAsync(node.Client);
+        await using var caller = await Caller.StartAsync(node.Client);
         caller.Get<IConfiguration>()[$"Services:{_name}:http"] = "http://192.0.2.2:2";
 
-        Assert.Equal(["http://192.0.2.2:2/"], await ResolveAsync(caller, $"http://{_name}"));
-        Assert.Contains("example.com", Assert.Single(await ResolveAsync(caller, "https://example.com")));
+        Assert.Equal(["http://192.0.2.2:2/"], await caller.ResolveAsync($"http://{_name}"));
+        Assert.Contains("example.com", Assert.Single(await caller.ResolveAsync("https://example.com")));
     }
 
     [Fact]
@@ -96,9 +124,9 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
         await cluster.Client.Kv.PutAsync("services/b/1", """{"Addr":"192.0.2.2:2"}""");
         await cluster.Nodes[0].StopAsync();
         var log = new TestLog();
-        await using var caller = await StartCallerAsync(
+        await using var caller = await Caller.StartAsync(
             cluster.CreateClient(new() { LeaderTimeout = TimeSpan.Zero }), s => s.AddSingleton<ILoggerProvider>(log));
-        Assert.DoesNotContain("http://192.0.2.1:1/", await ResolveAsync(caller, "http://a"));
+        Assert.DoesNotContain("http://192.0.2.1:1/", await caller.ResolveAsync("http://a"));
 
         await cluster.Nodes[0].StartAsync();
         await UntilResolvedAsync(caller, "http://a", "http://192.0.2.1:1/");
@@ -106,23 +134,67 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
         await cluster.Nodes[0].KillAsync();
         await log.AwaitAsync("Using the last known endpoints");
 
-        Assert.Equal(["http://192.0.2.2:2/"], await ResolveAsync(caller, "http://b"));
+        Assert.Equal(["http://192.0.2.2:2/"], await caller.ResolveAsync("http://b"));
     }
 
     [Fact]
-    public async Task A_post_fails_over_from_a_crashed_instance_that_is_still_registered()
+    public async Task A_caller_that_starts_without_a_quorum_uses_the_registrations_that_a_member_has()
     {
-        await using var alive = await WebService.StartAsync(node.Client, _name);
-        await using var crashed = await WebService.StartAsync(node.Client, _name);
-        await node.UntilCountAsync(Keys, 2);
-        await crashed.App.Services.GetRequiredService<IServer>().StopAsync(new CancellationToken(canceled: true));
-        await using var caller = await StartCallerAsync(node.Client);
+        await using var cluster = await TestCluster.StartAsync(2);
+        var client = cluster.Nodes[1].CreateClient();
+        await client.Kv.PutAsync("services/a/1", """{"Addr":"192.0.2.1:1"}""");
+        await client.Kv.GetAsync("services/a/1");
+        await cluster.Nodes[0].KillAsync();
 
-        for (var request = 0; request < 4; request++)
+        await using var caller = await Caller.StartAsync(client);
+
+        Assert.Equal(["http://192.0.2.1:1/"], await caller.ResolveAsync("http://a"));
+        await cluster.Nodes[0].StartAsync();
+        await client.Kv.PutAsync("services/a/1", """{"Addr":"192.0.2.2:2"}""");
+        await UntilResolvedAsync(caller, "http://a", "http://192.0.2.2:2/");
+    }
+
+    [Theory]
+    [InlineData("https://login.example.com")]
+    [InlineData("http://identity:8080")]
+    [InlineData("http://[::1]:8080")]
+    public async Task Other_hosts_do_not_wait_for_the_first_read(string url)
+    {
+        var login = new TaskCompletionSource<ClientCredentials>();
+        var client = node.Cluster.CreateClient(new()
         {
-            using var response = await caller.Get<HttpClient>().PostAsync($"http://{_name}", new StringContent("x"));
-            Assert.Equal(alive.Address, await response.Content.ReadAsStringAsync());
-        }
+            Credentials = ClientCredentials.FromCallback(token => new(login.Task.WaitAsync(token))),
+            CallTimeout = TimeSpan.FromHours(1),
+            LeaderTimeout = TimeSpan.FromHours(1),
+        });
+        var log = new TestLog();
+        await using var caller = await Caller.StartAsync(client, s => s.AddSingleton<ILoggerProvider>(log));
+        using var limit = new CancellationTokenSource(Wait.Limit);
+
+        Assert.Single(await caller.ResolveAsync(url, limit.Token));
+        Assert.Empty(WarningsOf(log));
+    }
+
+    [Fact]
+    public async Task A_certificate_for_the_name_of_the_service_is_accepted_with_host_name_metadata()
+    {
+        using var authority = new TestCertificates();
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(
+            IPAddress.Loopback, 0, one => one.UseHttps(authority.Node("orders", _name).Certificate)));
+        builder.Services.AddSingleton<IQuorateClient>(node.Client)
+            .AddQuorateRegistration(_name, static options => options.DrainDelay = TimeSpan.Zero);
+        await using var service = builder.Build();
+        service.Run(static context => context.Response.WriteAsync(context.Request.Host.Host));
+        await service.StartAsync();
+        await node.UntilCountAsync(Keys, 1);
+
+        await using var caller = await Caller.StartAsync(node.Client, services => services
+            .AddQuorateServiceEndpointProvider(static options => options.ShouldApplyHostNameMetadata = _ => true)
+            .AddHttpClient("").UseSocketsHttpHandler((handler, _) =>
+                handler.SslOptions.CertificateChainPolicy = authority.ClientOptions().CertificateChainPolicy));
+
+        Assert.Equal(_name, await caller.Get<HttpClient>().GetStringAsync($"https://{_name}"));
     }
 
     [Fact]
@@ -133,7 +205,7 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
         await using var broken = await WebService.StartAsync(node.Client, _name, services => services
             .AddSingleton<IStartupFilter>(new Aborting(() => requests++)));
         await node.UntilCountAsync(Keys, 2);
-        await using var caller = await StartCallerAsync(node.Client);
+        await using var caller = await Caller.StartAsync(node.Client);
         var http = caller.Get<HttpClient>();
 
         await Assert.ThrowsAsync<HttpRequestException>(async () =>
@@ -147,74 +219,11 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal(1, requests);
     }
 
-    [Theory]
-    [InlineData("http", false)]
-    [InlineData("https+http", false)]
-    [InlineData("http", true)]
-    public async Task An_instance_that_just_lost_its_registration_is_the_last_resort(string scheme, bool deadOneStays)
-    {
-        await using var service = await WebService.StartAsync(node.Client, $"{_name}-other");
-        await node.Client.Kv.PutAsync($"{Keys}alive", $$"""{"Addr":"{{service.Address}}","Metadata":"http"}""");
-        await node.Client.Kv.PutAsync($"{Keys}dead", """{"Addr":"dead.invalid:1","Metadata":"http"}""");
-        var (log, clock) = (new TestLog(), new FakeTimeProvider());
-        await using var caller = await StartCallerAsync(node.Client, services => services
-            .AddSingleton<ILoggerProvider>(log)
-            .AddSingleton<TimeProvider>(clock)
-            .ConfigureHttpClientDefaults(static http => http.UseSocketsHttpHandler(static (handler, _) =>
-                handler.ConnectCallback = ConnectWithoutDnsAsync)));
-        Assert.Equal(2, (await ResolveAsync(caller, $"http://{_name}")).Length);
-
-        await node.Client.Kv.DeleteAsync($"{Keys}alive");
-        await UntilResolvedAsync(caller, $"http://{_name}", "http://dead.invalid:1/");
-        if (!deadOneStays)
-        {
-            await node.Client.Kv.DeleteAsync($"{Keys}dead");
-            await Wait.UntilAsync(async () => (await ResolveAsync(caller, $"http://{_name}"))[0].Contains(_name));
-        }
-
-        var http = caller.Get<HttpClient>();
-        Assert.Equal(service.Address, await http.GetStringAsync($"{scheme}://{_name}"));
-        await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync($"https://{_name}"));
-
-        // Unlike Advance, this does not fire the timer that evicts idle resolvers.
-        clock.AdjustTime(clock.Start.AddSeconds(59));
-        Assert.Equal(service.Address, await http.GetStringAsync($"{scheme}://{_name}"));
-        Assert.Single(WarningsOf(log), line => line.StartsWith("No registered") && line.Contains(service.Address));
-
-        clock.AdjustTime(clock.Start.AddSeconds(60));
-        await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync($"{scheme}://{_name}"));
-    }
-
-    private static async ValueTask<Stream> ConnectWithoutDnsAsync(
-        SocketsHttpConnectionContext context, CancellationToken cancellationToken)
-    {
-        var address = IPAddress.TryParse(context.DnsEndPoint.Host, out var parsed)
-            ? parsed
-            : throw new SocketException((int)SocketError.HostNotFound);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(address, context.DnsEndPoint.Port, cancellationToken);
-        return new NetworkStream(socket, ownsSocket: true);
-    }
-
-    private static Task<App> StartCallerAsync(IQuorateClient client, Action<IServiceCollection>? add = null) =>
-        App.StartAsync(client, services =>
-        {
-            services.AddQuorateServiceEndpointProvider().ConfigureHttpClientDefaults(static http => http
-                .AddServiceDiscovery().UseSocketsHttpHandler(static (handler, _) => handler.UseProxy = false));
-            add?.Invoke(services);
-        });
-
-    private static async Task<string[]> ResolveAsync(App caller, string url) =>
-    [
-        .. (await caller.Get<ServiceEndpointResolver>().GetEndpointsAsync(url, default)).Endpoints
-            .Select(static endpoint => $"{endpoint.EndPoint}"),
-    ];
-
     private static IEnumerable<string> WarningsOf(TestLog log) =>
         log.Records.Where(static one => one.Level == LogLevel.Warning).Select(static one => one.Message);
 
     private static Task UntilResolvedAsync(App caller, string url, string expected) =>
-        Wait.UntilAsync(async () => (await ResolveAsync(caller, url)).SequenceEqual([expected]));
+        Wait.UntilAsync(async () => (await caller.ResolveAsync(url)).SequenceEqual([expected]));
 
     private sealed class Aborting(Action onRequest) : IStartupFilter
     {

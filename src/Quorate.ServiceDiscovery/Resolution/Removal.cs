@@ -1,0 +1,13 @@
+namespace Quorate.ServiceDiscovery;
+
+/// <summary>A registration that has left the catalog.</summary>
+/// <param name="Instance">The last version of the registration.</param>
+/// <param name="At">The timestamp at which this process saw the removal.</param>
+/// <param name="MayBeUsed">True if its lease expired and nothing else has registered its address since.</param>
+internal sealed record Removal(ServiceInstance Instance, long At, Task<bool> MayBeUsed)
+{
+    /// <summary>How long a removal is remembered.</summary>
+    public static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
+
+    public bool IsRecent(TimeProvider time) => time.GetElapsedTime(At) < Lifetime;
+}

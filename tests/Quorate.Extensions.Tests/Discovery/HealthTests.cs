@@ -1,0 +1,82 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Quorate.Client;
+using Quorate.Extensions.Tests.Integrations;
+using Quorate.Testing;
+
+namespace Quorate.Extensions.Tests.Discovery;
+
+public sealed class HealthTests : ClusterFixture
+{
+    [Theory]
+    [InlineData("registration", "services/orders/", KeyAccess.ReadWrite)]
+    [InlineData("discovery", "services/", KeyAccess.Read)]
+    [InlineData("election", "nightly/", KeyAccess.ReadWrite)]
+    public async Task A_loop_is_unhealthy_until_it_is_granted_its_permission(string loop, string keys, KeyAccess access)
+    {
+        var (root, user) = (await AddUserAsync("root"), await AddUserAsync("app"));
+        await Client.Auth.GrantPermissionAsync("app", KeyRange.Prefix(keys), KeyAccess.Write);
+        await Client.Auth.EnableAsync();
+        await using var app = await App.StartAsync(user, services =>
+        {
+            services.AddHealthChecks().AddQuorate();
+            if (loop == "election")
+            {
+                new Jobs().Add(services, "nightly", "a");
+            }
+            else
+            {
+                _ = loop == "discovery" ? services.AddQuorateServiceEndpointProvider() : AddRegistration(services);
+            }
+        });
+
+        var report = await UntilAsync(app, HealthStatus.Unhealthy);
+        await root.Auth.GrantPermissionAsync("app", KeyRange.Prefix(keys), access);
+
+        Assert.Contains(report.Entries, one => one.Key.Contains(loop) && one.Value.Description!.Contains(keys));
+        await UntilAsync(app, HealthStatus.Healthy);
+    }
+
+    [Fact]
+    public async Task A_service_registers_although_its_other_loops_are_denied()
+    {
+        var (root, user) = (await AddUserAsync("root"), await AddUserAsync("app"));
+        await Client.Auth.EnableAsync();
+        await using var app = await App.StartAsync(user, static services =>
+        {
+            new Jobs().Add(services, "nightly", "a");
+            AddRegistration(services).AddQuorateServiceEndpointProvider().AddHealthChecks();
+        });
+        await Wait.UntilAsync(async () => (await app.Get<HealthCheckService>().CheckHealthAsync()).Entries
+            .Count(static one => one.Value.Status == HealthStatus.Unhealthy) == 3);
+
+        await root.Auth.GrantPermissionAsync("app", KeyRange.Prefix("services/orders/"), KeyAccess.ReadWrite);
+
+        await Wait.UntilAsync(async () => (await root.Kv.GetAsync(KeyRange.Prefix("services/orders/"))).Count == 1);
+    }
+
+    private static IServiceCollection AddRegistration(IServiceCollection services) =>
+        services.AddQuorateRegistration("orders", static options =>
+        {
+            options.Addresses.Add("http://orders1.invalid:8080");
+            options.DrainDelay = TimeSpan.Zero;
+        });
+
+    private static async Task<HealthReport> UntilAsync(App app, HealthStatus status)
+    {
+        HealthReport? report = null;
+        await Wait.UntilAsync(async () =>
+            (report = await app.Get<HealthCheckService>().CheckHealthAsync()).Status == status);
+        return report!;
+    }
+
+    private async Task<QuorateClient> AddUserAsync(string name)
+    {
+        var password = Guid.NewGuid().ToString("N");
+        await Client.Auth.AddUserAsync(name, password);
+        await Client.Auth.AddRoleAsync(name);
+        await Client.Auth.GrantRoleAsync(name, name);
+        var credentials = ClientCredentials.FromPassword(name, password);
+        return Cluster.CreateClient(new TestClusterOptions().Client with { Credentials = credentials });
+    }
+}

@@ -1,0 +1,296 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Quorate.Client;
+using Quorate.Extensions.Tests.Integrations;
+
+namespace Quorate.Extensions.Tests.Discovery;
+
+/// <summary>A request goes to the right service, once. The caller's clock moves only when a test moves it.</summary>
+public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncLifetime
+{
+    private readonly string _orders = $"orders{Guid.NewGuid():N}";
+    private readonly string _users = $"users{Guid.NewGuid():N}";
+    private readonly Fleet _fleet = new(node.Client);
+    private readonly FakeTimeProvider _clock = new();
+    private readonly TestLog _log = new();
+    private readonly int _port = Ports.Take();
+    private App _caller = null!;
+
+    public async Task InitializeAsync() => _caller = await StartCallerAsync();
+
+    public async Task DisposeAsync()
+    {
+        await _caller.DisposeAsync();
+        await _fleet.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("leaves")]
+    [InlineData("crashes")]
+    [InlineData("expires")]
+    public async Task No_request_goes_to_an_address_that_another_service_has_registered(string how)
+    {
+        var orders = await _fleet.StartAsync(_port, _orders);
+        await _caller.CatchUpAsync();
+        Assert.Equal(orders.Address, await _caller.TryGetAsync($"http://{_orders}"));
+        await (how == "leaves" ? orders.App.StopAsync() : orders.CrashAsync());
+        await (how == "expires" ? ExpireAsync($"services/{_orders}/{orders.Address}") : Task.CompletedTask);
+
+        await _fleet.StartAsync(_port, _users);
+        await _caller.CatchUpAsync();
+
+        Assert.Null(await _caller.TrySendAsync(HttpMethod.Delete, $"http://{_orders}/items/7"));
+        Assert.DoesNotContain(_fleet.Runs, run => run.Service == _users);
+        Assert.Equal(orders.Address, await _caller.TryGetAsync($"http://{_users}"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task No_request_goes_to_an_instance_that_was_removed_on_purpose(bool isRevoked)
+    {
+        var orders = await _fleet.StartAsync(_port, _orders);
+        await _caller.CatchUpAsync();
+        var stored = (await node.Client.Kv.GetAsync($"services/{_orders}/{orders.Address}")).First!;
+
+        await (isRevoked ? (Task)node.Client.Lease.RevokeAsync(stored.Lease) : node.Client.Kv.DeleteAsync(stored.Key));
+        await _caller.CatchUpAsync();
+
+        Assert.Null(await _caller.TryGetAsync($"http://{_orders}"));
+    }
+
+    [Fact]
+    public async Task A_request_that_was_resolved_before_its_instance_left_does_not_reach_the_next_service()
+    {
+        var orders = await _fleet.StartAsync(_port, _orders);
+        var gate = new Gate();
+        await using var caller = await StartCallerAsync(
+            services => services.AddHttpClient("").AddHttpMessageHandler(() => gate));
+        await caller.CatchUpAsync();
+        var sending = caller.TryGetAsync($"http://{_orders}");
+        await gate.Reached.Task;
+
+        await orders.App.StopAsync();
+        await _fleet.StartAsync(_port, _users);
+        await caller.CatchUpAsync();
+        gate.Opened.SetResult();
+
+        Assert.Null(await sending);
+    }
+
+    [Fact]
+    public async Task One_application_serves_two_names_at_one_address()
+    {
+        var both = await _fleet.StartAsync(_port, _orders, _users);
+        await _caller.CatchUpAsync();
+
+        Assert.Equal(both.Address, await _caller.TryGetAsync($"http://{_orders}"));
+        Assert.Equal(both.Address, await _caller.TryGetAsync($"http://{_users}"));
+    }
+
+    [Fact]
+    public async Task An_address_from_configuration_is_used_although_its_registration_was_removed()
+    {
+        var orders = await _fleet.StartAsync(_port, _orders);
+        await _caller.CatchUpAsync();
+        await node.Client.Kv.DeleteAsync($"services/{_orders}/{orders.Address}");
+        await _caller.CatchUpAsync();
+
+        _caller.Get<IConfiguration>()[$"Services:{_orders}:http"] = $"http://{orders.Address}";
+
+        Assert.Equal(orders.Address, await _caller.TryGetAsync($"http://{_orders}"));
+    }
+
+    [Theory]
+    [InlineData("crash", null)]
+    [InlineData("drop", null)]
+    [InlineData("redirect-to-dead", null)]
+    [InlineData("redirect-to-dead", "body")]
+    public async Task A_post_that_fails_after_it_has_run_is_not_sent_again(string path, string? body)
+    {
+        foreach (var port in Ports.Take(3))
+        {
+            await _fleet.StartAsync(port, _orders);
+        }
+
+        await _caller.CatchUpAsync();
+
+        Assert.Null(await _caller.TrySendAsync(HttpMethod.Post, $"http://{_orders}/{path}", body));
+        Assert.Single(_fleet.Runs);
+    }
+
+    [Fact]
+    public async Task A_crashed_instance_gets_one_request_every_five_seconds_until_it_responds()
+    {
+        var alive = await _fleet.StartAsync(Ports.Take(), _orders);
+        var crashed = await _fleet.StartAsync(_port, _orders);
+        await crashed.CrashAsync();
+        await _caller.CatchUpAsync();
+
+        await Wait.UntilAsync(async () => await _caller.TryGetAsync($"http://{_orders}") is null);
+        Assert.All(await SendEightAsync(_caller), address => Assert.Equal(alive.Address, address));
+        _clock.AdjustTime(_clock.Start.AddSeconds(5));
+        Assert.Single(await SendEightAsync(_caller), static address => address is null);
+        await _fleet.StartAsync(_port, _orders);
+        await _caller.CatchUpAsync();
+
+        Assert.Contains(crashed.Address, await SendEightAsync(_caller));
+    }
+
+    [Theory]
+    [InlineData("ConnectTimeout", 0, true)]
+    [InlineData("token", 1, true)]
+    [InlineData("token", 0, false)]
+    public async Task A_silent_machine_is_avoided_after_a_timeout_but_not_after_an_early_cancellation(
+        string limit, int seconds, bool isAvoided)
+    {
+        await node.Client.Kv.PutAsync($"services/{_orders}/silent", """{"Addr":"silent.invalid:1"}""");
+        using var timeout = new CancellationTokenSource();
+        var isTriedAgain = false;
+        await using var caller = await StartCallerAsync(services =>
+        {
+            services.AddHttpClient("silent").UseSocketsHttpHandler((handler, _) =>
+                (handler.ConnectCallback, handler.ConnectTimeout) =
+                (ConnectAsync, limit == "token" ? Wait.Limit : TimeSpan.FromMilliseconds(10)));
+            services.AddHttpClient("").UseSocketsHttpHandler((handler, _) => handler.ConnectCallback = (to, token) =>
+            {
+                if (to.DnsEndPoint.Host == "silent.invalid")
+                {
+                    isTriedAgain = true;
+                }
+
+                return Caller.ConnectAsync(to, token);
+            });
+        });
+        await caller.CatchUpAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => caller.Get<IHttpClientFactory>()
+            .CreateClient("silent").GetStringAsync($"http://{_orders}", timeout.Token));
+        var alive = await _fleet.StartAsync(_port, _orders);
+        await caller.CatchUpAsync();
+        await Wait.UntilAsync(async () => await caller.TryGetAsync($"http://{_orders}") == alive.Address);
+        await SendEightAsync(caller);
+
+        Assert.Equal(!isAvoided, isTriedAgain);
+
+        async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken token)
+        {
+            _clock.AdjustTime(_clock.Start.AddSeconds(seconds));
+            await (limit == "token" ? timeout.CancelAsync() : Task.CompletedTask);
+            await Task.Delay(Timeout.Infinite, token);
+            throw new UnreachableException();
+        }
+    }
+
+    [Theory]
+    [InlineData("http", "", false)]
+    [InlineData("https+http", "", false)]
+    [InlineData("http", "", true)]
+    [InlineData("http", "_grpc.", false)]
+    public async Task An_instance_whose_lease_just_expired_is_the_last_resort(
+        string scheme, string endpoint, bool hasDead)
+    {
+        var name = $"{endpoint}{_orders}";
+        var orders = await _fleet.StartAsync(_port, name);
+        if (hasDead)
+        {
+            await node.Client.Kv.PutAsync($"services/{name}/dead", """{"Addr":"dead.invalid:1","Metadata":"http"}""");
+        }
+
+        await _caller.CatchUpAsync();
+        await ExpireAsync($"services/{name}/{orders.Address}");
+        await _caller.CatchUpAsync();
+
+        await Wait.UntilAsync(async () => await _caller.TryGetAsync($"{scheme}://{name}") == orders.Address);
+        Assert.Null(await _caller.TryGetAsync($"https://{name}"));
+
+        // Unlike Advance, this does not fire the timer that evicts idle resolvers.
+        _clock.AdjustTime(_clock.Start.AddSeconds(59));
+        await (hasDead ? _caller.TryGetAsync($"{scheme}://{name}") : Task.CompletedTask);
+        Assert.Equal(orders.Address, await _caller.TryGetAsync($"{scheme}://{name}"));
+        Assert.Single(
+            _log.LinesFrom(LogLevel.Warning), line => line.Contains("No registered") && line.Contains(orders.Address));
+
+        _clock.AdjustTime(_clock.Start.AddSeconds(60));
+        Assert.Null(await _caller.TryGetAsync($"{scheme}://{name}"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Requests_run_once_on_their_own_service_while_instances_crash_leave_and_swap_addresses(int seed)
+    {
+        var random = new Random(seed);
+        var ports = Ports.Take(3);
+        var instances = new Fleet.Instance?[ports.Length];
+        string[] paths = ["", "", "redirect", "redirect-to-dead", "drop"];
+        List<(string Service, string Query, bool IsPost, bool IsSettled)> sent = [];
+        var succeeded = 0;
+
+        for (var step = 0; step < 30; step++)
+        {
+            var racing = SendAsync(isSettled: false);
+            var slot = random.Next(ports.Length);
+            await (instances[slot] is not { } old ? Task.CompletedTask
+                : random.Next(2) == 0 ? old.CrashAsync() : old.App.StopAsync());
+            instances[slot] = random.Next(4) == 0 ? null : await _fleet.StartAsync(ports[slot], NextService());
+            await racing;
+            await _caller.CatchUpAsync();
+            _clock.AdjustTime(_clock.GetUtcNow().AddSeconds(random.Next(8)));
+            succeeded += (await SendAsync(isSettled: true)).Count(static response => response is not null);
+        }
+
+        var runs = _fleet.Runs.ToLookup(static run => run.Query, static run => run.Service);
+        Assert.DoesNotContain(sent, one => one.IsSettled && runs[one.Query].Any(service => service != one.Service));
+        Assert.DoesNotContain(sent, one => one.IsPost && runs[one.Query].Count() > 1);
+        Assert.InRange(succeeded, 30, int.MaxValue);
+
+        string NextService() => random.Next(2) == 0 ? _orders : _users;
+
+        Task<string?[]> SendAsync(bool isSettled) => Task.WhenAll(Enumerable.Range(0, 8).Select(_ =>
+        {
+            var (service, query, isPost) = (NextService(), $"?{sent.Count}", random.Next(3) > 0);
+            sent.Add((service, query, isPost, isSettled));
+            return _caller.TrySendAsync(
+                isPost ? HttpMethod.Post : HttpMethod.Get,
+                $"http://{service}/{paths[random.Next(paths.Length)]}{query}",
+                isPost && random.Next(2) == 0 ? "body" : null);
+        }));
+    }
+
+    private Task<App> StartCallerAsync(Action<IServiceCollection>? add = null) =>
+        Caller.StartAsync(node.Client, services =>
+        {
+            services.AddSingleton<TimeProvider>(_clock).AddSingleton<ILoggerProvider>(_log);
+            add?.Invoke(services);
+        });
+
+    private Task<string?[]> SendEightAsync(App caller) => Task.WhenAll(
+        Enumerable.Range(0, 8).Select(_ => caller.TrySendAsync(HttpMethod.Post, $"http://{_orders}", "x")));
+
+    // Moves a registration to a lease that is not renewed.
+    private async Task ExpireAsync(string key)
+    {
+        var stored = (await node.Client.Kv.GetAsync(key)).First!;
+        await node.Client.Kv.PutAsync(key, stored.Value, new PutOptions { TimeToLive = TimeSpan.FromSeconds(2) });
+        await node.UntilCountAsync(key, 0);
+    }
+
+    private sealed class Gate : DelegatingHandler
+    {
+        public TaskCompletionSource Reached { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Opened { get; } = new();
+
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            Reached.SetResult();
+            await Opened.Task;
+            return await base.SendAsync(request, cancellationToken);
+        }
+    }
+}
