@@ -1,0 +1,109 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Quorate.Cli;
+using Quorate.Cli.Common;
+using Quorate.Client;
+
+namespace Quorate.Server.Tests.Errors;
+
+/// <summary>Follows each error through gRPC, HTTP, the client and <c>--json</c>.</summary>
+public sealed class ErrorAgreementTests
+{
+    private static readonly TimeSpan Hang = TimeSpan.FromMinutes(2);
+
+    private static readonly Lazy<Task<Report[]>> Reports = new(ObserveAllAsync);
+
+    // Programs depend on all of this, so review each line of a diff. "older" is a member without the code trailer.
+    [Fact]
+    public async Task Errors_keep_their_statuses_codes_and_exit_codes() => GoldenText.Demand(
+        GoldenPath(), string.Concat((await Reports.Value).Select(static report => $"{report}\n")));
+
+    private static async Task<Report[]> ObserveAllAsync()
+    {
+        await using var node = await FailingNode.StartAsync();
+        using var channel = GrpcChannel.ForAddress(node.GrpcUrl);
+        using var http = new HttpClient();
+        await using var admin = Connect(node.HttpUrl, TimeSpan.Zero);
+        List<Report> reports = [];
+        foreach (var (name, failure) in ErrorSamples.All)
+        {
+            var key = node.Fail(failure);
+            var grpc = await Assert.ThrowsAsync<RpcException>(() =>
+                new Protocol.KV.KVClient(channel).PutAsync(new() { Key = ByteString.CopyFromUtf8(key) }).ResponseAsync);
+            using var response = await http.DeleteAsync($"{node.HttpUrl}/members/{key}");
+            reports.Add(new(
+                name, failure, grpc, (int)response.StatusCode,
+                Fields.Of(JsonElement.Parse(await response.Content.ReadAsStringAsync())),
+                (await Assert.ThrowsAsync<QuorateException>(() => admin.Admin.RemoveMemberAsync(key))).Reason,
+                await ObserveAsync(node, failure, isOlder: false), await ObserveAsync(node, failure, isOlder: true)));
+        }
+
+        return [.. reports];
+    }
+
+    private static async Task<ClientView> ObserveAsync(FailingNode node, Failure failure, bool isOlder)
+    {
+        await using var hasty = Connect(node.GrpcUrl, TimeSpan.Zero);
+        await using var patient = Connect(node.GrpcUrl, Hang);
+        var key = node.Fail(failure, isOlder);
+        var error = await Assert.ThrowsAsync<QuorateException>(() => hasty.Kv.PutAsync(key, "v"));
+        var once = await Record.ExceptionAsync(
+            () => patient.Kv.PutAsync(node.Fail(failure, isOlder, isOnce: true), "v"));
+
+        var output = new StringWriter();
+        var context = new CliContext
+        {
+            Out = TextWriter.Null,
+            Error = output,
+            RawOut = Stream.Null,
+            RawIn = Stream.Null,
+            OutputIsTerminal = false,
+            IsInteractive = false,
+            Environment = static _ => null,
+        };
+        var exitCode = await Task.Run(() => QuorateCommand.Run(
+            ["put", key, "v", "--json", "--endpoints", node.GrpcUrl, "--timeout", "2m", "--dial-timeout", "2m"],
+            context));
+        var json = Fields.Of(JsonElement.Parse($"{output}").GetProperty("error"));
+        return new(error, IsResent: once is null, json, exitCode);
+    }
+
+    private static QuorateClient Connect(string url, TimeSpan leaderTimeout) => new(new QuorateClientOptions
+    {
+        Endpoints = [url],
+        LeaderTimeout = leaderTimeout,
+        CallTimeout = Hang,
+        ConnectTimeout = Hang,
+    });
+
+    private static string GoldenPath([CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, "errors.txt");
+
+    private sealed record Fields(string Code, string? Reason, string? Outcome, bool Retryable)
+    {
+        public static Fields Of(JsonElement error) => new(
+            error.GetProperty("code").GetString()!,
+            error.TryGetProperty("refusal", out var reason) ? reason.GetString() : null,
+            error.GetProperty("outcome").GetString(), error.GetProperty("retryable").GetBoolean());
+
+        public override string ToString() =>
+            $"{Code}{(Reason is null ? "" : $"/{Reason}")} {Outcome ?? "null"}{(Retryable ? " retryable" : "")}";
+    }
+
+    private sealed record ClientView(QuorateException Error, bool IsResent, Fields Json, int ExitCode)
+    {
+        public override string ToString() => $"{Error.Reason}{(IsResent ? " resent" : "")}, {Json}, exit {ExitCode}";
+    }
+
+    private sealed record Report(
+        string Name, Failure Failure, RpcException Grpc, int Status, Fields Http, QuorateErrorReason Admin,
+        ClientView Current, ClientView Older)
+    {
+        public override string ToString() =>
+            $"{Name}\n  grpc: {Grpc.StatusCode} {Grpc.Status.Detail}\n  http: {Status} {Http}, {Admin}\n"
+            + $"  client: {Current}\n  older: {Older}";
+    }
+}
