@@ -17,7 +17,10 @@ public enum QuorateErrorReason
     /// <summary>Members responded, but the cluster had no leader within the time limit.</summary>
     NoLeader,
 
-    /// <summary>No response arrived within the time limit. Reported only for calls that changed nothing.</summary>
+    /// <summary>
+    /// No response arrived within the time limit, or no member could read a stored value. Reported only for calls that
+    /// changed nothing.
+    /// </summary>
     Timeout,
 
     /// <summary>The request is invalid.</summary>

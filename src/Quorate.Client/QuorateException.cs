@@ -23,6 +23,17 @@ public sealed class QuorateException : Exception
     /// </summary>
     public string? ServerMessage { get; init; }
 
+    /// <summary>
+    /// Gets the server's error code and reason, as in the HTTP API, and whether the call may be retried. It is
+    /// <see langword="null"/> if the server sent none, as with etcd, older members and canceled watches.
+    /// <see cref="IAdminClient"/> calls have <see cref="Details"/> instead.
+    /// </summary>
+    public ErrorDetails? ServerError
+    {
+        get => field ?? (InnerException is QuorateException inner && inner.Reason == Reason ? inner.ServerError : null);
+        init;
+    }
+
     /// <summary>Gets the last endpoint that was tried, or <see langword="null"/> if none was.</summary>
     public string? Endpoint { get; init; }
 

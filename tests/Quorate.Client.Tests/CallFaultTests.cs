@@ -52,6 +52,24 @@ public sealed class CallFaultTests
         Assert.Equal((reason, isNotDone, mayPass), (fault.Reason, fault.IsNotDone, fault.MayPass));
     }
 
+    // Each message contradicts its trailer. The last rows are from a newer release.
+    [Theory]
+    [InlineData("code=quota_exceeded outcome=not_done retryable=false", QuorateErrorReason.NoSpace, true, false)]
+    [InlineData("code=no_leader outcome=unknown retryable=true", QuorateErrorReason.NoLeader, false, true)]
+    [InlineData("code=conflict reason=new outcome=not_done new=1", QuorateErrorReason.Refused, true, false)]
+    [InlineData("code=conflict outcome=new", QuorateErrorReason.Refused, false, false)]
+    [InlineData("code=new outcome=not_done retryable=true", QuorateErrorReason.Refused, true, true)]
+    [InlineData("code=new", QuorateErrorReason.Refused, false, false)]
+    public void Trailer_overrides_the_message(string trailer, QuorateErrorReason reason, bool isNotDone, bool mayPass)
+    {
+        var status = new Status(StatusCode.FailedPrecondition, "etcdserver: key not found");
+
+        var fault = CallFault.Of(new RpcException(status, [new("quorate-error", trailer)]));
+
+        Assert.Equal((reason, isNotDone, mayPass), (fault.Reason, fault.IsNotDone, fault.MayPass));
+        Assert.False(fault.IsRecorded);
+    }
+
     // When etcd returns "server stopped", it may already have proposed the write. Quorate returns that error only for
     // writes that it has not proposed. The client recognizes Quorate by the quorate-message-bin trailer.
     [Fact]

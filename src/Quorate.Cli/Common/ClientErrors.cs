@@ -1,4 +1,5 @@
 using Quorate.Client;
+using Shared;
 
 namespace Quorate.Cli.Common;
 
@@ -13,8 +14,17 @@ internal static class ClientErrors
 
     extension(QuorateException fault)
     {
-        /// <summary>The error code for <c>--json</c>; the same codes as in the HTTP API.</summary>
+        /// <summary>The code that commands act on. It is the same for etcd and for all releases of Quorate.</summary>
         public string Code => fault.Details?.Code ?? CodeOf(fault.Reason);
+
+        /// <summary>
+        /// The code for <c>--json</c>: the server's, if it sent one. Scripts rely on a write with an unknown outcome
+        /// having the code <c>timeout</c> or <c>internal</c>.
+        /// </summary>
+        public string JsonCode => fault is { Details: null, ServerError: { } sent }
+            && (!fault.OutcomeIsUnknown || sent.Code == "internal")
+                ? ErrorTable.Find(sent.Code, sent.Refusal)?.CliCode ?? sent.Code
+                : fault.Code;
 
         public bool OutcomeIsUnknown => fault.Reason == QuorateErrorReason.OutcomeUnknown;
 
@@ -54,23 +64,11 @@ internal static class ClientErrors
     {
         QuorateErrorReason.OutcomeUnknown or QuorateErrorReason.Timeout => "timeout",
         QuorateErrorReason.Unreachable => "unreachable",
-        QuorateErrorReason.NoLeader => "no_leader",
-        QuorateErrorReason.TooManyRequests => "too_many_requests",
-        QuorateErrorReason.InvalidArgument => "invalid_argument",
-        QuorateErrorReason.KeyNotFound or QuorateErrorReason.UserNotFound or QuorateErrorReason.RoleNotFound =>
-            "not_found",
-        QuorateErrorReason.LeaseNotFound => "lease_not_found",
-        QuorateErrorReason.LeaseExists or QuorateErrorReason.UserExists or QuorateErrorReason.RoleExists => "conflict",
-        QuorateErrorReason.Conflict or QuorateErrorReason.Expired => TransactionLost,
-        QuorateErrorReason.Compacted => "compacted",
-        QuorateErrorReason.FutureRevision => "future_revision",
-        QuorateErrorReason.TooLarge => "too_large",
-        QuorateErrorReason.NoSpace => "no_space",
-        QuorateErrorReason.LimitExceeded => "limit_exceeded",
-        QuorateErrorReason.PermissionDenied => "forbidden",
-        QuorateErrorReason.Unauthenticated => "unauthenticated",
         QuorateErrorReason.TlsHandshakeFailed => "tls_handshake_failed",
-        QuorateErrorReason.Internal or QuorateErrorReason.DataLoss => "internal",
+        QuorateErrorReason.Expired => TransactionLost,
+        not (QuorateErrorReason.Refused or QuorateErrorReason.Unsupported)
+            when ErrorTable.Rows.Where(row => row.Client == reason).MinBy(row => row.Reason is not null) is { } found =>
+            found.CliCode ?? found.Code,
         _ => "precondition_failed",
     };
 }

@@ -32,19 +32,19 @@ internal sealed record CommandError(string Code, string Message)
     /// <summary>Whether the call may have taken effect: <c>not_done</c> or <c>unknown</c>; null for reads.</summary>
     public string? Outcome { get; init; } = NotDone;
 
-    /// <summary>The reason why a cluster change was rejected; null for all other errors.</summary>
+    /// <summary>The reason that distinguishes errors with the same code, if there is one.</summary>
     public string? Refusal { get; init; }
 
     /// <summary>Creates the error for a failed client request, and appends advice to its message.</summary>
     public static CommandError Of(QuorateException fault) =>
-        new(fault.Code, fault.Message + RejectionAdvice.For(fault))
+        new(fault.JsonCode, fault.Message + RejectionAdvice.For(fault))
         {
             Leader = fault.Details?.Leader,
-            Retryable = fault.Details?.Retryable ?? fault.IsTransient,
+            Retryable = (fault.Details ?? fault.ServerError)?.Retryable ?? fault.IsTransient,
             Outcome = fault.OutcomeIsUnknown ? "unknown"
-                : fault.Reason == QuorateErrorReason.Timeout || fault.Code == NotFound ? null
+                : fault.JsonCode is "timeout" or NotFound ? null
                 : NotDone,
-            Refusal = fault.Details?.Refusal,
+            Refusal = (fault.Details ?? fault.ServerError)?.Refusal,
         };
 
     /// <summary>Creates the error for an exception that a CLI command has thrown.</summary>

@@ -67,20 +67,10 @@ internal sealed class HttpFault(
         var code = error?.Code ?? (status == HttpStatusCode.GatewayTimeout ? "timeout" : BadResponse);
         var reason = code switch
         {
-            "no_leader" or "not_leader" or "unconfigured" => QuorateErrorReason.NoLeader,
-            "timeout" => QuorateErrorReason.Timeout,
-            "invalid_argument" => QuorateErrorReason.InvalidArgument,
-            "unauthenticated" => QuorateErrorReason.Unauthenticated,
-            "forbidden" => QuorateErrorReason.PermissionDenied,
-            "too_large" => QuorateErrorReason.TooLarge,
-            "too_many_requests" => QuorateErrorReason.TooManyRequests,
+            // IAdminClient reports these as rejections that can be retried, because the node did respond.
+            "shutting_down" or "unreadable" => QuorateErrorReason.Refused,
             "limit_exceeded" when error is { Retryable: true } => QuorateErrorReason.TooManyRequests,
-            "limit_exceeded" => QuorateErrorReason.LimitExceeded,
-            "no_space" or "quota_exceeded" => QuorateErrorReason.NoSpace,
-            "corrupt" => QuorateErrorReason.DataLoss,
-            "internal" => QuorateErrorReason.Internal,
-            "misdirected" => QuorateErrorReason.Unsupported,
-            _ => QuorateErrorReason.Refused,
+            _ => ErrorTable.Find(code)?.Client ?? QuorateErrorReason.Refused,
         };
         var isInDoubt = reason == QuorateErrorReason.Timeout || error?.Outcome == "unknown"
             || (error?.Code is null && status >= HttpStatusCode.InternalServerError);

@@ -12,37 +12,28 @@ namespace Quorate.Client.Calls;
 internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool MayPass, RpcException Cause)
     : ICallFault
 {
-    // The trailer with Quorate's own explanation of an error. etcd does not send it.
-    private const string SentenceTrailer = "quorate-message-bin";
+    private const string Limit = "quorate: limit exceeded: ";
 
-    private const string Stopped = "etcdserver: server stopped";
-
-    private const string Limit = "quorate: limit exceeded: ", PrefixLimit = Limit + "prefix ";
-
-    private const string OldRevision = "etcdserver: revision of auth store is old";
+    /// <summary>The error's row in the table of errors; null if the transport failed or the error has none.</summary>
+    public DeclaredError? Declared { get; private init; }
 
     /// <summary>
     /// Whether the call failed because users or roles changed while it ran. This can happen even to a client that
     /// authenticates with a certificate instead of a token.
     /// </summary>
-    public bool RacedAuthChange => ServerMessage == OldRevision;
+    public bool RacedAuthChange => Declared?.Reason == "old_auth_revision";
 
     /// <summary>Whether the server can no longer tell what an earlier attempt with this write id did.</summary>
-    public bool IsIdForgotten => ServerMessage == "quorate: request id forgotten";
+    public bool IsIdForgotten => Declared?.Reason == "request_id_forgotten";
 
-    /// <summary>
-    /// Whether this error proves that no earlier attempt of the write succeeded. These errors arise only when the
-    /// write's log entry is applied. The server records that outcome under the write id and returns it for every retry,
-    /// so an earlier success would have been returned instead.
-    /// </summary>
-    public bool IsRecorded => Reason is QuorateErrorReason.KeyNotFound or QuorateErrorReason.LeaseNotFound
-        or QuorateErrorReason.Compacted or QuorateErrorReason.FutureRevision || IsPrefixLimit;
+    /// <summary>Whether this error proves that no earlier attempt of the write succeeded.</summary>
+    public bool IsRecorded => IsNotDone && Declared is { IsRecorded: true };
 
     /// <summary>
     /// Whether the write exceeded a limit on a key prefix. Unlike per-user limits, prefix limits are checked when the
     /// log entry is applied.
     /// </summary>
-    public bool IsPrefixLimit => Cause.Status.Detail.StartsWith(PrefixLimit, StringComparison.Ordinal);
+    public bool IsPrefixLimit => IsRecorded && Reason == QuorateErrorReason.LimitExceeded;
 
     /// <summary>Whether the error certainly came from Quorate, not from etcd.</summary>
     public bool IsByQuorate => SentenceOf(Cause) is not null;
@@ -117,7 +108,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     /// <summary>Wraps an exception from the credentials callback as a login failure that can be retried.</summary>
     public static RpcException CallbackFailed(Exception error) => new(
         new Status(StatusCode.Unauthenticated, "", error),
-        [new(SentenceTrailer, Encoding.UTF8.GetBytes($"the credentials callback failed: {error.Message}"))]);
+        [new(ErrorTrailer.MessageName, Encoding.UTF8.GetBytes($"the credentials callback failed: {error.Message}"))]);
 
     /// <summary>
     /// Classifies an error from a preparatory step, such as the login. The call itself was never sent.
@@ -146,56 +137,44 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     }
 
     /// <summary>Classifies the error of an attempt.</summary>
-    public static CallFault Of(RpcException cause) => cause.Status.Detail switch
+    public static CallFault Of(RpcException cause)
     {
-        "etcdserver: no leader" or "etcdserver: leader changed" => Passing(QuorateErrorReason.NoLeader, cause),
-        "etcdserver: too many requests" => Passing(QuorateErrorReason.TooManyRequests, cause),
-        "etcdserver: rpc not supported for learner" or "etcdserver: not leader" =>
-            Passing(QuorateErrorReason.Refused, cause),
-        "etcdserver: unhealthy cluster" or "etcdserver: re-configuration failed due to not enough started members" =>
-            Rejected(QuorateErrorReason.Refused, cause),
+        if (TrailerOf(cause) is { } sent)
+        {
+            return ErrorTable.Find(sent.Code, sent.Reason, isUnknown: !sent.IsNotDone) is { } named
+                ? Of(named, sent.IsNotDone, cause)
+                : OfCode(cause) with { IsNotDone = sent.IsNotDone, MayPass = sent.Retryable };
+        }
 
-        // Quorate returns this error only if the call had no effect, but etcd may return it after proposing the write.
-        // Quorate is recognized by the gRPC trailer that SentenceOf reads.
-        Stopped => Passing(QuorateErrorReason.Unreachable, cause) with { IsNotDone = SentenceOf(cause) is not null },
-        "etcdserver: key not found" => Rejected(QuorateErrorReason.KeyNotFound, cause),
-        "etcdserver: requested lease not found" => Rejected(QuorateErrorReason.LeaseNotFound, cause),
-        "etcdserver: lease already exists" => Rejected(QuorateErrorReason.LeaseExists, cause),
-        "etcdserver: request is too large" => Rejected(QuorateErrorReason.TooLarge, cause),
-        "etcdserver: mvcc: required revision has been compacted" => Rejected(QuorateErrorReason.Compacted, cause),
-        "etcdserver: mvcc: required revision is a future revision" =>
-            Rejected(QuorateErrorReason.FutureRevision, cause),
-        "etcdserver: mvcc: database space exceeded" => Rejected(QuorateErrorReason.NoSpace, cause),
-        "etcdserver: user name is empty" or "etcdserver: invalid auth token" or OldRevision
-            or "etcdserver: authentication failed, invalid user ID or password"
-            or "auth: authentication failed, password was given for no password user"
-            or "auth: revision in header is old" or "auth: invalid auth token" or "auth: user name is empty" =>
-            Rejected(QuorateErrorReason.Unauthenticated, cause),
-        "etcdserver: permission denied" or "auth: permission denied" =>
-            Rejected(QuorateErrorReason.PermissionDenied, cause),
-        "etcdserver: authentication is not enabled" => Rejected(QuorateErrorReason.AuthNotEnabled, cause),
-        "etcdserver: user name not found" => Rejected(QuorateErrorReason.UserNotFound, cause),
-        "etcdserver: user name already exists" => Rejected(QuorateErrorReason.UserExists, cause),
-        "etcdserver: role name not found" => Rejected(QuorateErrorReason.RoleNotFound, cause),
-        "etcdserver: role name already exists" => Rejected(QuorateErrorReason.RoleExists, cause),
-        "quorate: not a counter" => Rejected(QuorateErrorReason.NotCounter, cause),
-        "quorate: basis lost" => Rejected(QuorateErrorReason.Conflict, cause),
-        "quorate: range reserved" => Passing(QuorateErrorReason.TooManyRequests, cause),
-        "quorate: memory budget exceeded" or "quorate: too many connections" =>
-            Passing(QuorateErrorReason.TooManyRequests, cause),
-        "quorate: write applied, but its response exceeds the memory budget" =>
-            new(QuorateErrorReason.TooLarge, IsNotDone: false, MayPass: false, cause),
-        "quorate: member behind" => Passing(QuorateErrorReason.Timeout, cause),
-        var text when text.StartsWith(Limit, StringComparison.Ordinal) => IsRateLimit(text)
-            ? Passing(QuorateErrorReason.TooManyRequests, cause)
-            : Rejected(QuorateErrorReason.LimitExceeded, cause),
-        _ => OfCode(cause),
+        // Quorate returns "server stopped" only if the call had no effect, but etcd may return it after proposing the
+        // write. An older member is recognized by its message trailer.
+        return FindByText(cause.Status.Detail) is { } found
+            ? Of(found, found.Failure != FailureCode.ShuttingDown || SentenceOf(cause) is not null, cause)
+            : OfCode(cause);
+    }
+
+    // Errors that are reported as Internal include a leadership transfer that timed out and may still complete.
+    private static CallFault Of(DeclaredError error, bool isNotDone, RpcException cause) => new(
+        error.Client, isNotDone && error is { Effect: not Effect.Unknown, Client: not QuorateErrorReason.Internal },
+        MayPass: error.Retry == RetryRule.Resend, cause)
+    {
+        Declared = error,
     };
 
-    // Whether an error message names the request rate limit. Searches only after the last quotation mark, because a
-    // quoted key prefix or user name could also contain "max-requests-per-second".
-    private static bool IsRateLimit(string text) =>
-        text.AsSpan(text.LastIndexOf('"') + 1).Contains("max-requests-per-second", StringComparison.Ordinal);
+    // For etcd, older members and canceled watches, which have no trailer.
+    private static DeclaredError? FindByText(string text) => text switch
+    {
+        "auth: revision in header is old" or "auth: invalid auth token" or "auth: user name is empty" =>
+            ErrorTable.Find("unauthenticated"),
+        "auth: permission denied" => ErrorTable.Find("forbidden"),
+        _ when !text.StartsWith(Limit, StringComparison.Ordinal) => ErrorTable.FindByText(text),
+
+        // Search only after the last quotation mark, because a quoted prefix or user name could contain this too.
+        _ when text.AsSpan(text.LastIndexOf('"') + 1).Contains("max-requests-per-second", StringComparison.Ordinal) =>
+            ErrorTable.Find("limit_exceeded", "max_requests_per_second"),
+        _ => ErrorTable.Find(
+            "limit_exceeded", text.StartsWith(Limit + "prefix ", StringComparison.Ordinal) ? "max_bytes" : null),
+    };
 
     private static CallFault OfCode(RpcException cause) => cause.StatusCode switch
     {
@@ -232,7 +211,17 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
         new(reason, IsNotDone: true, MayPass: false, cause);
 
     private QuorateException ToException(Endpoint asked, QuorateErrorReason reason, string message) =>
-        new(reason, message, Cause) { ServerMessage = ServerMessage, Endpoint = asked.Name };
+        new(reason, message, Cause)
+        {
+            ServerMessage = ServerMessage,
+            Endpoint = asked.Name,
+            ServerError = TrailerOf(Cause) is { } sent
+                ? new(sent.Code, sent.Retryable && reason != QuorateErrorReason.OutcomeUnknown, sent.Reason)
+                : null,
+        };
+
+    private static ErrorTrailer? TrailerOf(RpcException cause) =>
+        ErrorTrailer.Parse(cause.Trailers.GetValue(ErrorTrailer.Name));
 
     // Only transport errors have an underlying exception.
     private static bool IsByServer(RpcException cause) => cause.Status.DebugException is null;
@@ -256,7 +245,7 @@ internal sealed record CallFault(QuorateErrorReason Reason, bool IsNotDone, bool
     }
 
     private static string? SentenceOf(RpcException cause) =>
-        cause.Trailers.GetValueBytes(SentenceTrailer) is { } sentence ? Encoding.UTF8.GetString(sentence) : null;
+        cause.Trailers.GetValueBytes(ErrorTrailer.MessageName) is { } bytes ? Encoding.UTF8.GetString(bytes) : null;
 
     private static string InnermostOf(RpcException cause) =>
         cause.Status.DebugException is { } error ? Describe(error) : cause.Status.Detail;

@@ -116,7 +116,7 @@ internal sealed class Caller(EndpointPool endpoints, LeaderFinder leader, Quorat
                 var cause = error as RpcException ?? CallFault.ConnectionLost(error);
                 ThrowIfCancelled(cause, cancellationToken);
                 var failed = isSent ? CallFault.Of(cause) : CallFault.OfLogin(cause);
-                if (TryRefresh(failed, session, login, isInDoubt ? null : write, refreshes)
+                if (failed.IsNotDone && TryRefresh(failed, session, login, isInDoubt ? null : write, refreshes)
                     && Stopwatch.GetElapsedTime(startedAt) + Session.DelayAfter(refreshes) < options.CallTimeout)
                 {
                     await Session.DelayAsync(refreshes++, cancellationToken).ConfigureAwait(false);

@@ -279,7 +279,7 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
         }
     }
 
-    // Maps gRPC status codes to the more specific meanings that they have in the History service.
+    // Maps the status codes of etcd and older members to the meanings that they have in the History service.
     private static (QuorateErrorReason Reason, string Message)? Refine(QuorateException error) =>
         (error.Reason, (error.InnerException as RpcException)?.StatusCode) switch
         {

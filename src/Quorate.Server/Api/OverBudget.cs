@@ -21,7 +21,8 @@ internal static class OverBudget
     {
         if (head.Find("content-type")?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) == true)
         {
-            return (GrpcStatusHeaders.Encode(GrpcErrors.Of(rejection).Status, Metadata.Empty), []);
+            var status = GrpcErrors.Of(rejection).Status;
+            return (GrpcStatusHeaders.Encode(status, [GrpcErrors.CodeTrailerOf(rejection)]), []);
         }
 
         var headers = HeaderEncoder.Encode(new(":status", "429"), new("content-type", Json), new("retry-after", "1"));
@@ -37,6 +38,7 @@ internal static class OverBudget
             var status = GrpcErrors.Of(rejection).Status;
             response.ContentType = "application/grpc";
             (response.Headers.GrpcStatus, response.Headers.GrpcMessage) = ($"{(int)status.StatusCode}", status.Detail);
+            response.Headers[ErrorTrailer.Name] = GrpcErrors.CodeTrailerOf(rejection).Value;
             return Task.CompletedTask;
         }
 

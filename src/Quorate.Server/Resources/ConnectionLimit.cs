@@ -67,7 +67,6 @@ internal sealed class ConnectionLimit(MemoryBudget budget, int max, RejectionLog
             $"this member already has {max} client connections (--max-connections); reuse connections or retry later")
         {
             Reason = Reason,
-            HarmlessToRepeat = true,
         };
     }
 

@@ -73,7 +73,6 @@ internal sealed class MemoryBudget(long limit, Func<long>? measureHeadroom = nul
         {
             Reason = "memory_budget",
             IsPartlyDone = wasApplied,
-            HarmlessToRepeat = !wasApplied,
         };
     }
 

@@ -192,12 +192,8 @@ internal static class Failures
         { IsForWantOfQuorum = true },
         TransferRefusal.UnderWay => Named(
             why, FailureCode.Conflict,
-            "the leadership transfer did not complete in time and may still be in progress; try again")
-            with
-        { HarmlessToRepeat = true },
-        _ => Named(why, FailureCode.Conflict, "an earlier election is still in progress on this member; try again")
-            with
-        { HarmlessToRepeat = true },
+            "the leadership transfer did not complete in time and may still be in progress; try again"),
+        _ => Named(why, FailureCode.Conflict, "an earlier election is still in progress on this member; try again"),
     };
 
     /// <summary>The failure for an attempt to make a non-voter the leader.</summary>
@@ -215,8 +211,6 @@ internal static class Failures
         new(CodeOf(why), words)
         {
             Reason = WordOf(why.ToString()),
-            HarmlessToRepeat = why is ChangeRefusal.ChangeUnderWay or ChangeRefusal.NotCaughtUp or ChangeRefusal.Busy
-                or ChangeRefusal.Unreachable,
             IsForWantOfQuorum = why is ChangeRefusal.NoLeader or ChangeRefusal.NotReady or ChangeRefusal.Unconfigured
                 or ChangeRefusal.Removed or ChangeRefusal.WouldLoseQuorum,
         };

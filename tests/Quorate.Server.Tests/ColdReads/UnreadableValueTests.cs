@@ -65,6 +65,8 @@ public sealed class UnreadableValueTests(ColdCluster.OfOne cluster) : IClassFixt
 
         Assert.True(swap.Succeeded);
         Assert.All(errors, static error => Assert.Equal(GrpcError, error.Status.Detail));
+        Assert.All(errors, static error => Assert.Equal(
+            "code=unreadable outcome=not_done retryable=true", error.Trailers.GetValue("quorate-error")));
         Assert.Equal(swap.Header.Revision + 1, (await cluster.Kv.PutAsync(new() { Key = key })).Header.Revision);
     }
 }

@@ -6,6 +6,7 @@ using Grpc.Net.Client;
 using Quorate.Cli;
 using Quorate.Cli.Common;
 using Quorate.Client;
+using Shared;
 
 namespace Quorate.Server.Tests.Errors;
 
@@ -20,6 +21,56 @@ public sealed class ErrorAgreementTests
     [Fact]
     public async Task Errors_keep_their_statuses_codes_and_exit_codes() => GoldenText.Demand(
         GoldenPath(), string.Concat((await Reports.Value).Select(static report => $"{report}\n")));
+
+    [Fact]
+    public async Task Every_declared_error_has_the_same_code_outcome_and_retry_rule_everywhere()
+    {
+        var reports = await Reports.Value;
+
+        Assert.Empty(ErrorTable.Rows.Except(reports.Select(static report => report.Failure.Declared)));
+        Assert.All(reports.Where(static report => report.Failure.Declared.Grpc is not null), static report =>
+        {
+            var (declared, http, (error, isResent, json, _)) = (report.Failure.Declared, report.Http, report.Current);
+            var isUnknown = http.Outcome == "unknown";
+            Assert.Equal(
+                new ErrorTrailer(http.Code, http.Reason, !isUnknown, http.Retryable),
+                ErrorTrailer.Parse(report.Grpc.Trailers.GetValue(ErrorTrailer.Name)));
+
+            // The client is more careful about a leadership transfer that timed out, which may still complete.
+            isUnknown |= http.Reason == "under_way";
+            var mayRetry = http.Retryable && !isUnknown;
+            Assert.Equal(new(http.Code, mayRetry, http.Reason), error.ServerError);
+            Assert.Equal(isUnknown ? QuorateErrorReason.OutcomeUnknown : declared.Client, error.Reason);
+
+            // These two are repeated with a new write id, or with the current users and roles.
+            var isRefreshed = http.Reason is "request_id_forgotten" or "old_auth_revision";
+            Assert.Equal(isRefreshed || (mayRetry && declared.Retry == RetryRule.Resend), isResent);
+
+            var code = isUnknown && http.Code != "internal" ? "timeout" : declared.CliCode ?? http.Code;
+            Assert.Equal(
+                (code, http.Reason, isUnknown, mayRetry),
+                (json.Code, json.Reason, json.Outcome == "unknown", json.Retryable));
+        });
+    }
+
+    [Theory]
+    [InlineData("ApplyError.NoSpace", "quota_exceeded", QuorateErrorReason.NoSpace, false)]
+    [InlineData("RefusalReason.NoSpace", "no_space", QuorateErrorReason.NoSpace, true)]
+    [InlineData("damaged value", "unreadable", QuorateErrorReason.Timeout, true)]
+    [InlineData("password too long", "invalid_argument", QuorateErrorReason.InvalidArgument, false)]
+    public async Task Rejected_write_is_reported_as_not_done(
+        string name, string code, QuorateErrorReason reason, bool isRetryable)
+    {
+        var (error, _, json, _) = (await Reports.Value).Single(report => report.Name == name).Current;
+
+        Assert.Equal((reason, code, "not_done", isRetryable), (error.Reason, json.Code, json.Outcome, json.Retryable));
+    }
+
+    [Fact]
+    public async Task Write_that_may_have_been_applied_is_never_resent() => Assert.All(
+        (await Reports.Value).Where(static report => report.Http.Outcome == "unknown"),
+        static report => Assert.Equal(
+            (QuorateErrorReason.OutcomeUnknown, false), (report.Current.Error.Reason, report.Current.IsResent)));
 
     private static async Task<Report[]> ObserveAllAsync()
     {
@@ -77,6 +128,7 @@ public sealed class ErrorAgreementTests
         LeaderTimeout = leaderTimeout,
         CallTimeout = Hang,
         ConnectTimeout = Hang,
+        KeepAlivePingDelay = Hang,
     });
 
     private static string GoldenPath([CallerFilePath] string here = "") =>

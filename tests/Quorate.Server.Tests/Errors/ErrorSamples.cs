@@ -2,6 +2,7 @@ using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Server.Services;
+using Shared;
 
 namespace Quorate.Server.Tests.Errors;
 
@@ -44,6 +45,7 @@ internal static class ErrorSamples
         ("no password", UserFailures.NoPassword),
         ("password too long", UserFailures.PasswordTooLong),
         ("empty user name", UserFailures.NameEmpty),
+        ("learner", Failure.WithEtcdText(FailureCode.PreconditionFailed, "learner")),
         ("prefix bytes", PolicyText.FailureOf(new ExceededLimit([97], IsKeys: false, 1))),
         ("user rate", Limits.TooFast),
         ("user leases", Limits.TooManyLeases),

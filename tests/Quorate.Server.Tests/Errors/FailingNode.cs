@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging;
 using Quorate.Protocol;
 using Quorate.Server.Api.Grpc;
 using Quorate.Server.Api.Http;
+using Shared;
 
 namespace Quorate.Server.Tests.Errors;
 
@@ -64,7 +65,7 @@ internal sealed class FailingNode : KV.KVBase, IAsyncDisposable
 
         var error = GrpcErrors.Of(script.Failure);
         throw new RpcException(
-            error.Status, [.. error.Trailers.Where(trailer => !script.IsOlder || trailer.Key != "quorate-error")]);
+            error.Status, [.. error.Trailers.Where(trailer => !script.IsOlder || trailer.Key != ErrorTrailer.Name)]);
     }
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();

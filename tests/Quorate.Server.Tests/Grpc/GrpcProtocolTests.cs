@@ -6,6 +6,7 @@ using Quorate.Protocol;
 using Quorate.Server.Api.Grpc;
 using Quorate.Server.Services;
 using Quorate.Server.Tests.Nodes;
+using Shared;
 using static Quorate.Server.Tests.Grpc.GrpcNode;
 using static Quorate.Server.Tests.Grpc.Http2Wire;
 

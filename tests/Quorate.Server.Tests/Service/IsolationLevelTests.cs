@@ -4,6 +4,7 @@ using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Server.Services;
 using Quorate.Server.Tests.Http;
+using Shared;
 
 namespace Quorate.Server.Tests.Service;
 

@@ -2,6 +2,7 @@ using System.Text;
 using Quorate.Mvcc;
 using Quorate.Server.Services;
 using Quorate.Server.Tests.Http;
+using Shared;
 
 namespace Quorate.Server.Tests.Service;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Quorate.Server.Services;
 using Quorate.Server.Tests.Http;
+using Shared;
 
 namespace Quorate.Server.Tests.Service;
 

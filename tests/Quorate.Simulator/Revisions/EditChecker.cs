@@ -1,6 +1,7 @@
 using Quorate.Mvcc;
 using Quorate.Server;
 using Quorate.Server.Services;
+using Shared;
 using static Quorate.Simulator.OperationBook;
 using static Quorate.Simulator.RevisionChecker;
 

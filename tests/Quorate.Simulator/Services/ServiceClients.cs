@@ -2,6 +2,7 @@ using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Server;
 using Quorate.Server.Services;
+using Shared;
 using static Quorate.Simulator.OperationBook;
 using ServerOperation = Quorate.Server.Services.Operation;
 

@@ -5,6 +5,7 @@ using Quorate.Node;
 using Quorate.Server;
 using Quorate.Server.Services;
 using Quorate.Storage;
+using Shared;
 using static Quorate.Simulator.OperationBook;
 
 namespace Quorate.Simulator;

@@ -164,8 +164,6 @@ internal sealed class GrpcEdge(
         End(call, code, exception as RpcException);
     }
 
-    private static RpcException Rejected(StatusCode code, string words) => new(new Status(code, words));
-
     private static bool MayWrite(in Call call) => call.Scope.Operation.Effect == OperationEffect.Mixed
         ? KeyNeed.Of(KvRequests.CommandOf(call.Request)!).Any(static need => need.IsWrite)
         : call.Scope.Operation.Effect != OperationEffect.Read;
@@ -215,13 +213,13 @@ internal sealed class GrpcEdge(
         if (raft.Config.IsLearner(raft.Self) && !operation.ServedBy.HasFlag(ServedBy.AnyMember)
             && ReconfigRules.IsLearner(services.Cluster.Status, raft.Self))
         {
-            throw Rejected(StatusCode.FailedPrecondition, "etcdserver: rpc not supported for learner");
+            throw GrpcErrors.Of(Failure.WithEtcdText(FailureCode.PreconditionFailed, "learner"));
         }
 
         var headers = context.RequestHeaders;
         if (!IsUtf8(headers.GetValue(ClientVersion)))
         {
-            throw Rejected(StatusCode.InvalidArgument, "etcdserver: invalid client api version");
+            throw GrpcErrors.Of(Failure.Invalid("etcdserver: invalid client api version"));
         }
 
         if (raft.Leader == NodeId.None && headers.GetValue(WantsLeader) == "true" && !services.Cluster.NeedsNoElection)

@@ -59,7 +59,7 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
         catch (RpcException failed)
         {
             throw failed.Status is { DebugException: null, StatusCode: not StatusCode.DeadlineExceeded }
-                ? new RpcException(failed.Status, [.. failed.Trailers.Where(static trailer => trailer.IsBinary)])
+                ? new RpcException(failed.Status, [.. failed.Trailers.Where(IsOfError)])
                 : GrpcErrors.Of(new Failure(FailureCode.Timeout,
                 $"the request was forwarded to the leader at {url}, which did not respond"));
         }
@@ -76,6 +76,8 @@ internal sealed class LeaderRelay(ServiceLayer services, TimeProvider time) : ID
             }
         }
     }
+
+    private static bool IsOfError(Metadata.Entry trailer) => trailer.IsBinary || trailer.Key == ErrorTrailer.Name;
 
     // Connections to earlier leaders are kept, because calls may still use them. Their sockets close when idle.
     private NodeConnection? ConnectionTo(string url)

@@ -13,10 +13,10 @@ internal static class StrayClients
     public static byte[] RespondAtPeerPort(MemberOptions settings)
     {
         var urls = settings.AdvertiseClientUrls;
-        var body = new ApiError(
-            421, "misdirected",
+        var body = ApiError.Of(new Failure(
+            FailureCode.Misdirected,
             $"this is the Raft peer port of \"{settings.Name}\"; clients must use "
-            + (urls.Count > 0 ? string.Join(", ", urls) : "the client port")).ToJson();
+            + (urls.Count > 0 ? string.Join(", ", urls) : "the client port"))).ToJson();
         var head = string.Create(
             CultureInfo.InvariantCulture,
             $"HTTP/1.1 421 {Reason}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\n"

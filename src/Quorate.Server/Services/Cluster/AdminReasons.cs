@@ -5,16 +5,9 @@ internal static class AdminReasons
 {
     // Each constant in this first block must be the snake_case name of a reason for which a member rejects a change.
     public const string Invalid = "invalid";
-    public const string NoSuchMember = "no_such_member";
-    public const string UrlTaken = "url_taken";
     public const string NotALearner = "not_a_learner";
-    public const string NotCaughtUp = "not_caught_up";
-    public const string LastVoter = "last_voter";
     public const string WouldLoseQuorum = "would_lose_quorum";
-    public const string NotLeader = "not_leader";
     public const string NotAVoter = "not_a_voter";
-    public const string NoSuchVoter = "no_such_voter";
-    public const string UnderWay = "under_way";
 
     public const string TooFewStarted = "too_few_started";
     public const string TooManyLearners = "too_many_learners";

@@ -28,7 +28,6 @@ internal sealed record UserLimit(UserPolicy Policy, Throttle Rejecting, Throttle
         + "administrator to raise the limit")
     {
         Reason = reason,
-        HarmlessToRepeat = reason == LimitRejections.Rate,
     };
 }
 

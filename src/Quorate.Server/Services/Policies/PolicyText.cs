@@ -15,8 +15,8 @@ internal static class PolicyText
     private static readonly string[] UserSettings = ["max-requests-per-second", "max-watchers", "max-leases"];
 
     /// <summary>
-    /// The failure for a write that exceeds a prefix's limit. Clients recognize it by the text up to the word "prefix",
-    /// so that text must not change.
+    /// The failure for a write that exceeds a prefix's limit. Older clients recognize it by the text up to the word
+    /// "prefix", so that text must not change.
     /// </summary>
     public static Failure FailureOf(ExceededLimit limit)
     {

@@ -14,10 +14,7 @@ internal static class TransactionFailures
 
     /// <summary>This member did not reach a revision in time.</summary>
     public static Failure Behind(Revision wanted) => new(
-        FailureCode.Behind, $"timed out waiting for this member to apply revision {wanted}; use another member")
-    {
-        HarmlessToRepeat = true,
-    };
+        FailureCode.Behind, $"timed out waiting for this member to apply revision {wanted}; use another member");
 
     /// <summary>Converts a transaction-related apply error to a failure; null for any other result.</summary>
     public static Failure? Of(in ApplyResult result)
@@ -53,7 +50,6 @@ internal static class TransactionFailures
         return reported.Words is null ? null : new Failure(reported.Code, reported.Words)
         {
             Reason = Failures.WordOf(result.Error.ToString()),
-            HarmlessToRepeat = result.Error is ApplyError.Reserved or ApplyError.TooManyClaims,
             Result = result,
         };
     }

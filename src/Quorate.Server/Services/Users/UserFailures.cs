@@ -5,11 +5,7 @@ namespace Quorate.Server.Services;
 /// <summary>The errors of the Auth service. Clients compare etcd's messages, so those are used unchanged.</summary>
 internal static class UserFailures
 {
-    /// <summary>The failure reason that marks errors to which etcd assigns no gRPC status code.</summary>
-    public const string Uncoded = "uncoded";
-
-    public static Failure NoPassword { get; } =
-        WithoutCode("auth: authentication failed, password was given for no password user");
+    public static Failure NoPassword { get; } = Failure.WithEtcdText(FailureCode.InvalidArgument, "no_password");
 
     public static Failure CertificateOnly { get; } = new(
         FailureCode.PreconditionFailed,
@@ -32,9 +28,10 @@ internal static class UserFailures
         ApplyError.UserExists or ApplyError.UserNotFound or ApplyError.RoleExists or ApplyError.RoleNotFound
             or ApplyError.RoleNotGranted or ApplyError.PermissionNotGranted or ApplyError.RootUserMissing
             or ApplyError.RootRoleMissing or ApplyError.AuthNotEnabled or ApplyError.AuthTableFull =>
-            new Failure(FailureCode.PreconditionFailed, ErrorTexts.Of(error)),
+            new(FailureCode.PreconditionFailed, ErrorTexts.Of(error)) { Reason = Failures.WordOf($"{error}") },
         _ => null,
     };
 
-    private static Failure WithoutCode(string message) => Failure.Invalid(message) with { Reason = Uncoded };
+    // etcd assigns no gRPC status code to these errors.
+    private static Failure WithoutCode(string message) => Failure.Invalid(message) with { Reason = "uncoded" };
 }
