@@ -116,6 +116,17 @@ public sealed class ApiParityTests(SecuredNode node) : IClassFixture<SecuredNode
             results.Select(static result => result.Http).ToHashSet());
     }
 
+    [Fact]
+    public async Task Bulk_delete_is_only_delayed_above_a_rate_limit_like_other_deletes()
+    {
+        await using var tables = await ApiUnderTest.StartAsync();
+
+        var operation = tables.Api.Routes.Match("/bulk-delete", out _)!.Find("POST")!.Operation;
+
+        Assert.Equal(OperationTable.DeleteRange.OverRate, operation.OverRate);
+        Assert.Equal((OperationEffect.Edit, Auditing.AllCalls), (operation.Effect, operation.Auditing));
+    }
+
     private static string Json(string fields) => Regex.Replace(
         $"{{{fields}}}", @"<(\w+)>", static text => $"'{Bytes(text.Groups[1].Value).ToBase64()}'").Replace('\'', '"');
 

@@ -117,6 +117,11 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
         Assert.Equal(before, await StateAsync());
     }
 
+    [Fact]
+    public void Every_rpc_declares_the_audit_target_of_its_request_type() => Assert.All(
+        RpcTable.Operations.Keys.Select(static method => OddRequests.OddRpcs.Descriptors[method].InputType),
+        static type => RpcTable.Targets[type.ClrType](type.Parser.ParseFrom(ByteString.Empty)));
+
     private static string ExpectedOfRpc(string fullName, Metadata user)
     {
         var name = fullName[(fullName.LastIndexOf('.') + 1)..];

@@ -31,7 +31,7 @@ internal sealed class RouteTable
         ("revert", "/revert/**", Reverted, to => [new("POST", Op.Revert, to.History.Revert(keyInPath: true))]),
         ("copy", "/copy", Copied(isMove: false), to => [new("POST", Op.Copy, to.History.Copy(isMove: false))]),
         ("move", "/move", Copied(isMove: true), to => [new("POST", Op.Copy, to.History.Copy(isMove: true))]),
-        ("bulk-delete", "/bulk-delete", Keys, to => [new("POST", Op.Revert, to.History.BulkDelete())]),
+        ("bulk-delete", "/bulk-delete", Keys, to => [new("POST", Op.BulkDelete, to.History.BulkDelete())]),
         ("compact", "/compact", null, to => [new("POST", Op.Compact, to.Compact.PostAsync)]),
 
         ("alarms", "/alarms", null, to => [to.Timed("GET", Op.AlarmList, to.Alarms.ListAsync),

@@ -50,6 +50,7 @@ internal static class OperationTable
         History = new(Scoped, Read, Reject, Timed, Denials, AnyMember),
         Revert = new(Scoped, Edit, Reject, Timed, AllCalls, AnyMember),
         Copy = new(Scoped, Edit, Reject, Timed, AllCalls, AnyMember),
+        BulkDelete = new(Scoped, Edit, Delay, Timed, AllCalls, AnyMember),
         Purge = new(Admin, Write, Ignore, Timed, AllCalls, AnyMember),
         PolicyList = new(User, Read, Delay, Timed, Denials, AnyMember),
         PolicyChange = new(Admin, Write, Ignore, Timed, AllCalls, AnyMember),
