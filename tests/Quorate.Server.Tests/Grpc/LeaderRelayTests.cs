@@ -76,6 +76,16 @@ public sealed class LeaderRelayTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Relayed_error_keeps_the_code_and_outcome_that_the_leader_sent()
+    {
+        _leader.Member.Propose = static () => ProposeOutcome.Done(new() { Error = ApplyError.NoSpace }, default);
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => Kv.PutAsync(Put).ResponseAsync);
+
+        Assert.Equal("code=quota_exceeded outcome=not_done retryable=false", error.Trailers.GetValue("quorate-error"));
+    }
+
+    [Fact]
     public async Task Write_relayed_to_the_leader_keeps_its_deduplication_id()
     {
         await Kv.PutAsync(Put, [new("quorate-write-id", $"{10:x16}{11:x16}{12:x16}")]);

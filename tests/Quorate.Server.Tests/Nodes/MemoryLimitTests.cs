@@ -240,9 +240,12 @@ public sealed class MemoryLimitTests(MemoryLimitTests.SmallNode node) : IClassFi
         await only.SettleAsync();
         using var channel = GrpcChannel.ForAddress(full.ClientUrl);
 
+        var error = await Assert.ThrowsAsync<RpcException>(
+            () => new KV.KVClient(channel).RangeAsync(One).ResponseAsync);
+        Assert.Equal(new Status(StatusCode.ResourceExhausted, "quorate: too many connections"), error.Status);
         Assert.Equal(
-            (StatusCode.ResourceExhausted, "quorate: too many connections"),
-            await RefusalOfAsync(new KV.KVClient(channel).RangeAsync(One)));
+            "code=too_many_requests reason=max_connections outcome=not_done retryable=true",
+            error.Trailers.GetValue("quorate-error"));
         var json = await full.GetAsync("/key/a");
         Assert.Equal(
             (HttpStatusCode.TooManyRequests, "max_connections"), (json.Status, $"{json.Json.GetProperty("refusal")}"));
