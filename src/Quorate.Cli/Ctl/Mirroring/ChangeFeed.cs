@@ -41,7 +41,7 @@ internal sealed class ChangeFeed : IAsyncDisposable
         if (detectsRollback)
         {
             var silent = new WatchOptions { DetectsRollback = true, IgnorePuts = true, IgnoreDeletes = true };
-            _connection = pair.Source.Call.Client.Watch.WatchAsync(pair.Source.PositionKey, silent)
+            _connection = pair.Source.Call.Client.Watch.WatchAsync(pair.Source.PositionKey, silent, _closed.Token)
                 .FirstAsync(_closed.Token).AsTask();
         }
 
