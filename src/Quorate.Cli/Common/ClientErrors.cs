@@ -19,12 +19,11 @@ internal static class ClientErrors
 
         /// <summary>
         /// The code for <c>--json</c>: the server's, if it sent one. Scripts rely on a write with an unknown outcome
-        /// having the code <c>timeout</c> or <c>internal</c>.
+        /// having the code <c>timeout</c>.
         /// </summary>
-        public string JsonCode => fault is { Details: null, ServerError: { } sent }
-            && (!fault.OutcomeIsUnknown || sent.Code == "internal")
-                ? ErrorTable.Find(sent.Code, sent.Refusal)?.CliCode ?? sent.Code
-                : fault.Code;
+        public string JsonCode => fault is { Details: null, ServerError: { } sent } && !fault.OutcomeIsUnknown
+            ? ErrorTable.Find(sent.Code, sent.Refusal)?.CliCode ?? sent.Code
+            : fault.Code;
 
         public bool OutcomeIsUnknown => fault.Reason == QuorateErrorReason.OutcomeUnknown;
 
@@ -65,7 +64,7 @@ internal static class ClientErrors
         QuorateErrorReason.OutcomeUnknown or QuorateErrorReason.Timeout => "timeout",
         QuorateErrorReason.Unreachable => "unreachable",
         QuorateErrorReason.TlsHandshakeFailed => "tls_handshake_failed",
-        QuorateErrorReason.Expired => TransactionLost,
+        QuorateErrorReason.Conflict or QuorateErrorReason.Expired => TransactionLost,
         not (QuorateErrorReason.Refused or QuorateErrorReason.Unsupported)
             when ErrorTable.Rows.Where(row => row.Client == reason).MinBy(row => row.Reason is not null) is { } found =>
             found.CliCode ?? found.Code,

@@ -46,7 +46,7 @@ public sealed class ErrorAgreementTests
             var isRefreshed = http.Reason is "request_id_forgotten" or "old_auth_revision";
             Assert.Equal(isRefreshed || (mayRetry && declared.Retry == RetryRule.Resend), isResent);
 
-            var code = isUnknown && http.Code != "internal" ? "timeout" : declared.CliCode ?? http.Code;
+            var code = isUnknown ? "timeout" : declared.CliCode ?? http.Code;
             Assert.Equal(
                 (code, http.Reason, isUnknown, mayRetry),
                 (json.Code, json.Reason, json.Outcome == "unknown", json.Retryable));

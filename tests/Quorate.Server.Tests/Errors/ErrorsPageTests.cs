@@ -33,14 +33,14 @@ public sealed class ErrorsPageTests
         of a future revision, an edit whose keys keep changing, and a request that arrives too slowly are `retryable`.
 
         "Automatic" means that the .NET client retries the call. It resends a write with an unknown outcome only with a
-        write id, so that it is applied once. `Admin` calls retry every `retryable` error, and report `shutting_down`
-        and `unreadable` as `Refused`.
+        write id, so that it is applied once. `Admin` calls retry every `retryable` error. They report the reason
+        of a code's first row, and `shutting_down` and `unreadable` as `Refused`.
 
         ## Command line
 
         For errors that arrive over gRPC, `--json` prints the code in the `--json` column, if there is one. A write with
-        an unknown outcome has the code `timeout` or `internal`. etcd and older members send no code, so the command
-        derives one from the message, and reports a full quota as `no_space`.
+        an unknown outcome has the code `timeout`. etcd and older members send no code, so the command
+        derives one from the message, and reports a full quota as `no_space`. The outcome of `not_found` is null.
 
         The command line adds `unreachable`, `tls_handshake_failed` and `bad_answer` (not a Quorate node), and uses
         `transaction_lost` for a transaction that conflicted or expired.

@@ -124,6 +124,7 @@ public sealed class ApiParityTests(SecuredNode node) : IClassFixture<SecuredNode
         var operation = tables.Api.Routes.Match("/bulk-delete", out _)!.Find("POST")!.Operation;
 
         Assert.Equal(OperationTable.DeleteRange.OverRate, operation.OverRate);
+        Assert.Equal(OperationTable.Range.OverRate, operation.AsDryRun().OverRate);
         Assert.Equal((OperationEffect.Edit, Auditing.AllCalls), (operation.Effect, operation.Auditing));
     }
 

@@ -27,7 +27,9 @@ internal static class EditCalls
         }
         catch (QuorateException e) when (e.Reason is QuorateErrorReason.Conflict or QuorateErrorReason.KeyExists)
         {
-            throw new CommandException(e.Message.Replace("the overwrite option", "--overwrite")) { Code = "conflict" };
+            // An older member sends no code of its own.
+            var message = e.Message.Replace("the overwrite option", "--overwrite");
+            throw new CommandException(message, e.ServerError is null ? null : e) { Code = "conflict" };
         }
     }
 }

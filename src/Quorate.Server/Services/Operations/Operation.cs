@@ -7,7 +7,9 @@ internal sealed record Operation(
     Access Access, OperationEffect Effect, OverRate OverRate, Accounting Accounting, Auditing Auditing,
     ServedBy ServedBy, [CallerMemberName] string Name = "")
 {
-    public Operation AsDryRun() => this with { Effect = OperationEffect.Read, Auditing = Auditing.Denials };
+    /// <summary>A preview frees no space, so it is rejected above a rate limit, even for a delete.</summary>
+    public Operation AsDryRun() =>
+        this with { Effect = OperationEffect.Read, OverRate = OverRate.Reject, Auditing = Auditing.Denials };
 }
 
 /// <summary>Whether an operation changes anything. Web pages of other origins may only read.</summary>
