@@ -38,13 +38,26 @@ public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
         var watcher = new Watcher("key", new() { MaxBufferedBytes = 25_000, StartRevision = 5 }, responsesMax: 1);
         watcher.ToRequest();
         watcher.OnCreated(default(AnswerHeader) with { Revision = 100 });
-        Assert.False(watcher.TryEndCatchUp());
+        Assert.False(watcher.HasCaughtUp);
 
         watcher.TryTake(new() { Events = { new Protocol.Event { Kv = new() { ModRevision = 100 } } } }, default);
 
-        Assert.True(watcher.TryEndCatchUp());
+        Assert.True(watcher.HasCaughtUp);
         Assert.True(watcher.ToRequest() is { Fragment: false, StartRevision: 101 });
         Assert.True(watcher.ToRequest().Fragment);
+    }
+
+    [Fact]
+    public void Progress_notification_ends_the_catch_up_but_does_not_move_the_start_revision()
+    {
+        var watcher = new Watcher("key", new() { MaxBufferedBytes = 25_000, StartRevision = 5 }, responsesMax: 1);
+        var header = default(AnswerHeader) with { Revision = 100 };
+        watcher.ToRequest();
+        watcher.OnCreated(header);
+
+        watcher.Reached(header);
+
+        Assert.True(watcher.ToRequest() is { Fragment: false, StartRevision: 5 });
     }
 
     [Fact]

@@ -339,9 +339,10 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
             }
             else if (response.WatchId == NoWatcher)
             {
-                foreach (var watcher in _active.Values)
+                foreach (var watcher in _active.Values.ToArray())
                 {
                     watcher.Reached(header);
+                    RecreateIfCaughtUp(watcher);
                 }
             }
             else if (_active.TryGetValue(response.WatchId, out var watcher))
@@ -417,15 +418,13 @@ internal sealed class WatchStream(Caller caller, QuorateClientOptions options, M
         {
             Leave(watcher, WatcherState.Parked);
         }
-        else
-        {
-            RecreateIfCaughtUp(watcher);
-        }
+
+        RecreateIfCaughtUp(watcher);
     }
 
     private void RecreateIfCaughtUp(Watcher watcher)
     {
-        if (watcher.TryEndCatchUp())
+        if (watcher.HasCaughtUp)
         {
             Leave(watcher, WatcherState.Waiting);
             Enqueue(watcher);

@@ -17,6 +17,8 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     // A watch that lacks fewer revisions than this has caught up.
     private const int BacklogRevisions = 32;
 
+    private static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(30);
+
     private readonly long _addedAt = Stopwatch.GetTimestamp();
     private readonly List<Event> _pieces = [];
     private readonly Channel<WatchAnswer> _responses = Channel.CreateBounded<WatchAnswer>(
@@ -29,8 +31,8 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     private long _next = options.StartRevision;
     private long _bufferedBytes;
     private ulong _clusterId;
-    private long _createdAt;
-    private bool _usesFragments, _hasCaughtUp;
+    private long _createdRevision, _requestedAt;
+    private bool _usesFragments;
 
     /// <summary>The buffered responses.</summary>
     public ChannelReader<WatchAnswer> Responses => _responses.Reader;
@@ -53,6 +55,9 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     /// <inheritdoc cref="WatchOptions.DetectsRollback"/>
     public bool DetectsRollback => options.DetectsRollback;
 
+    /// <summary>Whether the backlog has arrived, so that the watch should be created again without fragments.</summary>
+    public bool HasCaughtUp { get; private set; }
+
     /// <summary>The size of the watched range's bounds.</summary>
     public int KeyBytes => keys.Key.Length + keys.End.Length;
 
@@ -64,7 +69,8 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
     {
         // Fragments help only to keep a backlog within a limit in bytes. They are costly for etcd, whose time to split
         // a response grows with the square of the number of events.
-        (_usesFragments, _hasCaughtUp) = (options.MaxBufferedBytes > 0 && _next > 0 && !_hasCaughtUp, false);
+        _usesFragments = options.MaxBufferedBytes > 0 && _next > 0 && !HasCaughtUp;
+        (HasCaughtUp, _requestedAt) = (false, Stopwatch.GetTimestamp());
         _pieces.Clear();
         var request = new WatchCreateRequest
         {
@@ -100,7 +106,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
             Fail(new QuorateException(QuorateErrorReason.Compacted, "the member has an older or different history"));
         }
 
-        (_clusterId, _createdAt) = (header.ClusterId, header.Revision);
+        (_clusterId, _createdRevision) = (header.ClusterId, header.Revision);
         _next = _next == 0 ? header.Revision + 1 : _next;
         if (!WasCreated && options.TellCreated)
         {
@@ -108,20 +114,17 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
         }
 
         WasCreated = true;
+        CheckBacklog();
         Refreshes = 0;
     }
-
-    /// <summary>
-    /// Returns true if the backlog has been received, so that the watch should be created again without fragments. Do
-    /// not call it after a progress notification, which etcd 3.4.23 may send ahead of events.
-    /// </summary>
-    public bool TryEndCatchUp() =>
-        _hasCaughtUp = _usesFragments && _pieces.Count == 0 && _next + BacklogRevisions > _createdAt;
 
     /// <summary>Records that all events up to the header's revision have been received.</summary>
     public void Reached(AnswerHeader header)
     {
-        _next = Math.Max(_next, header.Revision + 1);
+        // etcd 3.4.23 may send this ahead of events, so a watch that is created again must not start after it. That is
+        // harmless only soon after the creation, before the start revision is likely to be compacted.
+        HasCaughtUp = _usesFragments && _pieces.Count == 0 && Stopwatch.GetElapsedTime(_requestedAt) < CatchUpTime;
+        _next = HasCaughtUp ? _next : Math.Max(_next, header.Revision + 1);
         if (options.TellProgress)
         {
             // If the buffer is full, drop this progress notification. The buffered responses already show progress.
@@ -160,6 +163,7 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
         }
 
         _next = events[^1].Revision + 1;
+        CheckBacklog();
         return true;
     }
 
@@ -180,6 +184,9 @@ internal sealed class Watcher(KeyRange keys, WatchOptions options, int responses
         OverheadBytes + response.Events.Sum(static change => SizeOf(change.KeyValue) + SizeOf(change.Previous));
 
     private static long SizeOf(KeyValue? kv) => kv is null ? 0 : OverheadBytes + kv.Key.Length + kv.Value.Length;
+
+    private void CheckBacklog() =>
+        HasCaughtUp = _usesFragments && _pieces.Count == 0 && _next + BacklogRevisions > _createdRevision;
 
     private bool TryBuffer(WatchAnswer response)
     {

@@ -9,7 +9,7 @@ namespace Quorate.Cli.Tests.Maintenance;
 /// <summary>A standby follows every change of its source, but no source that was wiped or restored.</summary>
 public sealed class StandbySourceTests : StandbyFixture
 {
-    private const string Halted = "the standby keeps its keys";
+    private const string Halted = "the standby keeps its keys", Backup = "backup.db", Peer = "http://127.0.0.1:1";
 
     private IKvClient Other => Third.Client.Kv;
 
@@ -69,6 +69,79 @@ public sealed class StandbySourceTests : StandbyFixture
     }
 
     [Fact]
+    public async Task Stray_key_is_deleted_even_if_the_standby_has_compacted_its_history()
+    {
+        await FillAsync(From, "p/", 10);
+        await SyncAsync();
+        await To.PutAsync("p/stray", "1");
+        await CompactAsync(To);
+
+        Assert.Contains("updated 1", await SyncAsync());
+    }
+
+    [Fact]
+    public async Task Interrupted_delete_of_most_keys_is_finished_after_a_compaction()
+    {
+        await Task.WhenAll(From.PutAsync("p/a", "1"), FillAsync(From, "p/b", 100));
+        await From.PutAsync("p/b-newest", "1");
+        using var mirror = Start("--max-txn-ops=5");
+        await mirror.AwaitAsync(Following);
+        var before = await To.GetAsync(KeyRange.Prefix("p/b0"));
+        await From.DeleteAsync(KeyRange.Prefix("p/b"));
+        await AwaitEqualAsync();
+        await mirror.StopAsync();
+
+        // Put the standby back to where it was after the first transaction of the delete.
+        var partial = await To.GetAsync(KeyRange.All, new() { Revision = before.Header.Revision + 1 });
+        await To.TxnAsync(new Txn { Then = [.. partial.KeyValues.Select(static kv => new Op.Put(kv.Key, kv.Value))] });
+        await CompactAsync(From);
+
+        Assert.Contains("updated 97", await SyncAsync());
+    }
+
+    [Fact]
+    public async Task Source_that_is_replaced_during_the_comparison_deletes_nothing()
+    {
+        using var folder = new TempFolder();
+        await Source.RunAsync("snapshot", "save", Path.Combine(folder, Backup));
+        var (data, copy) = (await RestoreAsync(folder), Path.Combine(folder, "copy"));
+        foreach (var path in Directory.GetFileSystemEntries(data, "*", SearchOption.AllDirectories))
+        {
+            var target = Path.Combine(copy, Path.GetRelativePath(data, path));
+            Directory.CreateDirectory(File.Exists(path) ? Path.GetDirectoryName(target)! : target);
+            if (File.Exists(path))
+            {
+                File.Copy(path, target);
+            }
+        }
+
+        await using var full = await ServeAsync(data);
+        await using var wiped = await ServeAsync(copy);
+        await using var toFull = new QuorateClient(full.CallInvoker);
+        await using var toWiped = new QuorateClient(wiped.CallInvoker);
+        await Task.WhenAll(FillAsync(toFull.Kv, "p/", 100), PlayAsync(toWiped.Kv, "z=1 z=2 z=3 compact"));
+        using var link = new FaultyLink(new Uri(full.ClientUrls[0]).Authority);
+        using (var first = StartBetween(link.Endpoint, Destination.Endpoint))
+        {
+            await first.AwaitAsync(Following);
+            await first.StopAsync();
+        }
+
+        // The last page starts after this key.
+        var (isStalled, isReplaced) = (false, false);
+        link.CreateStallRule = () => bytes =>
+            !Volatile.Read(ref isReplaced) && bytes.AsSpan().IndexOf("p/0079\0"u8) >= 0 && (isStalled = true);
+        using var mirror = StartBetween(link.Endpoint, Destination.Endpoint);
+        await Wait.UntilAsync(() => Volatile.Read(ref isStalled));
+        link.Reconnect(new Uri(wiped.ClientUrls[0]).Authority);
+        Volatile.Write(ref isReplaced, true);
+
+        await mirror.AwaitErrorAsync(Halted);
+        Assert.Contains("lacks 100 of the standby's 100 keys", (await mirror.StopAsync()).Error);
+        Assert.Equal(100, await Destination.CountAsync("p/0"));
+    }
+
+    [Fact]
     public async Task Position_that_is_ahead_after_a_premature_notification_is_repaired()
     {
         await FillAsync(From, "p/", 10);
@@ -98,6 +171,26 @@ public sealed class StandbySourceTests : StandbyFixture
         await AwaitEqualAsync(Third, Destination);
         using var plain = LongRun.Start(Third, "make-mirror", Source.Endpoint, "--prefix=p/", $"--rev={revision}");
         Assert.Contains("use --standby", (await plain.EndAsync()).Error);
+    }
+
+    [Fact]
+    public async Task Unbroken_connection_proves_that_a_compacted_gap_holds_only_ordinary_deletes()
+    {
+        Third.Limits = new() { MemoryBudgetBytes = 32 << 20 };
+        await Third.InitializeAsync();
+        await FillAsync(Other, $"p/{new string('x', 10_000)}", 1400);
+        using var link = new FaultyLink(Destination.Endpoint);
+        using var mirror = StartBetween(Third.Endpoint, link.Endpoint);
+        await mirror.AwaitAsync(Following);
+        link.IsCut = true;
+        await Other.PutAsync("p/a", "1");
+        await Wait.UntilAsync(() => link.Held > 0);
+
+        await Other.DeleteAsync(KeyRange.Prefix("p/"));
+        await CompactAsync(Other);
+        link.IsCut = false;
+
+        await Destination.UntilCountAsync("p/x", 0);
     }
 
     [Fact]
@@ -179,6 +272,7 @@ public sealed class StandbySourceTests : StandbyFixture
     [InlineData("a=1 b=1 a=2 b=2", "a=1 b=1 b=2 b=2 a=3", "value of 'p/a'")]
     [InlineData("a=1 b=1 a=2", "a=1 b=1 b=2 b=3 compact", "value of 'p/a'")]
     [InlineData("a=1 b=1 c=1 d=1", "a=1 b=1 c=1 e=1 f=1 compact", "lacks 1 of the standby's 4 keys")]
+    [InlineData("a=1 b=1 c=1", "z=1 z=2 z=3 a=0 b=0 compact", "lacks 3 of the standby's 3 keys")]
     [InlineData("a=1 b=1 c=1", "z=1 z=2 z=3 z=4 compact", "lacks 3 of the standby's 3 keys")]
     public async Task Source_with_another_history_halts_the_mirror(string mirrored, string other, string reason)
     {
@@ -197,21 +291,12 @@ public sealed class StandbySourceTests : StandbyFixture
     public async Task Restore_with_a_bumped_revision_halts_the_mirror_even_if_it_lost_only_one_new_key()
     {
         using var folder = new TempFolder();
-        var (saved, data) = (Path.Combine(folder, "saved.db"), Path.Combine(folder, "data"));
         await PlayAsync(From, "a=1 b=1 c=1");
-        await Source.RunAsync("snapshot", "save", saved);
+        await Source.RunAsync("snapshot", "save", Path.Combine(folder, Backup));
         await From.PutAsync("p/d", "1");
         await SyncAsync();
-        var peer = $"http://{Ports.TakeAddress()}";
-        await TestRun.OfAsync(
-        [
-            "snapshot", "restore", saved, $"--data-dir={data}", "--name=a", $"--initial-cluster=a={peer}",
-            "--bump-revision=1000000000", "--mark-compacted",
-        ]);
-        await using var restored = await QuorateServer.StartAsync(
-            new ServerOptions { ListenClientUrls = ["http://127.0.0.1:0"], ListenPeerUrls = [peer] },
-            new MemberOptions { Name = "a", DataDirectory = data, InitialCluster = [], AdvertisePeerUrls = [peer] },
-            NullLoggerFactory.Instance, meters: null, CancellationToken.None);
+        await using var restored = await ServeAsync(
+            await RestoreAsync(folder, "--bump-revision=1000000000", "--mark-compacted"));
         await using var client = new QuorateClient(restored.CallInvoker);
         var cluster = (await client.Kv.GetAsync("p/")).Header.ClusterId;
         await To.PutAsync(PositionKey, (await ReadPositionAsync() with { SourceCluster = cluster }).ToBytes());
@@ -259,6 +344,22 @@ public sealed class StandbySourceTests : StandbyFixture
 
         Assert.Contains("Resuming after revision 2", await SyncAsync());
     }
+
+    private static async Task<string> RestoreAsync(string folder, params string[] flags)
+    {
+        var data = Path.Combine(folder, "data");
+        await TestRun.OfAsync(
+        [
+            "snapshot", "restore", Path.Combine(folder, Backup), $"--data-dir={data}", "--name=a",
+            $"--initial-cluster=a={Peer}", .. flags,
+        ]);
+        return data;
+    }
+
+    private static Task<QuorateServer> ServeAsync(string data) => QuorateServer.StartAsync(
+        new ServerOptions { ListenClientUrls = ["http://127.0.0.1:0"], ListenPeerUrls = ["http://127.0.0.1:0"] },
+        new MemberOptions { Name = "a", DataDirectory = data, InitialCluster = [], AdvertisePeerUrls = [Peer] },
+        NullLoggerFactory.Instance, meters: null, CancellationToken.None);
 
     private static async Task PlayAsync(IKvClient kv, string history)
     {

@@ -23,9 +23,6 @@ internal sealed class ChangeFeed : IAsyncDisposable
     private readonly MirrorWriter _writer;
     private readonly CancellationTokenSource _closed;
     private readonly IAsyncEnumerator<WatchAnswer> _responses;
-
-    // A watch without events. It fails as soon as the connection is lost, while the other may still have a backlog.
-    private readonly Task _connection = Task.CompletedTask;
     private Task<bool> _arrival;
     private IReadOnlyList<WatchEvent> _events = [];
     private int _next;
@@ -38,13 +35,6 @@ internal sealed class ChangeFeed : IAsyncDisposable
     {
         (_pair, _writer, Revision) = (pair, writer, revision);
         _closed = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        if (detectsRollback)
-        {
-            var silent = new WatchOptions { DetectsRollback = true, IgnorePuts = true, IgnoreDeletes = true };
-            _connection = pair.Source.Call.Client.Watch.WatchAsync(pair.Source.PositionKey, silent, _closed.Token)
-                .FirstAsync(_closed.Token).AsTask();
-        }
-
         var options = new WatchOptions
         {
             StartRevision = revision + 1,
@@ -73,9 +63,6 @@ internal sealed class ChangeFeed : IAsyncDisposable
         _behindAt = _responses.Current.Header.Revision > Revision ? Stopwatch.GetTimestamp() : null;
         (_arrival, _activeAt) = (_responses.MoveNextAsync().AsTask(), Stopwatch.GetTimestamp());
     }
-
-    /// <summary>Throws if the connection was lost, so that later reads may have come from another source.</summary>
-    public Task CheckConnectionAsync() => _connection.IsCompleted ? _connection : Task.CompletedTask;
 
     /// <summary>Waits briefly until there is something to read.</summary>
     public async Task WaitAsync()
@@ -157,7 +144,7 @@ internal sealed class ChangeFeed : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _closed.CancelAsync();
-        await Task.WhenAll(_arrival, _connection).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)_arrival).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _responses.DisposeAsync();
         _closed.Dispose();
     }

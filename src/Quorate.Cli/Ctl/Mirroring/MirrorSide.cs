@@ -58,6 +58,16 @@ internal sealed class MirrorSide(ClientCall call, Bytes prefix, Action<QuorateEx
     public async Task<bool> HasRevisionAsync(long revision, CancellationToken stop) =>
         await TryGetAsync(Keys, new() { CountOnly = true, Revision = revision }, stop) is not null;
 
+    /// <summary>
+    /// Starts a watch without events, which fails as soon as the connection is lost. Until then, the cluster cannot
+    /// have been replaced.
+    /// </summary>
+    public async Task WatchConnectionAsync(CancellationToken stop)
+    {
+        var silent = new WatchOptions { DetectsRollback = true, IgnorePuts = true, IgnoreDeletes = true };
+        await call.Client.Watch.WatchAsync(PositionKey, silent, stop).FirstAsync(stop);
+    }
+
     /// <summary>Counts the keys other than the position.</summary>
     public async Task<long> CountAsync(CancellationToken stop) =>
         (await GetAsync(Keys, new() { CountOnly = true }, stop)).Count

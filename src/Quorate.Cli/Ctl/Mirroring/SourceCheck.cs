@@ -60,10 +60,9 @@ internal sealed class SourceCheck(MirrorPair pair, StandbyPosition position)
                 continue;
             }
 
-            if (await FindLossAsync(page, isExact: revision == Verified, stop) is { } key)
+            if (await FindLossAsync(page, isExact: revision == Verified, stop) is { } loss)
             {
-                return $"{Replaced}: it did not have the standby's value of {MirrorPair.Quote(key)} at revision "
-                    + $"{Verified}";
+                return loss;
             }
 
             (after, Keys, isEqual) = (page.Next, Keys + page.Keys, isEqual && page.Repairs.Count == 0);
@@ -76,12 +75,12 @@ internal sealed class SourceCheck(MirrorPair pair, StandbyPosition position)
         }
     }
 
-    // Returns a key whose mirrored value the source should have, but does not. Counts the other differences.
-    private async Task<Bytes?> FindLossAsync(MirrorPair.Page page, bool isExact, CancellationToken stop)
+    // Looks for a mirrored value that the source should have, but does not. Counts the other differences.
+    private async Task<string?> FindLossAsync(MirrorPair.Page page, bool isExact, CancellationToken stop)
     {
         StandbyClaim.RejectOverlap(page);
         _copies += page.Copies.Values.Count(static copy => copy.Lease == LeaseId.None);
-        var suspects = new List<KeyValue>();
+        var suspects = new List<(KeyValue Copy, bool IsExtra)>();
         foreach (var repair in page.Repairs)
         {
             var isOld = repair.Source is { } kv ? kv.ModRevision <= Verified : isExact;
@@ -91,38 +90,45 @@ internal sealed class SourceCheck(MirrorPair pair, StandbyPosition position)
             }
             else if (copy.Lease == LeaseId.None)
             {
-                _deletes += repair.Source is null ? 1 : 0;
-                suspects.AddRange(isOld && repair.Source?.Value != copy.Value ? [copy] : []);
+                // A key that was created again has lost its value just like a deleted one.
+                var differs = repair.Source?.Value != copy.Value;
+                _deletes += differs && (repair.Source?.CreateRevision ?? long.MaxValue) > Verified ? 1 : 0;
+                suspects.AddRange(differs && isOld ? [(copy, repair.Source is null)] : []);
             }
         }
 
-        foreach (var copy in suspects.DistinctBy(static copy => copy.ModRevision))
+        foreach (var (copy, isExtra) in suspects.DistinctBy(static one => (one.Copy.ModRevision, one.IsExtra)))
         {
-            if (await IsVerifiedAsync(copy, stop))
+            var loss = $"it did not have the standby's value of {MirrorPair.Quote(copy.Key)} at revision {Verified}";
+            switch (await IsVerifiedAsync(copy, stop))
             {
-                return copy.Key;
+                case true:
+                    return $"{Replaced}: {loss}";
+                case null when position.Consistent && !(isExtra && await HasNewestAsync(Verified, stop)):
+                    return $"either another client wrote to the standby, or {Replaced}: {loss}";
             }
         }
 
         return null;
     }
 
-    // Without the history, a deleted key looks like a lost one. But a source that created the standby's newest key at
-    // the same revision has also had all the older ones.
+    // Without the history, a deleted key looks like a lost one.
     private async Task<string?> CheckDeletesAsync(long revision, CancellationToken stop)
     {
         var seemsRestored = _hasUnknownKey || revision - Verified > GapRevisionsMax;
-        if (_deletes <= (seemsRestored ? 0 : _copies / 2))
-        {
-            return null;
-        }
-
-        return position.Newest is { } newest && (await HasCreatedAsync(newest, newest.Revision, stop)
-            ?? await HasCreatedAsync(newest, Math.Max(revision, newest.Revision), stop)) == true
+        var isPlausible = seemsRestored
+            ? _deletes == 0
+            : _deletes <= _copies / 2 || 2 * (_copies - _deletes) >= position.ExpectedKeys;
+        return isPlausible || await HasNewestAsync(revision, stop)
             ? null
-            : $"the source lacks {_deletes} of the standby's {Plural.Of(_copies, "key")}, and no longer has the "
-                + "history that would show whether they were deleted or lost";
+            : $"the source lacks {_deletes} of the standby's {Plural.Of(_copies, "key")}, and has compacted the "
+                + "revisions that would show whether they were deleted or lost";
     }
+
+    // A source that created the standby's newest key at the same revision has also had all the older ones.
+    private async Task<bool> HasNewestAsync(long revision, CancellationToken stop) => position.Newest is { } newest
+        && (await HasCreatedAsync(newest, newest.Revision, stop)
+            ?? await HasCreatedAsync(newest, Math.Max(revision, newest.Revision), stop)) == true;
 
     // Returns null if the source has compacted the revision.
     private async Task<bool?> HasCreatedAsync(StandbyPosition.Creation key, long revision, CancellationToken stop) =>
@@ -132,14 +138,14 @@ internal sealed class SourceCheck(MirrorPair pair, StandbyPosition position)
             : null;
 
     // Whether a copy is from the verified revision, rather than from another client or from an incomplete change. Each
-    // transaction of a mirror also writes the position, so the destination's history shows that, while it lasts.
-    private async Task<bool> IsVerifiedAsync(KeyValue copy, CancellationToken stop)
+    // transaction of a mirror also writes the position, so the destination's history shows that. Null if it is gone.
+    private async Task<bool?> IsVerifiedAsync(KeyValue copy, CancellationToken stop)
     {
         var side = pair.Destination;
         var stored = (await side.TryGetAsync(side.PositionKey, new() { Revision = copy.ModRevision }, stop))?.First;
         return StandbyPosition.Parse(stored) is { Revision: > 0, Promoted: false } then
             ? stored!.ModRevision == copy.ModRevision && (position.Consistent || then.Revision < position.Verified
                 || (then.Revision == position.Verified && then.Consistent))
-            : position.Consistent;
+            : null;
     }
 }

@@ -6,9 +6,9 @@ namespace Quorate.Cli.Ctl.Mirroring;
 
 /// <summary>The mirror with <c>--standby</c>: keeps the destination equal to the source, through any failure.</summary>
 /// <remarks>
-/// Each new watch is preceded by a <see cref="SourceCheck"/>. If that finds differences that are safe to repair, or if
-/// the standby is new, a scan copies them. The scan alternates with the changes, and reads each page at the revision
-/// that they have reached. So it may take longer than the source keeps its history.
+/// Each connection to the source starts with a <see cref="SourceCheck"/>. A scan makes the initial copy and repairs the
+/// differences, but only while that connection lasts. It alternates with the changes, and reads each page at the
+/// revision that they have reached. So it may take longer than the source keeps its history.
 /// </remarks>
 internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus status, bool isForced)
 {
@@ -22,8 +22,9 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
     // The position to store with the next write.
     private StandbyPosition _position = new() { Revision = 0, SourcePrefix = "" };
     private Scan _scan = new();
+    private Task _connection = Task.CompletedTask;
     private long _savedAt, _checkedAt, _renewedAt;
-    private bool _hasStarted, _skipsChanges;
+    private bool _hasStarted;
 
     /// <summary>A message that explains how to resume the mirror.</summary>
     public string ResumeHint => store.Position switch
@@ -44,12 +45,7 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
                 await store.LoadAsync(stop);
                 status.IsHalted = store.Position?.Halted is not null;
                 await _claim.AcquireAsync(stop);
-                await FollowAsync(await ResumeAsync(stop), stop);
-            }
-            catch (CommandException e) when (e.Code == ChangeFeed.RevisionTooLarge)
-            {
-                _skipsChanges = true;
-                status.Print($"A revision after {_position.Revision} is too large for the source to send");
+                await RunConnectedAsync(stop);
             }
             catch (Exception e) when ((e as QuorateException ?? e.InnerException) is QuorateException fault
                 && !IsPermanent(fault))
@@ -67,6 +63,34 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
         fault is { Reason: QuorateErrorReason.InvalidArgument, InnerException: not null }
         || (!_hasStarted && (fault.IsAboutSecurity || fault.Reason == QuorateErrorReason.Unsupported));
 
+    private async Task RunConnectedAsync(CancellationToken stop)
+    {
+        using var connected = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        try
+        {
+            var revision = await ResumeAsync(connected.Token);
+            while (true)
+            {
+                try
+                {
+                    await FollowAsync(revision, stop);
+                }
+                catch (Exception e) when (e is CommandException { Code: ChangeFeed.RevisionTooLarge }
+                    or QuorateException { CompactRevision: > 0 })
+                {
+                    var cause = e is CommandException ? "too large for the source to send" : "compacted";
+                    status.Print($"A revision after {_position.Revision} is {cause}; comparing all keys");
+                    revision = await StartScanAsync(stop);
+                }
+            }
+        }
+        finally
+        {
+            await connected.CancelAsync();
+            await _connection.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     // Returns the revision after which to follow the source.
     private async Task<long> ResumeAsync(CancellationToken stop)
     {
@@ -74,40 +98,39 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
         _position = stored with { Forced = isForced, Lease = await store.TryRenewLeaseAsync(stop) ? stored.Lease : 0 };
         _renewedAt = Stopwatch.GetTimestamp();
         status.OnProgress(stored.Revision, changes: 0, stored.Consistent);
+        var check = new SourceCheck(pair, _position);
+        var problem = stored.Revision == 0 ? null : stored.Halted ?? await check.CheckIdentityAsync(stop);
+        _connection = pair.Source.WatchConnectionAsync(stop);
         if (stored.Revision == 0)
         {
             return await StartOverAsync("Starting a new standby", stop);
         }
 
-        var check = new SourceCheck(pair, _position);
-        var problem = stored.Halted ?? await check.CheckIdentityAsync(stop);
-        var hasChanges = problem is null && !_skipsChanges && await pair.Source.HasRevisionAsync(stored.Revision, stop);
         if (problem is null)
         {
+            var hasChanges = await pair.Source.HasRevisionAsync(stored.Revision, stop);
             status.Print(
-                (hasChanges || _skipsChanges ? "Resuming after" : "The source has compacted")
-                + $" revision {stored.Revision}; comparing all keys");
+                $"{(hasChanges ? "Resuming after" : "The source has compacted")} revision {stored.Revision}; "
+                + "comparing all keys");
             problem = await check.CompareAsync(() => CheckPositionAsync(stop), stop);
         }
 
         if (problem is not null)
         {
             // A flag that stays in a service's command line is not a decision about this source.
-            await (isForced && !stored.Forced && _savedAt == 0 ? Task.CompletedTask : HaltAsync(problem, stop));
+            await (isForced && stored.Forced == false && _savedAt == 0 ? Task.CompletedTask : HaltAsync(problem, stop));
             return await StartOverAsync("Overwriting the standby because of --force", stop);
         }
 
         _position = check.EqualAt > 0 ? check.Updated with { Verified = check.EqualAt } : check.Updated;
-        if (check.EqualAt > 0 && !_skipsChanges && await pair.Source.HasRevisionAsync(check.EqualAt, stop))
+        if (check.EqualAt > 0 && await pair.Source.HasRevisionAsync(check.EqualAt, stop))
         {
             _scan = new Scan { IsDone = true, Keys = check.Keys };
             return check.EqualAt;
         }
 
-        _scan = new Scan();
-        return hasChanges && await pair.Source.HasRevisionAsync(stored.Revision, stop)
-            ? stored.Revision
-            : (await pair.Source.ReadHeaderAsync(stop)).Revision;
+        var current = await StartScanAsync(stop);
+        return await pair.Source.HasRevisionAsync(stored.Revision, stop) ? stored.Revision : current;
     }
 
     private async Task<long> StartOverAsync(string reason, CancellationToken stop)
@@ -122,9 +145,17 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
             Newest = null,
             SourceCluster = source.ClusterId,
         };
-        (_scan, status.IsHalted) = (new Scan(), false);
+        status.IsHalted = false;
         status.Print($"{reason}; comparing all keys");
-        return source.Revision;
+        return await StartScanAsync(stop);
+    }
+
+    // Returns the source's current revision.
+    private async Task<long> StartScanAsync(CancellationToken stop)
+    {
+        var source = await pair.Source.GetAsync(pair.Source.Keys, new() { CountOnly = true }, stop);
+        (_scan, _position) = (new Scan(), _position with { ExpectedKeys = source.Count });
+        return source.Header.Revision;
     }
 
     // Waits for an operator. It ends only with an exception, for example after a promotion or a takeover.
@@ -155,11 +186,16 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
             await HaltAsync(problem, stop);
         }
 
-        (_hasStarted, _skipsChanges) = (true, false);
+        _hasStarted = true;
         if (_scan.IsDone)
         {
+            // The sides were equal even if the connection broke meanwhile. But only an unbroken one allows a scan.
             await ApplyAsync([], revision, count: 0, stop);
             await OnComparedAsync(revision, stop);
+        }
+        else
+        {
+            await CheckConnectionAsync();
         }
 
         while (true)
@@ -174,7 +210,7 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
             _position = _position.WithNewest(changes.Select(static change => change.Source));
             await ApplyAsync(changes, feed.Revision, events, stop);
             await MaintainAsync(stop);
-            if (_scan.IsDone || !await TryScanPageAsync(feed, stop))
+            if (_scan.IsDone || !await TryScanPageAsync(stop))
             {
                 await feed.WaitAsync();
             }
@@ -182,7 +218,7 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
     }
 
     // Returns false if the changes must first pass a compaction.
-    private async Task<bool> TryScanPageAsync(ChangeFeed feed, CancellationToken stop)
+    private async Task<bool> TryScanPageAsync(CancellationToken stop)
     {
         var revision = _position.Revision;
         if (await pair.TryCompareAsync(_scan.Next, revision, new LeaseId(_position.Lease), stop) is not { } page)
@@ -190,7 +226,7 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
             return false;
         }
 
-        await feed.CheckConnectionAsync();
+        await CheckConnectionAsync();
         StandbyClaim.RejectOverlap(page);
         _scan.Add(page, revision);
         _position = _position.WithNewest(page.Originals);
@@ -198,6 +234,9 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
         await (_scan.IsDone ? OnComparedAsync(revision, stop) : Task.CompletedTask);
         return true;
     }
+
+    // Throws if the connection was lost, because later reads may have come from another source.
+    private Task CheckConnectionAsync() => _connection.IsCompleted ? _connection : Task.CompletedTask;
 
     private async Task OnComparedAsync(long revision, CancellationToken stop)
     {
@@ -217,10 +256,17 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
         }
 
         var isConsistent = _scan.IsConsistentAt(revision);
+        var deletes = changes.Count(static change => change.Source is null);
+        if (isConsistent && !store.Writer.Fits(deletes, changes.Sum(static one => one.Source is null ? one.Size : 0L)))
+        {
+            _position = _position with { ExpectedKeys = await pair.Destination.CountAsync(stop) - deletes };
+        }
+
         var reached = _position with
         {
             Revision = revision,
             Consistent = isConsistent,
+            ExpectedKeys = isConsistent ? null : _position.ExpectedKeys,
             Verified = isConsistent && (count > 0 || !_position.Consistent) ? revision : _position.Verified,
         };
         await store.Writer.WriteAsync(

@@ -23,8 +23,11 @@ internal sealed partial record StandbyPosition
     /// <summary>Why the source is no longer followed; null if it is. Only an operator clears it.</summary>
     public string? Halted { get; init; }
 
-    /// <summary>Whether the last mirror had <c>--force</c>. If the next has it too, the flag was left behind.</summary>
-    public bool Forced { get; init; }
+    /// <summary>Whether the last mirror had <c>--force</c>; null if an earlier release did not record that.</summary>
+    public bool? Forced { get; init; }
+
+    /// <summary>How many keys an incomplete repair or delete is going to leave; otherwise null.</summary>
+    public long? ExpectedKeys { get; init; }
 
     /// <summary>
     /// The last revision of the source that the standby was certainly equal to; 0 if none is known. It trails
@@ -32,7 +35,7 @@ internal sealed partial record StandbyPosition
     /// </summary>
     public long Verified { get; init; }
 
-    /// <summary>The most recently created key that was seen in the source, even if it has been deleted since.</summary>
+    /// <summary>The newest key without a lease that was seen in the source, even if it was deleted since.</summary>
     public Creation? Newest { get; init; }
 
     public ulong SourceCluster { get; init; }
@@ -74,7 +77,8 @@ internal sealed partial record StandbyPosition
 
     /// <summary>Updates <see cref="Newest"/> from keys of the source. Of equally new keys, the last one wins.</summary>
     public StandbyPosition WithNewest(IEnumerable<KeyValue?> keys) =>
-        keys.Reverse().MaxBy(static kv => kv?.CreateRevision) is { } kv && kv.CreateRevision >= (Newest?.Revision ?? 0)
+        keys.Where(static kv => kv?.Lease == LeaseId.None).Reverse().MaxBy(static kv => kv!.CreateRevision) is { } kv
+        && kv.CreateRevision >= (Newest?.Revision ?? 0)
             ? this with { Newest = new(Convert.ToBase64String(kv.Key.Span), kv.CreateRevision) }
             : this;
 
