@@ -43,4 +43,9 @@ internal static partial class DiscoveryLog
     [LoggerMessage(414, LogLevel.Warning,
         "No registered instance of '{Service}' is reachable. Trying {Address}, whose lease recently expired.")]
     public static partial void UsingRemovedInstance(this ILogger logger, string service, ServiceAddress address);
+
+    [LoggerMessage(415, LogLevel.Warning,
+        "Ignoring the registration {Key}, because another application has since registered its address as {NewerKey}. "
+        + "If both are running behind one gateway, set Addresses in AddQuorateRegistration to the gateway's URL.")]
+    public static partial void RegistrationSuperseded(this ILogger logger, string key, string newerKey);
 }

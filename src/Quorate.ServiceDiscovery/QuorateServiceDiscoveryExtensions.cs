@@ -78,6 +78,11 @@ public static class QuorateServiceDiscoveryExtensions
             static one => !string.IsNullOrEmpty(one.Prefix) && !one.Targets.Values.Any(string.IsNullOrEmpty),
             "The Prefix and Targets of Quorate's service endpoint provider must not be empty. To find a service that "
             + "is registered without a prefix, add it to Targets.");
+        options.Validate(
+            static one => one.FirstReadTimeout.TotalDays is >= 0 and <= 1
+                && one.ReplacementTimeout.TotalDays is >= 0 and <= 1,
+            "FirstReadTimeout and ReplacementTimeout of Quorate's service endpoint provider must be between 0 and 1 "
+            + "day.");
         services.AddSingleton(static provider =>
         {
             var settings = provider.GetRequiredService<IOptions<ServiceEndpointProviderOptions>>().Value;

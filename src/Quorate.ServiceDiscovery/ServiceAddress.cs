@@ -11,7 +11,12 @@ namespace Quorate.ServiceDiscovery;
 /// <param name="Port">The port.</param>
 internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
 {
+    private const string SharedKind = "shared";
+
     public string Authority => $"{Host}:{Port}";
+
+    /// <summary>Whether other applications may use the address too, because it may be that of a gateway.</summary>
+    public bool IsShared { get; init; }
 
     /// <summary>Decodes a registration and the ID of its application, or returns null if it is invalid.</summary>
     public static (ServiceAddress Address, string? Owner)? Decode(Bytes value)
@@ -20,8 +25,9 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
         {
             using var json = JsonDocument.Parse(value.Memory);
             var scheme = FindText(json.RootElement, "Metadata");
+            var isShared = FindText(json.RootElement, "Kind") == SharedKind;
             return Parse(FindText(json.RootElement, "Addr") ?? "", IsHttp(scheme) ? scheme : null) is { } address
-                ? (address, FindText(json.RootElement, "Owner"))
+                ? (address with { IsShared = isShared }, FindText(json.RootElement, "Owner"))
                 : null;
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
@@ -41,8 +47,16 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
     }
 
     // The metadata is a string, because gRPC for Go compares it with ==, which panics for a JSON object.
-    public Bytes Encode(string owner) =>
-        new JsonObject { ["Op"] = 0, ["Addr"] = Authority, ["Metadata"] = Scheme, ["Owner"] = owner }.ToJsonString();
+    public Bytes Encode(string owner)
+    {
+        var json = new JsonObject { ["Op"] = 0, ["Addr"] = Authority, ["Metadata"] = Scheme, ["Owner"] = owner };
+        if (IsShared)
+        {
+            json["Kind"] = SharedKind;
+        }
+
+        return json.ToJsonString();
+    }
 
     /// <summary>Converts the address of a service for the service discovery library, or returns null.</summary>
     public ServiceEndpoint? ToEndpoint(string service, ServiceEndpointProviderOptions options)

@@ -25,6 +25,19 @@ public sealed class ServiceEndpointProviderOptions
     /// <value>The default returns <see langword="false"/>, as in Microsoft's providers.</value>
     public Func<ServiceEndpoint, bool> ShouldApplyHostNameMetadata { get; set; } = static _ => false;
 
+    /// <summary>
+    /// Gets or sets how long, in total, names with a dot or a port wait for the first read of the registrations before
+    /// they go to DNS. Other names, and those in <see cref="Targets"/>, wait until that read succeeds or fails.
+    /// </summary>
+    /// <value>The default is 2 seconds.</value>
+    public TimeSpan FirstReadTimeout { get; set; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// Gets or sets how long after the last instance of a service has left its requests wait for a new registration.
+    /// </summary>
+    /// <value>The default is 2 seconds.</value>
+    public TimeSpan ReplacementTimeout { get; set; } = TimeSpan.FromSeconds(2);
+
     /// <summary>Gets or sets the service key of the client to use, or null for the default client.</summary>
     public object? ClientKey { get; set; }
 }

@@ -12,7 +12,7 @@ public sealed class ServiceRegistrationOptions
     /// <summary>
     /// Gets the URLs to register, such as <c>https://orders1.example.com:8443</c> or <c>http://*:8080</c>. If the list
     /// is empty, the addresses that the web server listens on are registered, but loopback addresses only if the
-    /// cluster is on this machine.
+    /// cluster is on this machine. Several applications may list an address that is not their own, such as a gateway's.
     /// </summary>
     public IList<string> Addresses { get; } = [];
 

@@ -17,9 +17,8 @@ internal static class AdvertisedAddresses
     /// <exception cref="InvalidOperationException">An address is invalid, or there is none.</exception>
     public static ServiceAddress[] Find(string service, ServiceRegistrationOptions options, IServer? server)
     {
-        var urls = options.Addresses.Count > 0
-            ? options.Addresses
-            : server?.Features.Get<IServerAddressesFeature>()?.Addresses.Where(IsTcp) ?? [];
+        var listeners = server?.Features.Get<IServerAddressesFeature>()?.Addresses.Where(IsTcp) ?? [];
+        var urls = options.Addresses.Count > 0 ? options.Addresses : listeners;
         ServiceAddress[] addresses = [.. urls.Select(Advertise).DistinctBy(static one => one.Authority)];
         return addresses.Length > 0 ? addresses : throw new InvalidOperationException(
             $"The service '{service}' has no address to register, because no web server listens on a TCP port. Set "
@@ -29,14 +28,18 @@ internal static class AdvertisedAddresses
         {
             var advertised = ReplaceWildcard(url, options.Host);
             return ServiceAddress.Parse(advertised, scheme: null) is { Scheme: not null } address
-                ? address
+                ? address with { IsShared = options.Addresses.Count > 0 && !IsOwn(address, advertised != url) }
                 : throw new InvalidOperationException(
                     $"The service '{service}' cannot be registered at '{advertised}'. Check its Addresses and Host: an "
                     + "address must look like http://host:8080 or https://host:8443.");
         }
+
+        bool IsOwn(ServiceAddress address, bool isWildcard) =>
+            listeners.Any(url => BindingAddress.Parse(url).Port == address.Port)
+            && (isWildcard || IsThisMachine(new Uri($"{address}")));
     }
 
-    /// <summary>Removes the loopback addresses, unless the whole cluster seems to be on this machine.</summary>
+    /// <summary>Removes the loopback addresses, unless the cluster seems to be on this machine.</summary>
     public static async Task<ServiceAddress[]> KeepReachableAsync(
         ServiceAddress[] addresses, IQuorateClient client, CancellationToken cancellationToken)
     {
@@ -46,17 +49,39 @@ internal static class AdvertisedAddresses
             return addresses;
         }
 
-        // The peer URL of a single member shows nothing: it may be the default, or the name of a local container.
+        // The peer URLs of local containers look remote, so they count only for an embedded node, which has no
+        // endpoint. That of a single member shows nothing, because it may be the default.
         var (header, members) =
             await client.Cluster.GetMembersAsync(isStaleAllowed: true, cancellationToken).ConfigureAwait(false);
-        var isRemote = (header.Endpoint != InProcessEndpoint && IsRemote(header.Endpoint))
-            || (members.Count > 1 && members.SelectMany(static one => one.PeerUrls).Any(IsRemote));
+        var isRemote = header.Endpoint == InProcessEndpoint
+            ? members.Count > 1 && members.SelectMany(static one => one.PeerUrls).Any(url => FindHost(url) is not null)
+            : FindHost(header.Endpoint) is { } host
+                && !await ResolvesToLoopbackAsync(host, cancellationToken).ConfigureAwait(false);
         return isRemote ? external : addresses;
     }
 
-    private static bool IsRemote(string endpoint) =>
+    // Returns null for a Unix socket or a loopback address.
+    private static string? FindHost(string endpoint) =>
         EndpointAddress.TryParse(endpoint, defaultsToTls: false, out _) is { SocketPath: null, Url: var url }
-        && !IsLoopback(url);
+        && !IsLoopback(url) ? url.IdnHost : null;
+
+    private static async Task<bool> ResolvesToLoopbackAsync(string host, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var addresses = await Dns.GetHostAddressesAsync(host, cancellationToken).ConfigureAwait(false);
+            return addresses.Any(IPAddress.IsLoopback);
+        }
+        catch (Exception error) when (error is SocketException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    private static bool IsThisMachine(Uri url) => IsLoopback(url) || (IPAddress.TryParse(url.Host, out var address)
+        ? NetworkInterface.GetAllNetworkInterfaces().SelectMany(static one => one.GetIPProperties().UnicastAddresses)
+            .Any(one => one.Address.Equals(address))
+        : url.Host.Split('.')[0].Equals(Dns.GetHostName().Split('.')[0], StringComparison.OrdinalIgnoreCase));
 
     private static bool IsLoopback(Uri url) =>
         url.IsLoopback || url.Host is "0.0.0.0" or "[::]" || url.Host.EndsWith(".localhost", StringComparison.Ordinal);

@@ -31,6 +31,8 @@ internal sealed class ServiceRegistration(
     private bool _isUnhealthy;
     private bool _mayDropLoopback = options.Addresses.Count == 0;
     private string _owner = "";
+    private bool _hasKeySuffix;
+    private volatile bool _wasRegistered;
     private volatile bool _isUnreachable;
     private volatile QuorateException? _failure;
 
@@ -65,16 +67,20 @@ internal sealed class ServiceRegistration(
         }
     }
 
-    /// <inheritdoc/>
+    /// <summary>Reports a new instance as unhealthy, so that a deployment waits for its registration.</summary>
     public Task<HealthCheckResult> CheckHealthAsync(
-        HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(_isUnreachable
-        ? HealthCheckResult.Unhealthy(LoopbackOnly)
-        : LoopHealth.Of(_failure, $"read and write the keys under '{Keys}'"));
+        HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(_failure switch
+        {
+            _ when _isUnreachable => HealthCheckResult.Unhealthy(LoopbackOnly),
+            null when !_wasRegistered => HealthCheckResult.Unhealthy($"The service '{name}' is not registered yet."),
+            var failure => LoopHealth.Of(failure, $"read and write the keys under '{Keys}'"),
+        });
 
     /// <summary>Removes the registration in the background, if the host is disposed without having stopped.</summary>
     public void Dispose() => _ = StopAsync(CancellationToken.None);
 
-    private string KeyOf(ServiceAddress address) => $"{Keys}{address.Authority}";
+    private string KeyOf(ServiceAddress address) =>
+        address.IsShared && _hasKeySuffix ? $"{Keys}{address.Authority}/{_owner}" : $"{Keys}{address.Authority}";
 
     private async Task RunAsync()
     {
@@ -106,9 +112,10 @@ internal sealed class ServiceRegistration(
             }
 
             var isFailing = _failure is not null;
+            var isUrgent = isFailing || (!_wasRegistered && options.CheckInterval > RetryDelay);
             using var wake = CancellationTokenSource.CreateLinkedTokenSource(
                 _stopping.Token, isFailing ? default : _lease?.Lost ?? default);
-            await Task.Delay(isFailing ? RetryDelay : options.CheckInterval, wake.Token)
+            await Task.Delay(isUrgent ? RetryDelay : options.CheckInterval, wake.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
             _stopping.Token.ThrowIfCancellationRequested();
         }
@@ -145,6 +152,15 @@ internal sealed class ServiceRegistration(
     {
         var read = new Txn { Then = [.. _addresses.Select(address => new Op.Get(KeyOf(address)))] };
         var response = await _client.Kv.TxnAsync(read, _stopping.Token).ConfigureAwait(false);
+
+        // Replicas behind one gateway need separate keys, or the last one to register would remove them all.
+        if (!_hasKeySuffix && _addresses.Zip(response.Answers).Any(one => one.First.IsShared
+            && one.Second is GetAnswer { First: { } stored } && stored.Value != one.First.Encode(_owner)))
+        {
+            (_hasKeySuffix, _isRegistered) = (true, false);
+            return false;
+        }
+
         return response.Answers.All(static one => one is GetAnswer { Count: > 0 });
     }
 
@@ -192,7 +208,7 @@ internal sealed class ServiceRegistration(
         var write = new Txn { Then = [.. _addresses.Select(one => new Op.Put(KeyOf(one), one.Encode(_owner), put))] };
         await _client.Kv.TxnAsync(write, _stopping.Token).ConfigureAwait(false);
         _ = RevokeAsync(_lostLease);
-        (_lostLease, _isRegistered) = (null, true);
+        (_lostLease, _isRegistered, _wasRegistered) = (null, true, true);
         logger.Registered(name, _addresses);
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Primitives;
 using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Quorate.ServiceDiscovery;
@@ -33,11 +34,16 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, IOptions<S
             }
 
             var name = query.ServiceName;
-            var looksLikeDns = name == "localhost" || name.AsSpan().ContainsAny('.', ':')
+            var looksLikeDns = name.AsSpan().ContainsAny('.', ':')
                 || (Uri.TryCreate(query.ToString(), UriKind.Absolute, out var url) && !url.IsDefaultPort);
             await catalog.WhenReady(host, looksLikeDns).WaitAsync(cancellationToken).ConfigureAwait(false);
-            endpoints.AddChangeToken(catalog.NextChange);
-            var instances = catalog.Find(host).Registered;
+            endpoints.AddChangeToken(new CancellationChangeToken(catalog.NextChange));
+            var (instances, removed) = catalog.Find(host);
+            foreach (var removal in removed)
+            {
+                removal.Instance.IsOffered = true;
+            }
+
             var scheme = schemes?.FirstOrDefault(one => instances.Any(instance => instance.Serves(one)));
             foreach (var instance in instances.Where(one => schemes is null || (scheme != null && one.Serves(scheme))))
             {

@@ -11,8 +11,8 @@ namespace Quorate.ServiceDiscovery;
 /// it again, and its failures would open a circuit breaker for the whole service.
 /// </summary>
 /// <remarks>
-/// The instance is chosen before a request is sent, and the request is never sent again. No error proves that it has
-/// not run, because .NET retries and follows redirects below this handler (dotnet/runtime#86714).
+/// After an attempt on an instance, only a read without content is sent again. A connection error does not prove that a
+/// request has not run, because .NET retries and follows redirects below this handler (dotnet/runtime#86714).
 /// </remarks>
 internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHandlerBuilderFilter
 {
@@ -20,7 +20,6 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
 
     // A timeout in an outer handler looks like any other cancellation. One that comes sooner is no sign of a fault.
     private static readonly TimeSpan SilenceMin = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ExpiryLookupWait = TimeSpan.FromSeconds(1);
 
     /// <inheritdoc/>
     public Action<HttpMessageHandlerBuilder> Configure(Action<HttpMessageHandlerBuilder> next) => builder =>
@@ -66,38 +65,30 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
         private ServiceDiscoveryOptions Options =>
             field ??= services.GetRequiredService<IOptions<ServiceDiscoveryOptions>>().Value;
 
-        protected override async Task<HttpResponseMessage> SendAsync(
-            HttpRequestMessage request, CancellationToken cancellationToken)
-        {
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken) =>
             // Service discovery replaces the URL even if it leaves the name to DNS.
-            if (request.Options.TryGetValue(RouteKey, out var route) && request.RequestUri is { } resolved
-                && !ReferenceEquals(resolved, route.Original)
-                && await ChooseAsync(route, resolved, cancellationToken).ConfigureAwait(false) is var (one, scheme))
-            {
-                route.UsesCatalog = true;
-                var address = one.Address with { Scheme = scheme };
-                if (route.IsLeftToDns(resolved) && address.ToEndpoint(route.Name, Catalog.Options) is { } endpoint)
-                {
-                    request.Headers.Host ??= endpoint.Features.Get<IHostNameFeature>()?.HostName;
-                }
+            request.Options.TryGetValue(RouteKey, out var route) && request.RequestUri is { } resolved
+            && !ReferenceEquals(resolved, route.Original) && FindCandidates(route, resolved) is { } candidates
+                ? RouteAsync(request, route, candidates, cancellationToken)
+                : base.SendAsync(request, cancellationToken);
 
-                var url = new UriBuilder(resolved) { Scheme = scheme, Host = address.Host, Port = address.Port }.Uri;
-                return await SendToAsync(request, one, url, cancellationToken).ConfigureAwait(false);
-            }
-
-            return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-        }
+        private static bool IsConnectError(Exception error) => error is HttpRequestException
+        {
+            HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
+        };
 
         // Returns null to leave the URL as it is. The URL may be out of date: if the resilience handler follows service
         // discovery, its retries name the same instance, even after that has left the catalog.
-        private async ValueTask<(ServiceInstance, string Scheme)?> ChooseAsync(
-            Route route, Uri resolved, CancellationToken cancellationToken)
+        private Candidates? FindCandidates(Route route, Uri resolved)
         {
+            // If configuration overrides the name, its instances are never offered.
             var (registered, removed) = Catalog.Find(route.Original.Host);
-            var isOffered = registered.Concat(removed.Select(static one => one.Instance))
-                .Any(one => one.IsOffered && IsResolved(one));
+            ServiceInstance[] offered =
+                [.. registered.Concat(removed.Select(static one => one.Instance)).Where(static one => one.IsOffered)];
+            var isOffered = offered.Any(one => one.IsAt(resolved));
             var isLeftToDns = !isOffered && route.IsLeftToDns(resolved);
-            if (isLeftToDns ? registered.Length + removed.Length == 0 : !isOffered && !route.UsesCatalog)
+            if (isLeftToDns ? offered.Length == 0 : !isOffered && !route.UsesCatalog)
             {
                 return null;
             }
@@ -105,50 +96,89 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
             var schemes = isLeftToDns
                 ? Options.ApplyAllowedSchemes(route.Original.Scheme.Split('+'))
                 : [resolved.Scheme];
-            if (Pick(Registered(), skipsAvoided: true) is { } usable)
+            return new(Catalog, route.Original.Host, resolved, schemes) { IsLeftToDns = isLeftToDns };
+        }
+
+        private async Task<HttpResponseMessage> RouteAsync(
+            HttpRequestMessage request, Route route, Candidates candidates, CancellationToken cancellationToken)
+        {
+            // .NET resends a request without content if the server closes the connection, whatever its method.
+            var isUnsafe = request.Method == HttpMethod.Post || request.Method == HttpMethod.Patch;
+            using var empty = isUnsafe && request.Content is null ? new ByteArrayContent([]) : null;
+            var resolved = request.RequestUri!;
+            request.Content ??= empty;
+            try
             {
-                return usable;
-            }
+                HttpRequestException? dnsError = null;
+                if (candidates is { IsLeftToDns: true, HasRegistered: false })
+                {
+                    try
+                    {
+                        return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+                    }
+                    catch (HttpRequestException error)
+                        when (error.HttpRequestError == HttpRequestError.NameResolutionError)
+                    {
+                        // A redirect replaces the URL, and shows that the request has run.
+                        if (!ReferenceEquals(request.RequestUri, resolved))
+                        {
+                            throw;
+                        }
 
-            // A network fault between a service and the cluster expires the leases of healthy instances.
-            await Task.WhenAll(removed.Select(static Task (one) => one.MayBeUsed))
-                .WaitAsync(ExpiryLookupWait, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            (registered, removed) = Catalog.Find(route.Original.Host);
-            var expired = removed.Where(static one => one.MayBeUsed is { IsCompletedSuccessfully: true, Result: true })
-                .Select(static one => one.Instance).Shuffle();
-            ServiceInstance[] candidates = [.. Registered(), .. expired];
-            var choice = Pick(candidates, skipsAvoided: true)
-                ?? Pick(isLeftToDns ? Registered() : candidates, skipsAvoided: false);
-            if (choice is var (chosen, _) && !registered.Contains(chosen) && chosen.TryMarkAsFallback())
+                        dnsError = error;
+                    }
+                }
+
+                var choice = await candidates.ChooseAsync(cancellationToken).ConfigureAwait(false)
+                    ?? throw dnsError ?? new HttpRequestException(
+                        HttpRequestError.NameResolutionError, $"No instance of '{route.Original.Host}' is registered.");
+                return await SendWithFailoverAsync(request, route, candidates, choice, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            finally
             {
-                Catalog.Logger.UsingRemovedInstance(chosen.Service, chosen.Address);
+                (request.RequestUri, request.Content) = (resolved, request.Content == empty ? null : request.Content);
             }
+        }
 
-            return choice is not null || isLeftToDns ? choice : throw new HttpRequestException(
-                HttpRequestError.NameResolutionError, $"No instance of '{route.Original.Host}' is registered.");
+        private async Task<HttpResponseMessage> SendWithFailoverAsync(
+            HttpRequestMessage request, Route route, Candidates candidates, Candidates.Choice choice,
+            CancellationToken cancellationToken)
+        {
+            var resolved = request.RequestUri!;
+            var mayResend = request is { Content: null, Method.Method: "GET" or "HEAD" or "OPTIONS" };
+            route.UsesCatalog = true;
+            while (true)
+            {
+                var address = choice.Instance.Address with { Scheme = choice.Scheme };
+                if (route.IsLeftToDns(resolved) && address.ToEndpoint(route.Name, Catalog.Options) is { } endpoint)
+                {
+                    request.Headers.Host ??= endpoint.Features.Get<IHostNameFeature>()?.HostName;
+                }
 
-            bool IsResolved(ServiceInstance one) =>
-                one.Address.Host == resolved.Host && one.Address.Port == resolved.Port;
+                var url = new UriBuilder(resolved) { Scheme = choice.Scheme, Host = address.Host, Port = address.Port }
+                    .Uri;
+                try
+                {
+                    return await SendToAsync(request, choice.Instance, url, cancellationToken).ConfigureAwait(false);
+                }
+                catch (HttpRequestException error) when (mayResend && IsConnectError(error))
+                {
+                    if (!ReferenceEquals(request.RequestUri, url) || candidates.ChooseAfter(choice) is not { } next)
+                    {
+                        throw;
+                    }
 
-            // Configuration may have sent the name to DNS. Its instances are then never offered.
-            IEnumerable<ServiceInstance> Registered() => registered.Where(IsResolved)
-                .Concat(registered.Where(one => !isLeftToDns || one.IsOffered).Shuffle());
-
-            (ServiceInstance, string)? Pick(IEnumerable<ServiceInstance> instances, bool skipsAvoided) => (
-                from scheme in schemes
-                from one in instances
-                where one.Serves(scheme) && (!skipsAvoided || one.TryUse(Catalog.Time))
-                select ((ServiceInstance, string)?)(one, scheme)).FirstOrDefault();
+                    choice = next;
+                }
+            }
         }
 
         private async Task<HttpResponseMessage> SendToAsync(
             HttpRequestMessage request, ServiceInstance instance, Uri url, CancellationToken cancellationToken)
         {
-            // .NET resends a request without content if the server closes the connection, whatever its method.
-            var isUnsafe = request.Method == HttpMethod.Post || request.Method == HttpMethod.Patch;
-            using var empty = isUnsafe && request.Content is null ? new ByteArrayContent([]) : null;
-            var (resolved, responses, sentAt) = (request.RequestUri, instance.Responses, Catalog.Time.GetTimestamp());
-            (request.RequestUri, request.Content) = (url, request.Content ?? empty);
+            var (responses, sentAt) = (instance.Responses, Catalog.Time.GetTimestamp());
+            request.RequestUri = url;
             try
             {
                 var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
@@ -158,22 +188,21 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
             catch (Exception error) when (error is HttpRequestException or OperationCanceledException)
             {
                 var isSilent = instance.Responses == responses && Catalog.Time.GetElapsedTime(sentAt) >= SilenceMin;
+                var isCanceled = cancellationToken.IsCancellationRequested;
+                var isConnectTimeout = !isCanceled && error is OperationCanceledException;
                 if (request.RequestUri?.Authority != url.Authority)
                 {
                     // The instance responded with a redirect, and its target failed.
                     instance.OnResponded();
                 }
-                else if ((isSilent || !cancellationToken.IsCancellationRequested) && instance.OnFailed(Catalog.Time))
+                else if ((isSilent || !isCanceled)
+                    && instance.OnFailed(Catalog.Time, isUnreachable: isConnectTimeout || IsConnectError(error)))
                 {
                     Catalog.Logger.InstanceFailed(
                         instance.Address, instance.Service, ServiceInstance.AvoidanceTime.TotalSeconds, error.Message);
                 }
 
                 throw;
-            }
-            finally
-            {
-                (request.RequestUri, request.Content) = (resolved, request.Content == empty ? null : request.Content);
             }
         }
     }

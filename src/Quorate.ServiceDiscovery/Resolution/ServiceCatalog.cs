@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Primitives;
 using Quorate.Client;
 
 namespace Quorate.ServiceDiscovery;
@@ -20,6 +19,7 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
     private readonly Dictionary<string, WatchedPrefix> _targets;
     private readonly WatchedPrefix _services;
     private readonly WatchedPrefix[] _watches;
+    private readonly Lazy<Task> _limitedFirstRead;
     private volatile State _state = new([], []);
 
     public ServiceCatalog(
@@ -32,6 +32,8 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
             StringComparer.OrdinalIgnoreCase);
         _services = new WatchedPrefix(client, options.Prefix, ServiceOf, logger);
         _watches = [_services, .. _targets.Values];
+        _limitedFirstRead = new(
+            () => Task.WhenAny(_services.Attempted, Task.Delay(options.FirstReadTimeout, _stopped.Token)));
         foreach (var watch in _watches)
         {
             watch.Start(Update, _stopped.Token);
@@ -49,15 +51,17 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
     public ILogger Logger { get; }
 
     /// <summary>Signals the next change. Get it before the instances, so that no change is missed.</summary>
-    public IChangeToken NextChange => new CancellationChangeToken(_state.Replaced.Token);
+    public CancellationToken NextChange => _state.Replaced.Token;
 
     /// <summary>
-    /// Completes when the first read for a service has succeeded or failed. A name that looks like one from DNS does
-    /// not wait, because the read itself may need it, for example to get a token from an identity provider.
+    /// Completes when the first read for a service has succeeded or failed. A name that looks like one from DNS waits
+    /// only briefly, because the read itself may need it, for example to get a token from an identity provider.
     /// </summary>
     public Task WhenReady(string host, bool looksLikeDns) =>
         _targets.TryGetValue(host, out var target) ? target.Attempted
-        : looksLikeDns ? Task.CompletedTask
+        : host == "localhost" || Uri.CheckHostName(host) is UriHostNameType.IPv4 or UriHostNameType.IPv6
+            ? Task.CompletedTask
+        : looksLikeDns ? _limitedFirstRead.Value
         : _services.Attempted;
 
     /// <summary>Returns the last known instances of a service, and those that were recently removed.</summary>
@@ -71,8 +75,18 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
 
     /// <inheritdoc/>
     public Task<HealthCheckResult> CheckHealthAsync(
-        HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(_watches.Select(static one => one.Health).MinBy(static one => one.Status));
+        HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        // A caller that uses only its targets needs no permission for the other services.
+        var services = _services.Health;
+        if (_targets.Count > 0 && services.Status == HealthStatus.Unhealthy)
+        {
+            services = HealthCheckResult.Degraded(services.Description, services.Exception);
+        }
+
+        return Task.FromResult(
+            _targets.Values.Select(static one => one.Health).Prepend(services).MinBy(static one => one.Status));
+    }
 
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -96,16 +110,21 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
             previous = _state;
             ServiceInstance[] all = [.. _watches.SelectMany(static one => one.Instances)];
             var claims = all.ToLookup(static one => one.Address.Authority, StringComparer.Ordinal);
-            foreach (var one in all)
+            foreach (var one in all.Where(static one => !one.IsSuperseded))
             {
-                one.IsSuperseded |= claims[one.Address.Authority].Any(other => other.Supersedes(one));
+                if (claims[one.Address.Authority].FirstOrDefault(other => other.Supersedes(one)) is { } next)
+                {
+                    one.IsSuperseded = true;
+                    Logger.RegistrationSuperseded(Interval.Show(one.Stored.Key), Interval.Show(next.Stored.Key));
+                }
             }
 
             ServiceInstance[] registered = [.. all.Where(static one => !one.IsSuperseded)];
             var older = previous.Removed.Where(one => one.IsRecent(Time))
                 .Select(one => IsClaimed(one.Instance) ? one with { MayBeUsed = No } : one);
-            var newer = previous.Registered.Except(registered)
-                .Select(one => new Removal(one, Time.GetTimestamp(), IsClaimed(one) ? No : HasExpiredAsync(one)));
+            var newer = previous.Registered.Except(registered).Select(one => new Removal(
+                one, Time.GetTimestamp(), IsClaimed(one) ? No : HasExpiredAsync(one),
+                Task.Delay(Options.ReplacementTimeout, _stopped.Token)));
             _state = new(registered, [.. older, .. newer]);
 
             bool IsClaimed(ServiceInstance one) => claims[one.Address.Authority].Any(other => Conflicts(one, other));

@@ -17,6 +17,7 @@ internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAd
     private long _responses;
     private bool _isFallback;
     private volatile bool _isOffered;
+    private volatile bool _isUnreachable;
 
     public string Service => service;
 
@@ -26,23 +27,30 @@ internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAd
 
     public string? Owner => owner;
 
-    /// <summary>Whether the service discovery library has received this address from the catalog.</summary>
+    /// <summary>Whether service discovery has asked the catalog for it, and no other provider overrode that.</summary>
     public bool IsOffered { get => _isOffered; set => _isOffered = value; }
 
     /// <summary>Whether another application has registered the address since. This is never reset.</summary>
     public bool IsSuperseded { get; set; }
 
+    /// <summary>Whether the last request failed to connect.</summary>
+    public bool IsUnreachable => _isUnreachable;
+
     public long Responses => Volatile.Read(ref _responses);
+
+    public bool IsAt(Uri url) => address.Host == url.Host && address.Port == url.Port;
 
     /// <summary>Whether the instance can serve a request with this scheme.</summary>
     public bool Serves(string scheme) => address.Scheme is null || address.Scheme == scheme;
 
     /// <summary>
     /// Whether this registration shows that the application of another one at the same address is gone. A key without
-    /// a lease, such as an alias that an operator wrote, does not stand for a running application.
+    /// a lease, such as an alias that an operator wrote, does not stand for a running application. Nor does a
+    /// shared address.
     /// </summary>
     public bool Supersedes(ServiceInstance other) => stored.ModRevision > other.Stored.ModRevision
-        && owner != other.Owner && stored.Lease != LeaseId.None && other.Stored.Lease != LeaseId.None;
+        && owner != other.Owner && stored.Lease != LeaseId.None && other.Stored.Lease != LeaseId.None
+        && !address.IsShared && !other.Address.IsShared;
 
     /// <summary>
     /// Returns whether to send a request here. After a failure, one request per <see cref="AvoidanceTime"/> is allowed
@@ -66,17 +74,17 @@ internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAd
     {
         lock (_gate)
         {
-            (_avoidedSince, _responses) = (null, _responses + 1);
+            (_avoidedSince, _responses, _isUnreachable) = (null, _responses + 1, false);
         }
     }
 
     /// <summary>Records a failure. Returns true if it is the first since the last response.</summary>
-    public bool OnFailed(TimeProvider time)
+    public bool OnFailed(TimeProvider time, bool isUnreachable)
     {
         lock (_gate)
         {
             var isFirst = _avoidedSince is null;
-            _avoidedSince = time.GetTimestamp();
+            (_avoidedSince, _isUnreachable) = (time.GetTimestamp(), isUnreachable);
             return isFirst;
         }
     }

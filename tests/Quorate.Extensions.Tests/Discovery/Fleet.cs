@@ -22,7 +22,9 @@ internal sealed class Fleet(IQuorateClient client) : IAsyncDisposable
     public ConcurrentQueue<(string Service, string Query)> Runs { get; } = [];
 
     /// <summary>Starts an instance with one or more names, and waits until it is registered.</summary>
-    public async Task<Instance> StartAsync(int port, params string[] names)
+    public Task<Instance> StartAsync(int port, params string[] names) => StartAsync(port, isExplicit: false, names);
+
+    public async Task<Instance> StartAsync(int port, bool isExplicit, params string[] names)
     {
         var before = (await client.Kv.GetAsync("services/")).Header.Revision;
         var builder = WebApplication.CreateEmptyBuilder(new());
@@ -34,6 +36,10 @@ internal sealed class Fleet(IQuorateClient client) : IAsyncDisposable
             builder.Services.AddQuorateRegistration(name, static options =>
                 (options.CheckInterval, options.LeaseDuration, options.DrainDelay) =
                 (TimeSpan.FromHours(1), TimeSpan.FromHours(1), TimeSpan.Zero));
+            if (isExplicit)
+            {
+                builder.Services.AddQuorateRegistration(name, one => one.Addresses.Add($"http://127.0.0.1:{port}"));
+            }
         }
 
         var instance = new Instance(builder.Build(), port);

@@ -30,7 +30,7 @@ public sealed class HealthTests : ClusterFixture
             }
         });
 
-        var report = await UntilAsync(app, HealthStatus.Unhealthy);
+        var report = await UntilAsync(app, HealthStatus.Unhealthy, isFailure: true);
         await root.Auth.GrantPermissionAsync("app", KeyRange.Prefix(keys), access);
 
         Assert.Contains(report.Entries, one => one.Key.Contains(loop) && one.Value.Description!.Contains(keys));
@@ -48,11 +48,40 @@ public sealed class HealthTests : ClusterFixture
             AddRegistration(services).AddQuorateServiceEndpointProvider().AddHealthChecks();
         });
         await Wait.UntilAsync(async () => (await app.Get<HealthCheckService>().CheckHealthAsync()).Entries
-            .Count(static one => one.Value.Status == HealthStatus.Unhealthy) == 3);
+            .Count(static one => one.Value is { Status: HealthStatus.Unhealthy, Exception: not null }) == 3);
 
         await root.Auth.GrantPermissionAsync("app", KeyRange.Prefix("services/orders/"), KeyAccess.ReadWrite);
 
         await Wait.UntilAsync(async () => (await root.Kv.GetAsync(KeyRange.Prefix("services/orders/"))).Count == 1);
+    }
+
+    [Fact]
+    public async Task A_service_that_starts_during_an_outage_is_degraded()
+    {
+        await Cluster.Nodes[0].StopAsync();
+
+        await using var app = await App.StartAsync(
+            Cluster.CreateClient(new() { LeaderTimeout = TimeSpan.Zero }),
+            static services => AddRegistration(services).AddHealthChecks());
+
+        await UntilAsync(app, HealthStatus.Degraded);
+    }
+
+    [Fact]
+    public async Task A_caller_that_may_read_only_its_targets_is_degraded()
+    {
+        var (root, user) = (await AddUserAsync("root"), await AddUserAsync("app"));
+        await Client.Auth.EnableAsync();
+        await using var app = await App.StartAsync(user, static services => services
+            .AddQuorateServiceEndpointProvider(static options => options.Targets["billing"] = "go/billing")
+            .AddHealthChecks());
+        await Wait.UntilAsync(async () => (await UntilAsync(app, HealthStatus.Unhealthy))
+            .Entries["quorate_discovery"].Description!.Contains("'go/billing/'"));
+
+        await root.Auth.GrantPermissionAsync("app", KeyRange.Prefix("go/billing/"), KeyAccess.Read);
+
+        var report = await UntilAsync(app, HealthStatus.Degraded);
+        Assert.Contains("'services/'", report.Entries["quorate_discovery"].Description);
     }
 
     private static IServiceCollection AddRegistration(IServiceCollection services) =>
@@ -62,11 +91,12 @@ public sealed class HealthTests : ClusterFixture
             options.DrainDelay = TimeSpan.Zero;
         });
 
-    private static async Task<HealthReport> UntilAsync(App app, HealthStatus status)
+    private static async Task<HealthReport> UntilAsync(App app, HealthStatus status, bool isFailure = false)
     {
         HealthReport? report = null;
         await Wait.UntilAsync(async () =>
-            (report = await app.Get<HealthCheckService>().CheckHealthAsync()).Status == status);
+            (report = await app.Get<HealthCheckService>().CheckHealthAsync()).Status == status
+            && (!isFailure || report.Entries.Values.Any(one => one.Status == status && one.Exception is not null)));
         return report!;
     }
 

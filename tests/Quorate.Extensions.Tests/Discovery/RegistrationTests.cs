@@ -78,6 +78,26 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task A_new_instance_is_not_ready_until_it_is_registered_which_does_not_wait_for_the_check_interval()
+    {
+        var (status, checks) = (HealthStatus.Unhealthy, 0);
+        await using var service = await WebService.StartAsync(
+            node.Client, _name,
+            services => services.AddHealthChecks()
+                .AddCheck("warmup", () => new(status, $"{Interlocked.Increment(ref checks)}")),
+            static options => (options.CheckInterval, options.DrainDelay) = (TimeSpan.FromHours(1), TimeSpan.Zero));
+        var health = service.App.Services.GetRequiredService<HealthCheckService>();
+        await Wait.UntilAsync(() => checks > 0);
+
+        var before = await health.CheckHealthAsync(static check => check.Name != "warmup");
+        status = HealthStatus.Healthy;
+        await Wait.UntilAsync(async () => (await health.CheckHealthAsync()).Status == HealthStatus.Healthy);
+
+        Assert.Equal(HealthStatus.Unhealthy, before.Status);
+        Assert.Equal(1, await node.CountAsync(Keys));
+    }
+
+    [Fact]
     public async Task A_lost_quorum_that_fails_a_health_check_and_outlasts_the_lease_never_deletes_the_key()
     {
         await using var cluster = await TestCluster.StartAsync(2);
@@ -142,8 +162,7 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
         message, (await Assert.ThrowsAsync<InvalidOperationException>(() => StartWorkerAsync(url))).Message);
 
     [Theory]
-    [InlineData("n1.invalid:2379", "localhost")]
-    [InlineData("localhost:2379", "n1.invalid", "n2.invalid")]
+    [InlineData("192.0.2.1:2379", "localhost")]
     [InlineData("in-process", "n1.invalid", "n2.invalid")]
     public async Task A_loopback_listener_is_not_registered_in_a_cluster_on_other_machines(
         string endpoint, params string[] peers)
@@ -175,6 +194,7 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
     [Theory]
     [InlineData(null)]
     [InlineData("localhost:2379", "container")]
+    [InlineData("localhost:2379", "n1.invalid", "n2.invalid")]
     [InlineData("unix:///run/quorate.sock", "127.0.0.1", "[::1]")]
     public async Task A_loopback_listener_is_registered_in_a_local_cluster(string? endpoint, params string[] peers)
     {
@@ -183,6 +203,22 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
         await using var service = await WebService.StartAsync(client, _name);
 
         Assert.Equal($"{Keys}{service.Address}", (await StoredAsync()).Key);
+    }
+
+    [Fact]
+    public async Task A_cluster_is_local_if_the_name_of_its_endpoint_resolves_to_loopback()
+    {
+        var host = Dns.GetHostName();
+        var lookup = Dns.GetHostAddressesAsync(host);
+        await Task.WhenAny(lookup);
+        var isLoopback = lookup.IsCompletedSuccessfully && (await lookup).Any(IPAddress.IsLoopback);
+        var log = new TestLog();
+
+        await using var service = await WebService.StartAsync(
+            WithTopology($"{host}:2379", [host]), _name, services => services.AddSingleton<ILoggerProvider>(log));
+        await Wait.UntilAsync(() => log.Lines.Any(line => line.Contains($"'{_name}'")));
+
+        Assert.Equal(isLoopback ? 1 : 0, await node.CountAsync(Keys));
     }
 
     // The client uses the local node, but reports this endpoint and these members.

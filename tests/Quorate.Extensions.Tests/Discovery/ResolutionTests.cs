@@ -158,7 +158,7 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
     [InlineData("https://login.example.com")]
     [InlineData("http://identity:8080")]
     [InlineData("http://[::1]:8080")]
-    public async Task Other_hosts_do_not_wait_for_the_first_read(string url)
+    public async Task Other_hosts_do_not_depend_on_the_first_read(string url)
     {
         var login = new TaskCompletionSource<ClientCredentials>();
         var client = node.Cluster.CreateClient(new()
@@ -173,6 +173,29 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
 
         Assert.Single(await caller.ResolveAsync(url, limit.Token));
         Assert.Empty(WarningsOf(log));
+    }
+
+    [Theory]
+    [InlineData(".eu", "")]
+    [InlineData("", ":8080")]
+    public async Task The_first_request_to_a_name_with_a_dot_or_a_port_finds_its_service(string domain, string port)
+    {
+        await node.Client.Kv.PutAsync($"services/{_name}{domain}/1", """{"Addr":"192.0.2.1:1"}""");
+        var login = new TaskCompletionSource<ClientCredentials>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var client = node.Cluster.CreateClient(new()
+        {
+            Credentials = ClientCredentials.FromCallback(token => new(login.Task.WaitAsync(token))),
+            CallTimeout = TimeSpan.FromHours(1),
+            LeaderTimeout = TimeSpan.FromHours(1),
+        });
+        await using var caller = await Caller.StartAsync(client, static services =>
+            services.AddQuorateServiceEndpointProvider(static one => one.FirstReadTimeout = TimeSpan.FromHours(1)));
+
+        var resolving = caller.ResolveAsync($"http://{_name}{domain}{port}");
+        await caller.ResolveAsync("http://127.0.0.1:8080").WaitAsync(Wait.Limit);
+        login.SetResult(ClientCredentials.FromPassword("app", "unused"));
+
+        Assert.Equal(["http://192.0.2.1:1/"], await resolving.WaitAsync(Wait.Limit));
     }
 
     [Fact]

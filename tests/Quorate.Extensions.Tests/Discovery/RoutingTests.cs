@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -91,6 +92,124 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
+    public async Task Services_that_set_their_addresses_to_one_gateway_all_stay_registered()
+    {
+        var gateway = await _fleet.StartAsync(_port, $"gateway{_orders}");
+        await using var orders = await StartBehindAsync(gateway, _orders);
+        await using var users = await StartBehindAsync(gateway, _users);
+        await _caller.CatchUpAsync();
+
+        foreach (var name in (string[])[_orders, _users, $"gateway{_orders}"])
+        {
+            Assert.Equal(gateway.Address, await _caller.TryGetAsync($"http://{name}"));
+        }
+    }
+
+    [Fact]
+    public async Task A_replica_that_stops_does_not_remove_another_behind_the_same_gateway()
+    {
+        var gateway = await _fleet.StartAsync(_port, _users);
+        await using var first = await StartBehindAsync(gateway, _orders);
+        var second = await StartBehindAsync(gateway, _orders);
+
+        await second.DisposeAsync();
+        await _caller.CatchUpAsync();
+
+        Assert.Equal(gateway.Address, await _caller.TryGetAsync($"http://{_orders}"));
+    }
+
+    [Fact]
+    public async Task An_explicit_address_of_the_own_server_is_lost_to_the_next_service_with_a_warning()
+    {
+        var orders = await _fleet.StartAsync(_port, isExplicit: true, _orders);
+        await orders.CrashAsync();
+
+        await _fleet.StartAsync(_port, isExplicit: true, _users);
+        await _caller.CatchUpAsync();
+
+        Assert.Null(await _caller.TrySendAsync(HttpMethod.Delete, $"http://{_orders}/items/7"));
+        Assert.Single(_log.LinesFrom(LogLevel.Warning), line => line.Contains(_orders) && line.Contains(_users));
+    }
+
+    [Fact]
+    public async Task A_request_waits_for_the_replacement_of_the_last_instance()
+    {
+        var old = await _fleet.StartAsync(_port, _orders);
+        var asksDns = false;
+        await using var caller = await StartCallerAsync(services => UseDns(
+            services.AddQuorateServiceEndpointProvider(static options => options.ReplacementTimeout = 2 * Wait.Limit),
+            (host, port) => (asksDns = host == _orders) ? null : port));
+        await caller.CatchUpAsync();
+        await node.Client.Kv.DeleteAsync($"services/{_orders}/{old.Address}");
+        await caller.CatchUpAsync();
+
+        var sending = caller.TrySendAsync(HttpMethod.Post, $"http://{_orders}", "body");
+        await Wait.UntilAsync(() => asksDns);
+        var next = await _fleet.StartAsync(Ports.Take(), _orders);
+
+        Assert.Equal(next.Address, await sending);
+        Assert.Single(_fleet.Runs);
+    }
+
+    [Theory]
+    [InlineData("GET", null, true)]
+    [InlineData("HEAD", null, true)]
+    [InlineData("OPTIONS", null, true)]
+    [InlineData("GET", "body", false)]
+    [InlineData("DELETE", null, false)]
+    public async Task Only_a_read_without_content_goes_to_another_instance_if_it_cannot_connect(
+        string method, string? body, bool isResent)
+    {
+        await _fleet.StartAsync(Ports.Take(), _orders);
+        await (await _fleet.StartAsync(_port, _orders)).CrashAsync();
+        await _caller.CatchUpAsync();
+
+        var responses = await Task.WhenAll(
+            Enumerable.Range(0, 8).Select(_ => _caller.TrySendAsync(new(method), $"http://{_orders}", body)));
+
+        Assert.Equal(isResent, !responses.Contains(null));
+    }
+
+    [Fact]
+    public async Task A_get_that_is_redirected_to_a_dead_address_is_not_sent_again()
+    {
+        await _fleet.StartAsync(Ports.Take(), _orders);
+        await _fleet.StartAsync(_port, _orders);
+        await _caller.CatchUpAsync();
+
+        Assert.Null(await _caller.TryGetAsync($"http://{_orders}/redirect-to-dead"));
+        Assert.Single(_fleet.Runs);
+    }
+
+    [Theory]
+    [InlineData("an avoided instance")]
+    [InlineData("DNS")]
+    [InlineData("configuration")]
+    public async Task An_expired_address_is_not_preferred_to(string rival)
+    {
+        var (expired, port) = (await _fleet.StartAsync(_port, _orders), Ports.Take());
+        var other = await _fleet.StartAsync(port, rival == "an avoided instance" ? _orders : _users);
+        await using var caller = await StartCallerAsync(services => UseDns(services, (host, asked) =>
+            host == _orders && rival == "DNS" ? port : asked == port || asked == _port ? asked : null));
+        if (rival == "configuration")
+        {
+            caller.Get<IConfiguration>()[$"Services:{_orders}:http"] = $"http://{_orders}";
+        }
+
+        await caller.CatchUpAsync();
+        await ExpireAsync($"services/{_orders}/{expired.Address}");
+        await caller.CatchUpAsync();
+
+        Assert.Null(await caller.TrySendAsync(HttpMethod.Post, $"http://{_orders}/redirect-to-dead"));
+        Assert.Null(await caller.TrySendAsync(HttpMethod.Post, $"http://{_orders}/drop"));
+        Assert.Equal(
+            rival == "configuration" ? null : other.Address,
+            await caller.TrySendAsync(HttpMethod.Delete, $"http://{_orders}/items/7"));
+        Assert.Equal(rival == "configuration" ? 0 : 3, _fleet.Runs.Count);
+        Assert.DoesNotContain(_fleet.Runs, run => rival == "DNS" && run.Service == _orders);
+    }
+
+    [Fact]
     public async Task An_address_from_configuration_is_used_although_its_registration_was_removed()
     {
         var orders = await _fleet.StartAsync(_port, _orders);
@@ -129,7 +248,7 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
         await crashed.CrashAsync();
         await _caller.CatchUpAsync();
 
-        await Wait.UntilAsync(async () => await _caller.TryGetAsync($"http://{_orders}") is null);
+        await Wait.UntilAsync(async () => await _caller.TrySendAsync(HttpMethod.Post, $"http://{_orders}") is null);
         Assert.All(await SendEightAsync(_caller), address => Assert.Equal(alive.Address, address));
         _clock.AdjustTime(_clock.Start.AddSeconds(5));
         Assert.Single(await SendEightAsync(_caller), static address => address is null);
@@ -264,9 +383,35 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     private Task<App> StartCallerAsync(Action<IServiceCollection>? add = null) =>
         Caller.StartAsync(node.Client, services =>
         {
-            services.AddSingleton<TimeProvider>(_clock).AddSingleton<ILoggerProvider>(_log);
+            services.AddSingleton<TimeProvider>(_clock).AddSingleton<ILoggerProvider>(_log)
+                .AddQuorateServiceEndpointProvider(static options => options.ReplacementTimeout = TimeSpan.Zero);
             add?.Invoke(services);
         });
+
+    // The callback replaces DNS: it maps a host and a port to a loopback port, or to null if the host is unknown.
+    private static void UseDns(IServiceCollection services, Func<string, int, int?> resolve) => services
+        .AddHttpClient("").UseSocketsHttpHandler((handler, _) => handler.ConnectCallback = async (to, token) =>
+        {
+            var port = resolve(to.DnsEndPoint.Host, to.DnsEndPoint.Port)
+                ?? throw new SocketException((int)SocketError.HostNotFound);
+            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            await socket.ConnectAsync(System.Net.IPAddress.Loopback, port, token);
+            return new NetworkStream(socket, ownsSocket: true);
+        });
+
+    private async Task<App> StartBehindAsync(Fleet.Instance gateway, string name)
+    {
+        var log = new TestLog();
+        var app = await App.StartAsync(node.Client, services => services.AddSingleton<ILoggerProvider>(log)
+            .AddQuorateRegistration(name, options =>
+            {
+                options.Addresses.Add($"http://{gateway.Address}");
+                (options.CheckInterval, options.LeaseDuration, options.DrainDelay) =
+                    (TimeSpan.FromHours(1), TimeSpan.FromHours(1), TimeSpan.Zero);
+            }));
+        await log.AwaitAsync("Registered");
+        return app;
+    }
 
     private Task<string?[]> SendEightAsync(App caller) => Task.WhenAll(
         Enumerable.Range(0, 8).Select(_ => caller.TrySendAsync(HttpMethod.Post, $"http://{_orders}", "x")));
