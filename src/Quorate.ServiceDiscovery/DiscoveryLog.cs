@@ -46,6 +46,12 @@ internal static partial class DiscoveryLog
 
     [LoggerMessage(415, LogLevel.Warning,
         "Ignoring the registration {Key}, because another application has since registered its address as {NewerKey}. "
-        + "If both are running behind one gateway, set Addresses in AddQuorateRegistration to the gateway's URL.")]
+        + "If both are running behind one gateway, set SharesAddresses in AddQuorateRegistration.")]
     public static partial void RegistrationSuperseded(this ILogger logger, string key, string newerKey);
+
+    [LoggerMessage(416, LogLevel.Warning,
+        "Ignoring the registration {Key}, because it is a loopback address of the machine '{Machine}'. Make that "
+        + "application listen on another address, for example with ASPNETCORE_URLS=http://*:8080, or set Addresses in "
+        + "AddQuorateRegistration.")]
+    public static partial void RegistrationOnAnotherMachine(this ILogger logger, string key, string? machine);
 }

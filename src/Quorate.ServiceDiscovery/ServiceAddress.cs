@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.ServiceDiscovery;
@@ -15,8 +16,17 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
 
     public string Authority => $"{Host}:{Port}";
 
-    /// <summary>Whether other applications may use the address too, because it may be that of a gateway.</summary>
+    /// <summary>Whether the application declares that other services use the address too, as with a gateway.</summary>
     public bool IsShared { get; init; }
+
+    /// <summary>Whether replicas of the service may register the address too. This is not stored.</summary>
+    public bool MayHaveReplicas { get; init; }
+
+    /// <summary>The host name of the only machine on which the address is valid, or null for all machines.</summary>
+    public string? Machine { get; init; }
+
+    public bool IsOnAnotherMachine =>
+        Machine is not null && !Machine.Equals(Dns.GetHostName(), StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Decodes a registration and the ID of its application, or returns null if it is invalid.</summary>
     public static (ServiceAddress Address, string? Owner)? Decode(Bytes value)
@@ -26,8 +36,9 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
             using var json = JsonDocument.Parse(value.Memory);
             var scheme = FindText(json.RootElement, "Metadata");
             var isShared = FindText(json.RootElement, "Kind") == SharedKind;
+            var machine = FindText(json.RootElement, "Machine");
             return Parse(FindText(json.RootElement, "Addr") ?? "", IsHttp(scheme) ? scheme : null) is { } address
-                ? (address with { IsShared = isShared }, FindText(json.RootElement, "Owner"))
+                ? (address with { IsShared = isShared, Machine = machine }, FindText(json.RootElement, "Owner"))
                 : null;
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
@@ -53,6 +64,11 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
         if (IsShared)
         {
             json["Kind"] = SharedKind;
+        }
+
+        if (Machine is not null)
+        {
+            json["Machine"] = Machine;
         }
 
         return json.ToJsonString();

@@ -12,9 +12,17 @@ public sealed class ServiceRegistrationOptions
     /// <summary>
     /// Gets the URLs to register, such as <c>https://orders1.example.com:8443</c> or <c>http://*:8080</c>. If the list
     /// is empty, the addresses that the web server listens on are registered, but loopback addresses only if the
-    /// cluster is on this machine. Several applications may list an address that is not their own, such as a gateway's.
+    /// cluster is on this machine.
     /// </summary>
     public IList<string> Addresses { get; } = [];
+
+    /// <summary>
+    /// Gets or sets whether other services use the registered addresses at the same time, as they do with a gateway.
+    /// Otherwise, an address belongs to the application that registered it last. Do not set this for a mapped port:
+    /// after a crash, a shared address gets requests until the lease expires, even if another service has taken it.
+    /// </summary>
+    /// <value>The default is <see langword="false"/>.</value>
+    public bool SharesAddresses { get; set; }
 
     /// <summary>Gets or sets the DNS name or IP address that replaces a wildcard host such as <c>*</c>.</summary>
     /// <value>The default is the address of the first network interface that has a gateway.</value>

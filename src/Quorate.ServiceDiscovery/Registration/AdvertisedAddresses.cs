@@ -27,8 +27,14 @@ internal static class AdvertisedAddresses
         ServiceAddress Advertise(string url)
         {
             var advertised = ReplaceWildcard(url, options.Host);
+            var isExplicit = options.Addresses.Count > 0;
             return ServiceAddress.Parse(advertised, scheme: null) is { Scheme: not null } address
-                ? address with { IsShared = options.Addresses.Count > 0 && !IsOwn(address, advertised != url) }
+                ? address with
+                {
+                    IsShared = options.SharesAddresses,
+                    MayHaveReplicas = options.SharesAddresses || (isExplicit && !IsOwn(address, advertised != url)),
+                    Machine = !isExplicit && IsLoopback(new Uri($"{address}")) ? Dns.GetHostName() : null,
+                }
                 : throw new InvalidOperationException(
                     $"The service '{service}' cannot be registered at '{advertised}'. Check its Addresses and Host: an "
                     + "address must look like http://host:8080 or https://host:8443.");

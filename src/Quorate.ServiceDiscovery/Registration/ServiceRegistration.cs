@@ -73,14 +73,27 @@ internal sealed class ServiceRegistration(
         {
             _ when _isUnreachable => HealthCheckResult.Unhealthy(LoopbackOnly),
             null when !_wasRegistered => HealthCheckResult.Unhealthy($"The service '{name}' is not registered yet."),
+            { } failure when !_wasRegistered && !IsOutage(failure) => HealthCheckResult.Unhealthy(
+                $"Failed to read and write the keys under '{Keys}': {failure.Message}", failure),
             var failure => LoopHealth.Of(failure, $"read and write the keys under '{Keys}'"),
         });
 
     /// <summary>Removes the registration in the background, if the host is disposed without having stopped.</summary>
     public void Dispose() => _ = StopAsync(CancellationToken.None);
 
+    // During an outage, callers keep their last known endpoints. After any other failure, they would see the old
+    // instances leave and no new one arrive.
+    private static bool IsOutage(QuorateException failure) =>
+        failure.Reason is QuorateErrorReason.NoLeader or QuorateErrorReason.Unreachable or QuorateErrorReason.Timeout;
+
     private string KeyOf(ServiceAddress address) =>
-        address.IsShared && _hasKeySuffix ? $"{Keys}{address.Authority}/{_owner}" : $"{Keys}{address.Authority}";
+        _hasKeySuffix && (address.MayHaveReplicas || address.Machine is not null)
+            ? $"{Keys}{address.Authority}/{_owner}"
+            : $"{Keys}{address.Authority}";
+
+    private bool IsHeldByReplica(ServiceAddress address, KeyValue stored) => address.MayHaveReplicas
+        ? stored.Value != address.Encode(_owner)
+        : address.Machine is not null && ServiceAddress.Decode(stored.Value) is { Address.IsOnAnotherMachine: true };
 
     private async Task RunAsync()
     {
@@ -153,9 +166,9 @@ internal sealed class ServiceRegistration(
         var read = new Txn { Then = [.. _addresses.Select(address => new Op.Get(KeyOf(address)))] };
         var response = await _client.Kv.TxnAsync(read, _stopping.Token).ConfigureAwait(false);
 
-        // Replicas behind one gateway need separate keys, or the last one to register would remove them all.
-        if (!_hasKeySuffix && _addresses.Zip(response.Answers).Any(one => one.First.IsShared
-            && one.Second is GetAnswer { First: { } stored } && stored.Value != one.First.Encode(_owner)))
+        // Replicas with one address need separate keys, or the last one to register would remove them all.
+        if (!_hasKeySuffix && _addresses.Zip(response.Answers)
+            .Any(one => one.Second is GetAnswer { First: { } stored } && IsHeldByReplica(one.First, stored)))
         {
             (_hasKeySuffix, _isRegistered) = (true, false);
             return false;

@@ -48,11 +48,13 @@ internal sealed class Candidates(ServiceCatalog catalog, string host, Uri resolv
         }
     }
 
-    /// <summary>Returns a registered instance that the request has not tried, after one failed to connect.</summary>
+    /// <summary>Returns an instance that the request has not tried, after one failed to connect.</summary>
     public Choice? ChooseAfter(Choice failed)
     {
         _tried.Add(failed.Instance.Address.Authority);
-        return PickReachable(Registered().Where(one => !_tried.Contains(one.Address.Authority)));
+        return PickReachable(Registered().Where(IsUntried)) ?? Report(PickReachable(Expired().Where(IsUntried)));
+
+        bool IsUntried(ServiceInstance one) => !_tried.Contains(one.Address.Authority);
     }
 
     private IEnumerable<ServiceInstance> Registered()
@@ -66,8 +68,10 @@ internal sealed class Candidates(ServiceCatalog catalog, string host, Uri resolv
         .Where(static one => one.MayBeUsed is { Result: true }).Select(static one => one.Instance).Shuffle();
 
     // An instance that is avoided after a slow or broken response is still running, and still owns its address.
+    // Silence changes only the order, and never moves a request to an instance that has failed.
     private Choice? PickReachable(IEnumerable<ServiceInstance> instances) =>
-        Pick(instances, one => one.TryUse(catalog.Time)) ?? Pick(instances, static one => !one.IsUnreachable);
+        Pick(instances, one => one.TryPrefer(catalog.Time, mayProbe: one.IsAt(resolved)))
+        ?? Pick(instances, one => one.TryUse(catalog.Time)) ?? Pick(instances, static one => !one.IsUnreachable);
 
     private Choice? Pick(IEnumerable<ServiceInstance> instances, Func<ServiceInstance, bool>? accepts = null) => (
         from scheme in schemes

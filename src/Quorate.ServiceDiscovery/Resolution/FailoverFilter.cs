@@ -18,9 +18,6 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
 {
     private static readonly HttpRequestOptionsKey<Route> RouteKey = new("Quorate.ServiceDiscovery.Route");
 
-    // A timeout in an outer handler looks like any other cancellation. One that comes sooner is no sign of a fault.
-    private static readonly TimeSpan SilenceMin = TimeSpan.FromSeconds(1);
-
     /// <inheritdoc/>
     public Action<HttpMessageHandlerBuilder> Configure(Action<HttpMessageHandlerBuilder> next) => builder =>
     {
@@ -41,6 +38,10 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
         /// <summary>Whether no provider knew the service, so that its name was left to DNS.</summary>
         public bool IsLeftToDns(Uri resolved) => (resolved.Host == Name || resolved.Host == Original.Host)
             && (resolved.IsDefaultPort || resolved.Port == Original.Port);
+
+        /// <summary>Whether the URL is the one that the caller would use without any registrations.</summary>
+        public bool IsOwnName(Uri resolved) =>
+            IsLeftToDns(resolved) && (Original.IsDefaultPort || resolved.Port == Original.Port);
     }
 
     private sealed class RouteRecorder : DelegatingHandler
@@ -78,6 +79,9 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
             HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
         };
 
+        private static bool IsConnectTimeout(Exception error, CancellationToken cancellationToken) =>
+            error is OperationCanceledException && !cancellationToken.IsCancellationRequested;
+
         // Returns null to leave the URL as it is. The URL may be out of date: if the resilience handler follows service
         // discovery, its retries name the same instance, even after that has left the catalog.
         private Candidates? FindCandidates(Route route, Uri resolved)
@@ -86,7 +90,10 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
             var (registered, removed) = Catalog.Find(route.Original.Host);
             ServiceInstance[] offered =
                 [.. registered.Concat(removed.Select(static one => one.Instance)).Where(static one => one.IsOffered)];
-            var isOffered = offered.Any(one => one.IsAt(resolved));
+
+            // A removed instance may have had the service's own DNS name, which stays valid unless another has it now.
+            var isOffered = offered.Any(one => one.IsAt(resolved))
+                && (!route.IsOwnName(resolved) || Catalog.IsRegistered(resolved));
             var isLeftToDns = !isOffered && route.IsLeftToDns(resolved);
             if (isLeftToDns ? offered.Length == 0 : !isOffered && !route.UsesCatalog)
             {
@@ -162,7 +169,8 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
                 {
                     return await SendToAsync(request, choice.Instance, url, cancellationToken).ConfigureAwait(false);
                 }
-                catch (HttpRequestException error) when (mayResend && IsConnectError(error))
+                catch (Exception error)
+                    when (mayResend && (IsConnectError(error) || IsConnectTimeout(error, cancellationToken)))
                 {
                     if (!ReferenceEquals(request.RequestUri, url) || candidates.ChooseAfter(choice) is not { } next)
                     {
@@ -177,8 +185,9 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
         private async Task<HttpResponseMessage> SendToAsync(
             HttpRequestMessage request, ServiceInstance instance, Uri url, CancellationToken cancellationToken)
         {
-            var (responses, sentAt) = (instance.Responses, Catalog.Time.GetTimestamp());
             request.RequestUri = url;
+            var sentAt = Catalog.Time.GetTimestamp();
+            var responses = instance.OnSending(sentAt);
             try
             {
                 var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
@@ -187,9 +196,11 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
             }
             catch (Exception error) when (error is HttpRequestException or OperationCanceledException)
             {
-                var isSilent = instance.Responses == responses && Catalog.Time.GetElapsedTime(sentAt) >= SilenceMin;
+                // A timeout in an outer handler looks like any other cancellation. An early one is no sign of a fault.
+                var isSilent = instance.Responses == responses
+                    && Catalog.Time.GetElapsedTime(sentAt) >= ServiceInstance.SilenceMin;
                 var isCanceled = cancellationToken.IsCancellationRequested;
-                var isConnectTimeout = !isCanceled && error is OperationCanceledException;
+                var isConnectTimeout = IsConnectTimeout(error, cancellationToken);
                 if (request.RequestUri?.Authority != url.Authority)
                 {
                     // The instance responded with a redirect, and its target failed.
@@ -203,6 +214,10 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
                 }
 
                 throw;
+            }
+            finally
+            {
+                instance.OnFinished(responses);
             }
         }
     }

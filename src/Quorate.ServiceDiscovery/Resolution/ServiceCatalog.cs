@@ -73,6 +73,9 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
             [.. state.Removals[service].Where(one => one.IsRecent(Time))]);
     }
 
+    /// <summary>Returns whether any service is registered at the address of a URL.</summary>
+    public bool IsRegistered(Uri url) => _state.Registered.Any(one => one.IsAt(url));
+
     /// <inheritdoc/>
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)

@@ -1,3 +1,4 @@
+using System.Text;
 using Quorate.Client;
 
 namespace Quorate.ServiceDiscovery;
@@ -12,9 +13,17 @@ internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAd
     /// <summary>How long other instances are preferred after a failure.</summary>
     public static readonly TimeSpan AvoidanceTime = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a request must go without any response from the instance to suggest a fault.</summary>
+    public static readonly TimeSpan SilenceMin = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
     private long? _avoidedSince;
     private long _responses;
+
+    // Counts only the requests that were sent after the last response, so that an older long poll has no effect.
+    private int _pending;
+    private long _pendingSince;
+    private long _lastUsedAt;
     private bool _isFallback;
     private volatile bool _isOffered;
     private volatile bool _isUnreachable;
@@ -38,6 +47,10 @@ internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAd
 
     public long Responses => Volatile.Read(ref _responses);
 
+    // Replicas that have one address append their owner to the same key.
+    private string KeyWithoutSuffix => Encoding.UTF8.GetString(stored.Key.Span) is var key && owner is not null
+        && key.EndsWith($"/{owner}", StringComparison.Ordinal) ? key[..^(owner.Length + 1)] : key;
+
     public bool IsAt(Uri url) => address.Host == url.Host && address.Port == url.Port;
 
     /// <summary>Whether the instance can serve a request with this scheme.</summary>
@@ -46,11 +59,11 @@ internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAd
     /// <summary>
     /// Whether this registration shows that the application of another one at the same address is gone. A key without
     /// a lease, such as an alias that an operator wrote, does not stand for a running application. Nor does a
-    /// shared address.
+    /// shared address, and replicas of one service do not replace each other.
     /// </summary>
     public bool Supersedes(ServiceInstance other) => stored.ModRevision > other.Stored.ModRevision
         && owner != other.Owner && stored.Lease != LeaseId.None && other.Stored.Lease != LeaseId.None
-        && !address.IsShared && !other.Address.IsShared;
+        && !address.IsShared && !other.Address.IsShared && KeyWithoutSuffix != other.KeyWithoutSuffix;
 
     /// <summary>
     /// Returns whether to send a request here. After a failure, one request per <see cref="AvoidanceTime"/> is allowed
@@ -70,11 +83,57 @@ internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAd
         }
     }
 
+    /// <summary>
+    /// Like <see cref="TryUse"/>, but also limits an instance that has been silent for <see cref="SilenceMin"/> with a
+    /// request pending. It still gets one request per <see cref="AvoidanceTime"/>, because it may only be slow.
+    /// </summary>
+    /// <param name="time">The clock.</param>
+    /// <param name="mayProbe">Whether the request may test an instance that has failed or is silent.</param>
+    public bool TryPrefer(TimeProvider time, bool mayProbe)
+    {
+        lock (_gate)
+        {
+            var isSilent = _pending > 0 && time.GetElapsedTime(_pendingSince) >= SilenceMin;
+            if (!isSilent && _avoidedSince is null)
+            {
+                return true;
+            }
+
+            if (!mayProbe || (isSilent && time.GetElapsedTime(_lastUsedAt) < AvoidanceTime) || !TryUse(time))
+            {
+                return false;
+            }
+
+            _lastUsedAt = time.GetTimestamp();
+            return true;
+        }
+    }
+
+    /// <summary>Records a pending request. Returns <see cref="Responses"/>, for <see cref="OnFinished"/>.</summary>
+    public long OnSending(long timestamp)
+    {
+        lock (_gate)
+        {
+            (_pendingSince, _lastUsedAt) = (_pending == 0 ? timestamp : _pendingSince, timestamp);
+            _pending++;
+            return _responses;
+        }
+    }
+
+    /// <summary>Records that a request is no longer pending, whatever its result.</summary>
+    public void OnFinished(long responsesBefore)
+    {
+        lock (_gate)
+        {
+            _pending -= responsesBefore == _responses ? 1 : 0;
+        }
+    }
+
     public void OnResponded()
     {
         lock (_gate)
         {
-            (_avoidedSince, _responses, _isUnreachable) = (null, _responses + 1, false);
+            (_avoidedSince, _responses, _pending, _isUnreachable) = (null, _responses + 1, 0, false);
         }
     }
 

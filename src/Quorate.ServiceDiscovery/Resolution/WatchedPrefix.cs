@@ -119,6 +119,12 @@ internal sealed class WatchedPrefix(
     {
         if (ServiceAddress.Decode(stored.Value) is var (address, owner))
         {
+            if (address.IsOnAnotherMachine)
+            {
+                logger.RegistrationOnAnotherMachine(Interval.Show(stored.Key), address.Machine);
+                return null;
+            }
+
             var rest = Encoding.UTF8.GetString(stored.Key.Span[Encoding.UTF8.GetByteCount(prefix)..]);
             return new ServiceInstance(serviceOf(rest), stored, address, owner);
         }

@@ -77,6 +77,10 @@ internal sealed class Fleet(IQuorateClient client) : IAsyncDisposable
             context.Features.Get<IConnectionSocketFeature>()!.Socket.Shutdown(SocketShutdown.Send);
             _ = path == "/crash" ? instance.CrashAsync() : Task.CompletedTask;
         }
+        else if (path == "/poll")
+        {
+            await Task.Delay(Timeout.Infinite, context.RequestAborted);
+        }
         else if (path is "/redirect" or "/redirect-to-dead")
         {
             var target = path == "/redirect" ? "/result" : $"http://127.0.0.1:{_deadPort}/result";

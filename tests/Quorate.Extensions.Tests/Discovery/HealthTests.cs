@@ -68,6 +68,23 @@ public sealed class HealthTests : ClusterFixture
     }
 
     [Fact]
+    public async Task A_new_instance_that_cannot_register_in_an_available_cluster_is_unhealthy()
+    {
+        var credentials = ClientCredentials.FromCallback(static _ => throw new IOException("no identity provider"));
+        await using var app = await App.StartAsync(
+            Cluster.CreateClient(new TestClusterOptions().Client with { Credentials = credentials }),
+            static services => AddRegistration(services).AddHealthChecks());
+
+        HealthReportEntry entry = default;
+        await Wait.UntilAsync(async () =>
+            (entry = (await app.Get<HealthCheckService>().CheckHealthAsync()).Entries.Single().Value).Exception
+            is QuorateException { Reason: QuorateErrorReason.Unauthenticated });
+
+        Assert.Equal(HealthStatus.Unhealthy, entry.Status);
+        Assert.Contains("no identity provider", entry.Description);
+    }
+
+    [Fact]
     public async Task A_caller_that_may_read_only_its_targets_is_degraded()
     {
         var (root, user) = (await AddUserAsync("root"), await AddUserAsync("app"));

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Reflection;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
@@ -24,7 +25,10 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
 
         Assert.Equal($"{Keys}{service.Address}", stored.Key);
         Assert.Matches(
-            $$"""^\{"Op":0,"Addr":"{{service.Address}}","Metadata":"http","Owner":"[0-9a-f]{32}"\}$""",
+            $$"""^\{"Op":0,"Addr":"{{service.Address}}","Metadata":"http","Owner":"[0-9a-f]{32}","""
+            + $$"""
+                "Machine":"{{Regex.Escape(Dns.GetHostName())}}"\}$
+                """,
             $"{stored.Value}");
         Assert.NotEqual(LeaseId.None, stored.Lease);
     }
@@ -189,6 +193,7 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
             client, _name, configure: static options => options.Addresses.Add("http://localhost:5000"));
 
         Assert.Equal($"{Keys}localhost:5000", (await StoredAsync()).Key);
+        Assert.DoesNotContain("Machine", $"{(await StoredAsync()).Value}");
     }
 
     [Theory]
@@ -219,6 +224,35 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
         await Wait.UntilAsync(() => log.Lines.Any(line => line.Contains($"'{_name}'")));
 
         Assert.Equal(isLoopback ? 1 : 0, await node.CountAsync(Keys));
+    }
+
+    [Fact]
+    public async Task A_loopback_address_of_another_machine_is_ignored_and_does_not_replace_the_local_one()
+    {
+        var (port, log) = (Ports.Take(), new TestLog());
+        var key = $"{Keys}127.0.0.1:{port}";
+        var value = $$"""{"Addr":"127.0.0.1:{{port}}","Owner":"other","Machine":"other.invalid"}""";
+        await using var fleet = new Fleet(node.Client);
+        await using var caller = await Caller.StartAsync(node.Client, s => s.AddSingleton<ILoggerProvider>(log));
+        await fleet.StartAsync(port, $"frontend{_name}");
+
+        await node.Client.Kv.PutAsync(key, value, new PutOptions { TimeToLive = TimeSpan.FromHours(1) });
+        await caller.CatchUpAsync();
+
+        Assert.Null(await caller.TrySendAsync(HttpMethod.Delete, $"http://{_name}"));
+        Assert.NotNull(await caller.TryGetAsync($"http://frontend{_name}"));
+        Assert.Single(log.LinesFrom(LogLevel.Warning), line => line.Contains(key) && line.Contains("other.invalid"));
+    }
+
+    [Fact]
+    public async Task Replicas_on_two_machines_keep_separate_keys_for_one_loopback_address()
+    {
+        await using var service = await WebService.StartAsync(node.Client, _name);
+        var key = (await StoredAsync()).Key;
+
+        await node.Client.Kv.PutAsync(key, $$"""{"Addr":"{{service.Address}}","Machine":"other.invalid"}""");
+
+        await node.UntilCountAsync(Keys, 2);
     }
 
     // The client uses the local node, but reports this endpoint and these members.

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Quorate.Client;
 using Quorate.Extensions.Tests.Integrations;
+using Quorate.ServiceDiscovery;
 
 namespace Quorate.Extensions.Tests.Discovery;
 
@@ -95,13 +96,118 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     public async Task Services_that_set_their_addresses_to_one_gateway_all_stay_registered()
     {
         var gateway = await _fleet.StartAsync(_port, $"gateway{_orders}");
-        await using var orders = await StartBehindAsync(gateway, _orders);
-        await using var users = await StartBehindAsync(gateway, _users);
+        await using var orders = await StartBehindAsync(gateway, _orders, Share);
+        await using var users = await StartBehindAsync(gateway, _users, Share);
         await _caller.CatchUpAsync();
 
         foreach (var name in (string[])[_orders, _users, $"gateway{_orders}"])
         {
             Assert.Equal(gateway.Address, await _caller.TryGetAsync($"http://{name}"));
+        }
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task A_mapped_port_is_lost_to_the_next_service_unless_either_shares_it(bool byOld, bool byNew)
+    {
+        var mapped = await _fleet.StartAsync(_port, $"mapped{_orders}");
+        await using var orders = await StartBehindAsync(mapped, _orders, byOld ? Share : null);
+        await using var users = await StartBehindAsync(mapped, _users, byNew ? Share : null);
+        await _caller.CatchUpAsync();
+
+        var response = await _caller.TrySendAsync(HttpMethod.Delete, $"http://{_orders}/items/7");
+
+        Assert.Equal(byOld || byNew ? mapped.Address : null, response);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_own_dns_name_of_a_service_outlasts_its_registration_unless_another_has_it(bool isTaken)
+    {
+        var server = await _fleet.StartAsync(_port, _users);
+        var value = $$"""{"Addr":"{{_orders}}:80","Metadata":"http"}""";
+        await node.Client.Kv.PutAsync($"services/{_orders}/1", value);
+        await using var caller = await StartCallerAsync(services => UseDns(services, (_, _) => _port));
+        await caller.CatchUpAsync();
+        Assert.Equal(server.Address, await caller.TryGetAsync($"http://{_orders}"));
+
+        await node.Client.Kv.DeleteAsync($"services/{_orders}/1");
+        await (isTaken ? node.Client.Kv.PutAsync($"services/{_users}/1", value) : Task.CompletedTask);
+        await caller.CatchUpAsync();
+
+        Assert.Equal(isTaken ? null : server.Address, await caller.TryGetAsync($"http://{_orders}"));
+    }
+
+    [Theory]
+    [InlineData("healthy")]
+    [InlineData("expired")]
+    public async Task A_silent_instance_gives_way_only_to_a_registered_one_and_for_five_seconds(string rival)
+    {
+        var slow = await _fleet.StartAsync(_port, _orders);
+        await _caller.CatchUpAsync();
+        using var http = _caller.Get<IHttpClientFactory>().CreateClient();
+        http.Timeout = Timeout.InfiniteTimeSpan;
+        var polling = http.GetAsync($"http://{_orders}/poll");
+        await Wait.UntilAsync(() => !_fleet.Runs.IsEmpty);
+        var other = await _fleet.StartAsync(Ports.Take(), _orders);
+        await (rival == "expired" ? ExpireAsync($"services/{_orders}/{other.Address}") : Task.CompletedTask);
+        await _caller.CatchUpAsync();
+
+        _clock.AdjustTime(_clock.Start.AddSeconds(1));
+        var whileSilent = await SendEightAsync(_caller);
+        _clock.AdjustTime(_clock.Start.AddSeconds(5));
+        var later = await SendEightAsync(_caller);
+        _clock.AdjustTime(_clock.Start.AddSeconds(7));
+
+        Assert.All(whileSilent, one => Assert.Equal(rival == "healthy" ? other.Address : slow.Address, one));
+        Assert.Contains(slow.Address, later);
+        Assert.Contains(slow.Address, await SendEightAsync(_caller));
+        Assert.False(polling.IsCompleted);
+    }
+
+    [Theory]
+    [InlineData("GET", 2)]
+    [InlineData("DELETE", 1)]
+    public async Task Only_a_read_goes_to_another_instance_after_a_connect_timeout(string method, int expected)
+    {
+        await node.Client.Kv.PutAsync($"services/{_orders}/1", """{"Addr":"silent1.invalid:1"}""");
+        await node.Client.Kv.PutAsync($"services/{_orders}/2", """{"Addr":"silent2.invalid:1"}""");
+        var attempts = 0;
+        await using var caller = await StartCallerAsync(services => services.AddHttpClient("").UseSocketsHttpHandler(
+            (handler, _) => (handler.ConnectCallback, handler.ConnectTimeout) =
+                (ConnectAsync, TimeSpan.FromMilliseconds(10))));
+        await caller.CatchUpAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => caller.TrySendAsync(new(method), $"http://{_orders}"));
+
+        Assert.Equal(expected, attempts);
+
+        async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken token)
+        {
+            Interlocked.Increment(ref attempts);
+            await Task.Delay(Timeout.Infinite, token);
+            throw new UnreachableException();
+        }
+    }
+
+    [Fact]
+    public async Task A_get_goes_to_the_next_expired_instance_if_it_cannot_connect()
+    {
+        var alive = await _fleet.StartAsync(_port, _orders);
+        await node.Client.Kv.PutAsync($"services/{_orders}/dead", """{"Addr":"dead.invalid:1"}""");
+        await _caller.CatchUpAsync();
+        await Task.WhenAll(ExpireAsync($"services/{_orders}/dead"), ExpireAsync($"services/{_orders}/{alive.Address}"));
+        await _caller.CatchUpAsync();
+        await Wait.UntilAsync(async () => await _caller.TryGetAsync($"http://{_orders}") == alive.Address);
+
+        for (var seconds = 0; seconds < 60; seconds++)
+        {
+            _clock.AdjustTime(_clock.Start.AddSeconds(seconds));
+            Assert.Equal(alive.Address, await _caller.TryGetAsync($"http://{_orders}"));
         }
     }
 
@@ -399,13 +505,17 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
             return new NetworkStream(socket, ownsSocket: true);
         });
 
-    private async Task<App> StartBehindAsync(Fleet.Instance gateway, string name)
+    private static void Share(ServiceRegistrationOptions options) => options.SharesAddresses = true;
+
+    private async Task<App> StartBehindAsync(
+        Fleet.Instance gateway, string name, Action<ServiceRegistrationOptions>? configure = null)
     {
         var log = new TestLog();
         var app = await App.StartAsync(node.Client, services => services.AddSingleton<ILoggerProvider>(log)
             .AddQuorateRegistration(name, options =>
             {
                 options.Addresses.Add($"http://{gateway.Address}");
+                configure?.Invoke(options);
                 (options.CheckInterval, options.LeaseDuration, options.DrainDelay) =
                     (TimeSpan.FromHours(1), TimeSpan.FromHours(1), TimeSpan.Zero);
             }));
