@@ -196,7 +196,7 @@ public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>, ID
                 rivals++;
                 await _kv.IncrementAsync(_key);
             }
-            else if (method is "Range" or "LeaseGrant" or "LeaseRevoke" || reservations++ > 0)
+            else if (method is not ("Begin" or "Read" or "Reserve") || reservations++ > 0)
             {
                 await Task.Yield();
             }
