@@ -197,7 +197,8 @@ internal sealed class Application : IAsyncDisposable
         var report = await _host!.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(stop);
         if (report.Status != HealthStatus.Healthy)
         {
-            throw new Workloads.UnavailableException($"{report.Status}: {report.Entries.Values.Single().Description}");
+            var worst = report.Entries.Values.MinBy(static entry => entry.Status);
+            throw new Workloads.UnavailableException($"{report.Status}: {worst.Description}");
         }
     }
 
