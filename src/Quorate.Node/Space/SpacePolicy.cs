@@ -60,9 +60,9 @@ internal static class SpacePolicy
             : SpaceVerdict.Reject;
     }
 
-    /// <summary>Whether a member's memory is half used, and history is a notable part of that.</summary>
+    /// <summary>Whether nearly half of a member's memory is used, and history is a notable part of that.</summary>
     public static bool IsMemoryLow(SpaceBudget budget, long usedBytes, long limitBytes) =>
-        usedBytes >= limitBytes / 2 && budget.Memory.FreeableBytes >= usedBytes / 10;
+        usedBytes >= limitBytes / 100 * 47 && budget.Memory.FreeableBytes >= usedBytes / 10;
 
     private static bool CanCompactPrefix(SpaceBudget budget) => budget.Root.FeatureLevel >= FloorTable.PrefixLevel;
 

@@ -92,11 +92,12 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
     }
 
     [Theory]
-    [InlineData(49, 100, "")]
+    [InlineData(46, 100, "")]
+    [InlineData(47, 100, "all: 0 for Memory")]
     [InlineData(55, 1, "")]
     [InlineData(55, 100, "all: 0 for Memory")]
     [InlineData(95, 1, "all: 0 for Memory")]
-    public void Memory_takes_small_revisions_from_half_of_its_limit_and_a_large_one_only_near_the_alarm(
+    public void Memory_takes_small_revisions_from_nearly_half_of_its_limit_and_a_large_one_only_near_the_alarm(
         int percent, int deletes, string expected)
     {
         foreach (var key in Enumerable.Range(100, 100))
@@ -110,6 +111,16 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
         }
 
         Assert.Equal(expected, Decide(usage => usage with { MemoryBytes = percent * 200, MemoryLimitBytes = 20_000 }));
+    }
+
+    [Fact]
+    public void Memory_takes_the_older_half_of_the_history()
+    {
+        Overwrite("data/0", count: 101, valueBytes: 1);
+
+        var decided = Decide(usage => usage with { MemoryBytes = 11_000, MemoryLimitBytes = 20_000 });
+
+        Assert.Equal("all: 50 for Memory", decided);
     }
 
     [Theory]
