@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Quorate.Client;
 
-namespace Quorate.Extensions;
+namespace Shared;
 
 /// <summary>
 /// The health check of a background loop. It is unhealthy while the cluster denies the loop, which only an operator can
