@@ -22,14 +22,17 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
     /// <summary>Whether replicas of the service may register the address too. This is not stored.</summary>
     public bool MayHaveReplicas { get; init; }
 
+    /// <summary>The ID of the application that registered the address, or null if it stored none.</summary>
+    public string? Owner { get; init; }
+
     /// <summary>The host name of the only machine on which the address is valid, or null for all machines.</summary>
     public string? Machine { get; init; }
 
     public bool IsOnAnotherMachine =>
         Machine is not null && !Machine.Equals(Dns.GetHostName(), StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Decodes a registration and the ID of its application, or returns null if it is invalid.</summary>
-    public static (ServiceAddress Address, string? Owner)? Decode(Bytes value)
+    /// <summary>Decodes a registration, or returns null if it is invalid.</summary>
+    public static ServiceAddress? Decode(Bytes value)
     {
         try
         {
@@ -38,7 +41,7 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
             var isShared = FindText(json.RootElement, "Kind") == SharedKind;
             var machine = FindText(json.RootElement, "Machine");
             return Parse(FindText(json.RootElement, "Addr") ?? "", IsHttp(scheme) ? scheme : null) is { } address
-                ? (address with { IsShared = isShared, Machine = machine }, FindText(json.RootElement, "Owner"))
+                ? address with { IsShared = isShared, Machine = machine, Owner = FindText(json.RootElement, "Owner") }
                 : null;
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
@@ -58,9 +61,9 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
     }
 
     // The metadata is a string, because gRPC for Go compares it with ==, which panics for a JSON object.
-    public Bytes Encode(string owner)
+    public Bytes Encode()
     {
-        var json = new JsonObject { ["Op"] = 0, ["Addr"] = Authority, ["Metadata"] = Scheme, ["Owner"] = owner };
+        var json = new JsonObject { ["Op"] = 0, ["Addr"] = Authority, ["Metadata"] = Scheme, ["Owner"] = Owner };
         if (IsShared)
         {
             json["Kind"] = SharedKind;

@@ -15,7 +15,8 @@ internal static class AdvertisedAddresses
     private const string InProcessEndpoint = "in-process";
 
     /// <exception cref="InvalidOperationException">An address is invalid, or there is none.</exception>
-    public static ServiceAddress[] Find(string service, ServiceRegistrationOptions options, IServer? server)
+    public static ServiceAddress[] Find(
+        string service, string owner, ServiceRegistrationOptions options, IServer? server)
     {
         var listeners = server?.Features.Get<IServerAddressesFeature>()?.Addresses.Where(IsTcp) ?? [];
         var urls = options.Addresses.Count > 0 ? options.Addresses : listeners;
@@ -31,6 +32,7 @@ internal static class AdvertisedAddresses
             return ServiceAddress.Parse(advertised, scheme: null) is { Scheme: not null } address
                 ? address with
                 {
+                    Owner = owner,
                     IsShared = options.SharesAddresses,
                     MayHaveReplicas = options.SharesAddresses || (isExplicit && !IsOwn(address, advertised != url)),
                     Machine = !isExplicit && IsLoopback(new Uri($"{address}")) ? Dns.GetHostName() : null,
@@ -45,11 +47,11 @@ internal static class AdvertisedAddresses
             && (isWildcard || IsThisMachine(new Uri($"{address}")));
     }
 
-    /// <summary>Removes the loopback addresses, unless the cluster seems to be on this machine.</summary>
+    /// <summary>Removes the addresses that are valid only on this machine, unless the cluster is on it.</summary>
     public static async Task<ServiceAddress[]> KeepReachableAsync(
         ServiceAddress[] addresses, IQuorateClient client, CancellationToken cancellationToken)
     {
-        ServiceAddress[] external = [.. addresses.Where(static one => !IsLoopback(new Uri($"{one}")))];
+        ServiceAddress[] external = [.. addresses.Where(static one => one.Machine is null)];
         if (external.Length == addresses.Length)
         {
             return addresses;

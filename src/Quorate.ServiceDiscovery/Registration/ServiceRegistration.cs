@@ -29,8 +29,6 @@ internal sealed class ServiceRegistration(
     private IKeptLease? _lostLease;
     private bool _isRegistered;
     private bool _isUnhealthy;
-    private bool _mayDropLoopback = options.Addresses.Count == 0;
-    private string _owner = "";
     private bool _hasKeySuffix;
     private volatile bool _wasRegistered;
     private volatile bool _isUnreachable;
@@ -41,8 +39,7 @@ internal sealed class ServiceRegistration(
     /// <exception cref="InvalidOperationException">An address is invalid, or there is none.</exception>
     public void Start(string owner)
     {
-        _owner = owner;
-        _addresses = AdvertisedAddresses.Find(name, options, services.GetService<IServer>());
+        _addresses = AdvertisedAddresses.Find(name, owner, options, services.GetService<IServer>());
         _running = Task.Run(() =>
             LeaseClient.SupervisorOf(_client.Lease).RunAsync($"registration {name}", RunAsync, _stopping.Token));
     }
@@ -86,30 +83,27 @@ internal sealed class ServiceRegistration(
     private static bool IsOutage(QuorateException failure) =>
         failure.Reason is QuorateErrorReason.NoLeader or QuorateErrorReason.Unreachable or QuorateErrorReason.Timeout;
 
+    private static bool IsHeldByReplica(ServiceAddress address, KeyValue stored) => address.MayHaveReplicas
+        ? stored.Value != address.Encode()
+        : address.Machine is not null && ServiceAddress.Decode(stored.Value) is { IsOnAnotherMachine: true };
+
     private string KeyOf(ServiceAddress address) =>
         _hasKeySuffix && (address.MayHaveReplicas || address.Machine is not null)
-            ? $"{Keys}{address.Authority}/{_owner}"
+            ? $"{Keys}{address.Authority}/{address.Owner}"
             : $"{Keys}{address.Authority}";
-
-    private bool IsHeldByReplica(ServiceAddress address, KeyValue stored) => address.MayHaveReplicas
-        ? stored.Value != address.Encode(_owner)
-        : address.Machine is not null && ServiceAddress.Decode(stored.Value) is { Address.IsOnAnotherMachine: true };
 
     private async Task RunAsync()
     {
+        ServiceAddress[]? reachable = null;
         while (true)
         {
             try
             {
-                if (_mayDropLoopback)
+                _addresses = reachable ??= await AdvertisedAddresses
+                    .KeepReachableAsync(_addresses, _client, _stopping.Token).ConfigureAwait(false);
+                if (_addresses.Length == 0)
                 {
-                    _addresses = await AdvertisedAddresses.KeepReachableAsync(_addresses, _client, _stopping.Token)
-                        .ConfigureAwait(false);
-                    (_mayDropLoopback, _isUnreachable) = (false, _addresses.Length == 0);
-                }
-
-                if (_isUnreachable)
-                {
+                    _isUnreachable = true;
                     logger.NotRegistering(name, LoopbackOnly);
                     return;
                 }
@@ -218,7 +212,7 @@ internal sealed class ServiceRegistration(
         }
 
         var put = new PutOptions { Lease = lease.Id };
-        var write = new Txn { Then = [.. _addresses.Select(one => new Op.Put(KeyOf(one), one.Encode(_owner), put))] };
+        var write = new Txn { Then = [.. _addresses.Select(one => new Op.Put(KeyOf(one), one.Encode(), put))] };
         await _client.Kv.TxnAsync(write, _stopping.Token).ConfigureAwait(false);
         _ = RevokeAsync(_lostLease);
         (_lostLease, _isRegistered, _wasRegistered) = (null, true, true);

@@ -1,3 +1,5 @@
+using static Quorate.ServiceDiscovery.ServiceInstance;
+
 namespace Quorate.ServiceDiscovery;
 
 /// <summary>Chooses the instance for one request. It never chooses one that left on purpose.</summary>
@@ -8,6 +10,7 @@ namespace Quorate.ServiceDiscovery;
 internal sealed class Candidates(ServiceCatalog catalog, string host, Uri resolved, IReadOnlyList<string> schemes)
 {
     private static readonly TimeSpan ExpiryLookupWait = TimeSpan.FromSeconds(1);
+    private static readonly Condition[] Conditions = Enum.GetValues<Condition>();
 
     private readonly List<string> _tried = [];
 
@@ -23,7 +26,7 @@ internal sealed class Candidates(ServiceCatalog catalog, string host, Uri resolv
         while (true)
         {
             var change = catalog.NextChange;
-            if (PickReachable(Registered()) is { } registered)
+            if (PickRegistered() is { } registered)
             {
                 return registered;
             }
@@ -34,8 +37,8 @@ internal sealed class Candidates(ServiceCatalog catalog, string host, Uri resolv
             await Task.WhenAll(removed.Select(static Task (one) => one.MayBeUsed))
                 .WaitAsync(ExpiryLookupWait, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var isLastTry = grace.IsCompleted;
-            var choice = PickReachable(Registered()) ?? Report(PickReachable(Expired()))
-                ?? Pick(Registered()) ?? (isLastTry ? Report(Pick(Expired())) : null);
+            var choice = PickRegistered() ?? PickExpired() ?? PickRegistered(Condition.Unreachable)
+                ?? (isLastTry ? PickExpired(Condition.Unreachable) : null);
             if (choice is not null || isLastTry)
             {
                 return choice;
@@ -52,42 +55,35 @@ internal sealed class Candidates(ServiceCatalog catalog, string host, Uri resolv
     public Choice? ChooseAfter(Choice failed)
     {
         _tried.Add(failed.Instance.Address.Authority);
-        return PickReachable(Registered().Where(IsUntried)) ?? Report(PickReachable(Expired().Where(IsUntried)));
-
-        bool IsUntried(ServiceInstance one) => !_tried.Contains(one.Address.Authority);
+        return PickRegistered() ?? PickExpired();
     }
 
-    private IEnumerable<ServiceInstance> Registered()
+    // An instance that has failed after connecting is still running, and so is better than one whose lease expired.
+    private Choice? PickRegistered(Condition worst = Condition.Failed)
     {
         var registered = catalog.Find(host).Registered;
-        return registered.Where(one => one.IsAt(resolved)).Concat(registered.Shuffle());
+        return Pick(registered.Where(one => one.IsAt(resolved)).Concat(registered.Shuffle()), worst);
     }
 
-    private IEnumerable<ServiceInstance> Expired() => catalog.Find(host).Removed
-        .Where(static one => one is { Instance.IsOffered: true, MayBeUsed.IsCompletedSuccessfully: true })
-        .Where(static one => one.MayBeUsed is { Result: true }).Select(static one => one.Instance).Shuffle();
+    private Choice? PickExpired(Condition worst = Condition.Failed)
+    {
+        var expired = catalog.Find(host).Removed
+            .Where(static one => one is { Instance.IsOffered: true, MayBeUsed.IsCompletedSuccessfully: true })
+            .Where(static one => one.MayBeUsed is { Result: true });
+        var choice = Pick(expired.Select(static one => one.Instance).Shuffle(), worst);
+        choice?.Instance.OnFallback();
+        return choice;
+    }
 
-    // An instance that is avoided after a slow or broken response is still running, and still owns its address.
-    // Silence changes only the order, and never moves a request to an instance that has failed.
-    private Choice? PickReachable(IEnumerable<ServiceInstance> instances) =>
-        Pick(instances, one => one.TryPrefer(catalog.Time, mayProbe: one.IsAt(resolved)))
-        ?? Pick(instances, one => one.TryUse(catalog.Time)) ?? Pick(instances, static one => !one.IsUnreachable);
-
-    private Choice? Pick(IEnumerable<ServiceInstance> instances, Func<ServiceInstance, bool>? accepts = null) => (
+    // While another instance is responsive, only a request that service discovery sent to an instance may probe it.
+    private Choice? Pick(IEnumerable<ServiceInstance> instances, Condition worst) => (
+        from condition in Conditions
+        where condition <= worst
         from scheme in schemes
         from one in instances
-        where one.Serves(scheme) && accepts?.Invoke(one) != false
+        where one.Serves(scheme) && !_tried.Contains(one.Address.Authority)
+            && one.TryUse(condition, mayProbe: condition != Condition.Responsive || one.IsAt(resolved))
         select new Choice(one, scheme)).FirstOrDefault();
-
-    private Choice? Report(Choice? expired)
-    {
-        if (expired?.Instance.TryMarkAsFallback() == true)
-        {
-            catalog.Logger.UsingRemovedInstance(expired.Instance.Service, expired.Instance.Address);
-        }
-
-        return expired;
-    }
 
     internal sealed record Choice(ServiceInstance Instance, string Scheme);
 }

@@ -37,11 +37,7 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
 
         /// <summary>Whether no provider knew the service, so that its name was left to DNS.</summary>
         public bool IsLeftToDns(Uri resolved) => (resolved.Host == Name || resolved.Host == Original.Host)
-            && (resolved.IsDefaultPort || resolved.Port == Original.Port);
-
-        /// <summary>Whether the URL is the one that the caller would use without any registrations.</summary>
-        public bool IsOwnName(Uri resolved) =>
-            IsLeftToDns(resolved) && (Original.IsDefaultPort || resolved.Port == Original.Port);
+            && (resolved.Port == Original.Port || (resolved.IsDefaultPort && Original.IsDefaultPort));
     }
 
     private sealed class RouteRecorder : DelegatingHandler
@@ -74,13 +70,15 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
                 ? RouteAsync(request, route, candidates, cancellationToken)
                 : base.SendAsync(request, cancellationToken);
 
-        private static bool IsConnectError(Exception error) => error is HttpRequestException
-        {
-            HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
-        };
+        // A cancellation that the caller did not request is the connect timeout.
+        private static bool IsConnectError(Exception error, CancellationToken cancellationToken) =>
+            (error is OperationCanceledException && !cancellationToken.IsCancellationRequested)
+            || (error as HttpRequestException)?.HttpRequestError
+                is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError;
 
-        private static bool IsConnectTimeout(Exception error, CancellationToken cancellationToken) =>
-            error is OperationCanceledException && !cancellationToken.IsCancellationRequested;
+        // A redirect replaces the URL, and shows that the request has run.
+        private static bool IsRedirected(HttpRequestMessage request, Uri url) =>
+            !ReferenceEquals(request.RequestUri, url);
 
         // Returns null to leave the URL as it is. The URL may be out of date: if the resilience handler follows service
         // discovery, its retries name the same instance, even after that has left the catalog.
@@ -93,7 +91,7 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
 
             // A removed instance may have had the service's own DNS name, which stays valid unless another has it now.
             var isOffered = offered.Any(one => one.IsAt(resolved))
-                && (!route.IsOwnName(resolved) || Catalog.IsRegistered(resolved));
+                && (!route.IsLeftToDns(resolved) || Catalog.IsRegistered(resolved));
             var isLeftToDns = !isOffered && route.IsLeftToDns(resolved);
             if (isLeftToDns ? offered.Length == 0 : !isOffered && !route.UsesCatalog)
             {
@@ -123,15 +121,9 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
                     {
                         return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
                     }
-                    catch (HttpRequestException error)
-                        when (error.HttpRequestError == HttpRequestError.NameResolutionError)
+                    catch (HttpRequestException error) when (error.HttpRequestError
+                        is HttpRequestError.NameResolutionError && !IsRedirected(request, resolved))
                     {
-                        // A redirect replaces the URL, and shows that the request has run.
-                        if (!ReferenceEquals(request.RequestUri, resolved))
-                        {
-                            throw;
-                        }
-
                         dnsError = error;
                     }
                 }
@@ -169,14 +161,9 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
                 {
                     return await SendToAsync(request, choice.Instance, url, cancellationToken).ConfigureAwait(false);
                 }
-                catch (Exception error)
-                    when (mayResend && (IsConnectError(error) || IsConnectTimeout(error, cancellationToken)))
+                catch (Exception error) when (mayResend && IsConnectError(error, cancellationToken)
+                    && !IsRedirected(request, url) && candidates.ChooseAfter(choice) is { } next)
                 {
-                    if (!ReferenceEquals(request.RequestUri, url) || candidates.ChooseAfter(choice) is not { } next)
-                    {
-                        throw;
-                    }
-
                     choice = next;
                 }
             }
@@ -186,38 +173,34 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
             HttpRequestMessage request, ServiceInstance instance, Uri url, CancellationToken cancellationToken)
         {
             request.RequestUri = url;
-            var sentAt = Catalog.Time.GetTimestamp();
-            var responses = instance.OnSending(sentAt);
+            var sentAt = instance.OnSending();
             try
             {
                 var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
                 instance.OnResponded();
                 return response;
             }
-            catch (Exception error) when (error is HttpRequestException or OperationCanceledException)
+            catch (Exception error)
             {
-                // A timeout in an outer handler looks like any other cancellation. An early one is no sign of a fault.
-                var isSilent = instance.Responses == responses
-                    && Catalog.Time.GetElapsedTime(sentAt) >= ServiceInstance.SilenceMin;
-                var isCanceled = cancellationToken.IsCancellationRequested;
-                var isConnectTimeout = IsConnectTimeout(error, cancellationToken);
                 if (request.RequestUri?.Authority != url.Authority)
                 {
                     // The instance responded with a redirect, and its target failed.
                     instance.OnResponded();
                 }
-                else if ((isSilent || !isCanceled)
-                    && instance.OnFailed(Catalog.Time, isUnreachable: isConnectTimeout || IsConnectError(error)))
+                else if (IsConnectError(error, cancellationToken))
                 {
-                    Catalog.Logger.InstanceFailed(
-                        instance.Address, instance.Service, ServiceInstance.AvoidanceTime.TotalSeconds, error.Message);
+                    instance.OnFailed(ServiceInstance.Condition.Unreachable, error);
+                }
+                else if (error is HttpRequestException && !cancellationToken.IsCancellationRequested)
+                {
+                    instance.OnFailed(ServiceInstance.Condition.Failed, error);
+                }
+                else
+                {
+                    instance.OnCanceled(sentAt, error);
                 }
 
                 throw;
-            }
-            finally
-            {
-                instance.OnFinished(responses);
             }
         }
     }

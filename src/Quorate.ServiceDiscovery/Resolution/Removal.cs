@@ -9,6 +9,4 @@ internal sealed record Removal(ServiceInstance Instance, long At, Task<bool> May
 {
     /// <summary>How long a removal is remembered.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
-
-    public bool IsRecent(TimeProvider time) => time.GetElapsedTime(At) < Lifetime;
 }

@@ -16,6 +16,8 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
     private readonly CancellationTokenSource _stopped = new();
     private readonly Lock _gate = new();
     private readonly IQuorateClient _client;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
     private readonly Dictionary<string, WatchedPrefix> _targets;
     private readonly WatchedPrefix _services;
     private readonly WatchedPrefix[] _watches;
@@ -25,12 +27,12 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
     public ServiceCatalog(
         IQuorateClient client, ServiceEndpointProviderOptions options, TimeProvider time, ILogger logger)
     {
-        (_client, Options, Time, Logger) = (client, options, time, logger);
+        (_client, Options, _time, _logger) = (client, options, time, logger);
         _targets = options.Targets.ToDictionary(
             static target => target.Key,
-            target => new WatchedPrefix(client, $"{target.Value}/", _ => target.Key.ToLowerInvariant(), logger),
+            target => new WatchedPrefix(client, $"{target.Value}/", _ => target.Key.ToLowerInvariant(), time, logger),
             StringComparer.OrdinalIgnoreCase);
-        _services = new WatchedPrefix(client, options.Prefix, ServiceOf, logger);
+        _services = new WatchedPrefix(client, options.Prefix, ServiceOf, time, logger);
         _watches = [_services, .. _targets.Values];
         _limitedFirstRead = new(
             () => Task.WhenAny(_services.Attempted, Task.Delay(options.FirstReadTimeout, _stopped.Token)));
@@ -45,10 +47,6 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
     }
 
     public ServiceEndpointProviderOptions Options { get; }
-
-    public TimeProvider Time { get; }
-
-    public ILogger Logger { get; }
 
     /// <summary>Signals the next change. Get it before the instances, so that no change is missed.</summary>
     public CancellationToken NextChange => _state.Replaced.Token;
@@ -68,9 +66,7 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
     public (ServiceInstance[] Registered, Removal[] Removed) Find(string host)
     {
         var (state, service) = (_state, host.ToLowerInvariant());
-        return (
-            state.Services.GetValueOrDefault(service, []),
-            [.. state.Removals[service].Where(one => one.IsRecent(Time))]);
+        return ([.. state.Services[service]], [.. state.Removals[service].Where(IsRecent)]);
     }
 
     /// <summary>Returns whether any service is registered at the address of a URL.</summary>
@@ -103,7 +99,9 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
     // Two versions of one key conflict, and so do two keys unless one application is known to have written both.
     private static bool Conflicts(ServiceInstance one, ServiceInstance other) => one.Stored.Key == other.Stored.Key
         ? one.Service == other.Service
-        : one.Owner is null || one.Owner != other.Owner;
+        : one.Address.Owner is null || one.Address.Owner != other.Address.Owner;
+
+    private bool IsRecent(Removal removal) => _time.GetElapsedTime(removal.At) < Removal.Lifetime;
 
     private void Update()
     {
@@ -118,15 +116,15 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
                 if (claims[one.Address.Authority].FirstOrDefault(other => other.Supersedes(one)) is { } next)
                 {
                     one.IsSuperseded = true;
-                    Logger.RegistrationSuperseded(Interval.Show(one.Stored.Key), Interval.Show(next.Stored.Key));
+                    _logger.RegistrationSuperseded(Interval.Show(one.Stored.Key), Interval.Show(next.Stored.Key));
                 }
             }
 
             ServiceInstance[] registered = [.. all.Where(static one => !one.IsSuperseded)];
-            var older = previous.Removed.Where(one => one.IsRecent(Time))
+            var older = previous.Removed.Where(IsRecent)
                 .Select(one => IsClaimed(one.Instance) ? one with { MayBeUsed = No } : one);
             var newer = previous.Registered.Except(registered).Select(one => new Removal(
-                one, Time.GetTimestamp(), IsClaimed(one) ? No : HasExpiredAsync(one),
+                one, _time.GetTimestamp(), IsClaimed(one) ? No : HasExpiredAsync(one),
                 Task.Delay(Options.ReplacementTimeout, _stopped.Token)));
             _state = new(registered, [.. older, .. newer]);
 
@@ -169,11 +167,9 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
     {
         public CancellationTokenSource Replaced { get; } = new();
 
-        public Dictionary<string, ServiceInstance[]> Services { get; } = Registered
-            .GroupBy(static one => one.Service, StringComparer.Ordinal)
-            .ToDictionary(
-                static service => service.Key,
-                static service => service.DistinctBy(static one => one.Address).ToArray(), StringComparer.Ordinal);
+        public ILookup<string, ServiceInstance> Services { get; } = Registered
+            .DistinctBy(static one => (one.Service, one.Address.Scheme, one.Address.Authority))
+            .ToLookup(static one => one.Service, StringComparer.Ordinal);
 
         public ILookup<string, Removal> Removals { get; } =
             Removed.ToLookup(static one => one.Instance.Service, StringComparer.Ordinal);

@@ -1,32 +1,38 @@
 using System.Text;
+using Microsoft.Extensions.Logging;
 using Quorate.Client;
 
 namespace Quorate.ServiceDiscovery;
 
-/// <summary>One version of a registration, and whether this process has recently failed to reach it.</summary>
+/// <summary>One version of a registration, and how it has responded to this process.</summary>
 /// <param name="service">The host name that callers use, in lowercase.</param>
 /// <param name="stored">The registration.</param>
 /// <param name="address">The registered address.</param>
-/// <param name="owner">The ID of the application that registered, or null if it stored none.</param>
-internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAddress address, string? owner)
+/// <param name="time">The clock.</param>
+/// <param name="logger">The logger.</param>
+internal sealed class ServiceInstance(
+    string service, KeyValue stored, ServiceAddress address, TimeProvider time, ILogger logger)
 {
-    /// <summary>How long other instances are preferred after a failure.</summary>
-    public static readonly TimeSpan AvoidanceTime = TimeSpan.FromSeconds(5);
-
-    /// <summary>How long a request must go without any response from the instance to suggest a fault.</summary>
-    public static readonly TimeSpan SilenceMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SilenceMin = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private long? _avoidedSince;
-    private long _responses;
+    private Condition? _failure;
 
-    // Counts only the requests that were sent after the last response, so that an older long poll has no effect.
-    private int _pending;
-    private long _pendingSince;
+    // When the first request since the last response was sent, so that an older long poll has no effect.
+    private long? _waitingSince;
     private long _lastUsedAt;
     private bool _isFallback;
     private volatile bool _isOffered;
-    private volatile bool _isUnreachable;
+
+    /// <summary>What has happened since the last response, from best to worst.</summary>
+    public enum Condition
+    {
+        Responsive,
+        Silent,
+        Failed,
+        Unreachable,
+    }
 
     public string Service => service;
 
@@ -34,22 +40,15 @@ internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAd
 
     public ServiceAddress Address => address;
 
-    public string? Owner => owner;
-
     /// <summary>Whether service discovery has asked the catalog for it, and no other provider overrode that.</summary>
     public bool IsOffered { get => _isOffered; set => _isOffered = value; }
 
     /// <summary>Whether another application has registered the address since. This is never reset.</summary>
     public bool IsSuperseded { get; set; }
 
-    /// <summary>Whether the last request failed to connect.</summary>
-    public bool IsUnreachable => _isUnreachable;
-
-    public long Responses => Volatile.Read(ref _responses);
-
     // Replicas that have one address append their owner to the same key.
-    private string KeyWithoutSuffix => Encoding.UTF8.GetString(stored.Key.Span) is var key && owner is not null
-        && key.EndsWith($"/{owner}", StringComparison.Ordinal) ? key[..^(owner.Length + 1)] : key;
+    private string KeyWithoutSuffix => Encoding.UTF8.GetString(stored.Key.Span)
+        .Replace($"{address.Authority}/{address.Owner}", address.Authority, StringComparison.Ordinal);
 
     public bool IsAt(Uri url) => address.Host == url.Host && address.Port == url.Port;
 
@@ -62,70 +61,33 @@ internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAd
     /// shared address, and replicas of one service do not replace each other.
     /// </summary>
     public bool Supersedes(ServiceInstance other) => stored.ModRevision > other.Stored.ModRevision
-        && owner != other.Owner && stored.Lease != LeaseId.None && other.Stored.Lease != LeaseId.None
+        && address.Owner != other.Address.Owner && stored.Lease != LeaseId.None && other.Stored.Lease != LeaseId.None
         && !address.IsShared && !other.Address.IsShared && KeyWithoutSuffix != other.KeyWithoutSuffix;
 
     /// <summary>
-    /// Returns whether to send a request here. After a failure, one request per <see cref="AvoidanceTime"/> is allowed
-    /// until the instance responds.
+    /// Returns whether to send a request here: if the condition is no worse than <paramref name="worst"/>, or as a
+    /// probe, of which there is one per <see cref="ProbeInterval"/>.
     /// </summary>
-    public bool TryUse(TimeProvider time)
+    public bool TryUse(Condition worst, bool mayProbe)
     {
         lock (_gate)
         {
-            if (_avoidedSince is { } since && time.GetElapsedTime(since) < AvoidanceTime)
-            {
-                return false;
-            }
-
-            _avoidedSince = _avoidedSince is null ? null : time.GetTimestamp();
-            return true;
+            var isSilent = _waitingSince is { } since && time.GetElapsedTime(since) >= SilenceMin;
+            var isUsed = (_failure ?? (isSilent ? Condition.Silent : Condition.Responsive)) <= worst
+                || (mayProbe && time.GetElapsedTime(_lastUsedAt) >= ProbeInterval);
+            _lastUsedAt = isUsed ? time.GetTimestamp() : _lastUsedAt;
+            return isUsed;
         }
     }
 
-    /// <summary>
-    /// Like <see cref="TryUse"/>, but also limits an instance that has been silent for <see cref="SilenceMin"/> with a
-    /// request pending. It still gets one request per <see cref="AvoidanceTime"/>, because it may only be slow.
-    /// </summary>
-    /// <param name="time">The clock.</param>
-    /// <param name="mayProbe">Whether the request may test an instance that has failed or is silent.</param>
-    public bool TryPrefer(TimeProvider time, bool mayProbe)
+    /// <summary>Records a request, and returns its timestamp for <see cref="OnCanceled"/>.</summary>
+    public long OnSending()
     {
         lock (_gate)
         {
-            var isSilent = _pending > 0 && time.GetElapsedTime(_pendingSince) >= SilenceMin;
-            if (!isSilent && _avoidedSince is null)
-            {
-                return true;
-            }
-
-            if (!mayProbe || (isSilent && time.GetElapsedTime(_lastUsedAt) < AvoidanceTime) || !TryUse(time))
-            {
-                return false;
-            }
-
-            _lastUsedAt = time.GetTimestamp();
-            return true;
-        }
-    }
-
-    /// <summary>Records a pending request. Returns <see cref="Responses"/>, for <see cref="OnFinished"/>.</summary>
-    public long OnSending(long timestamp)
-    {
-        lock (_gate)
-        {
-            (_pendingSince, _lastUsedAt) = (_pending == 0 ? timestamp : _pendingSince, timestamp);
-            _pending++;
-            return _responses;
-        }
-    }
-
-    /// <summary>Records that a request is no longer pending, whatever its result.</summary>
-    public void OnFinished(long responsesBefore)
-    {
-        lock (_gate)
-        {
-            _pending -= responsesBefore == _responses ? 1 : 0;
+            var now = time.GetTimestamp();
+            _waitingSince ??= now;
+            return now;
         }
     }
 
@@ -133,21 +95,45 @@ internal sealed class ServiceInstance(string service, KeyValue stored, ServiceAd
     {
         lock (_gate)
         {
-            (_avoidedSince, _responses, _pending, _isUnreachable) = (null, _responses + 1, 0, false);
+            (_failure, _waitingSince) = (null, null);
         }
     }
 
-    /// <summary>Records a failure. Returns true if it is the first since the last response.</summary>
-    public bool OnFailed(TimeProvider time, bool isUnreachable)
+    /// <summary>Records a cancellation. After a silence, it counts as a timeout in an outer handler.</summary>
+    public void OnCanceled(long sentAt, Exception error)
     {
         lock (_gate)
         {
-            var isFirst = _avoidedSince is null;
-            (_avoidedSince, _isUnreachable) = (time.GetTimestamp(), isUnreachable);
-            return isFirst;
+            if (_waitingSince <= sentAt && time.GetElapsedTime(sentAt) >= SilenceMin)
+            {
+                OnFailed(Condition.Failed, error);
+            }
+            else if (_waitingSince == sentAt)
+            {
+                _waitingSince = null;
+            }
         }
     }
 
-    /// <summary>Records that the instance is used after its removal. Returns true only the first time.</summary>
-    public bool TryMarkAsFallback() => !Interlocked.Exchange(ref _isFallback, true);
+    public void OnFailed(Condition failure, Exception error)
+    {
+        lock (_gate)
+        {
+            if (_failure is null)
+            {
+                logger.InstanceFailed(address, service, ProbeInterval.TotalSeconds, error.Message);
+            }
+
+            (_failure, _lastUsedAt) = (failure, time.GetTimestamp());
+        }
+    }
+
+    /// <summary>Warns, only the first time, that the instance is used after its removal.</summary>
+    public void OnFallback()
+    {
+        if (!Interlocked.Exchange(ref _isFallback, true))
+        {
+            logger.UsingRemovedInstance(service, address);
+        }
+    }
 }

@@ -9,9 +9,10 @@ namespace Quorate.ServiceDiscovery;
 /// <param name="client">The client.</param>
 /// <param name="prefix">The key prefix.</param>
 /// <param name="serviceOf">Returns the service of a key, given the part after the prefix.</param>
+/// <param name="time">The clock.</param>
 /// <param name="logger">The logger.</param>
 internal sealed class WatchedPrefix(
-    IQuorateClient client, string prefix, Func<string, string> serviceOf, ILogger logger)
+    IQuorateClient client, string prefix, Func<string, string> serviceOf, TimeProvider time, ILogger logger)
 {
     // Reading the prefix again notices a restore from a backup that the watch cannot detect.
     private static readonly TimeSpan ResyncInterval = TimeSpan.FromMinutes(1);
@@ -117,20 +118,18 @@ internal sealed class WatchedPrefix(
 
     private ServiceInstance? Decode(KeyValue stored)
     {
-        if (ServiceAddress.Decode(stored.Value) is var (address, owner))
+        switch (ServiceAddress.Decode(stored.Value))
         {
-            if (address.IsOnAnotherMachine)
-            {
+            case null:
+                logger.InvalidRegistration(Interval.Show(stored.Key));
+                return null;
+            case { IsOnAnotherMachine: true } address:
                 logger.RegistrationOnAnotherMachine(Interval.Show(stored.Key), address.Machine);
                 return null;
-            }
-
-            var rest = Encoding.UTF8.GetString(stored.Key.Span[Encoding.UTF8.GetByteCount(prefix)..]);
-            return new ServiceInstance(serviceOf(rest), stored, address, owner);
+            case var address:
+                var rest = Encoding.UTF8.GetString(stored.Key.Span[Encoding.UTF8.GetByteCount(prefix)..]);
+                return new ServiceInstance(serviceOf(rest), stored, address, time, logger);
         }
-
-        logger.InvalidRegistration(Interval.Show(stored.Key));
-        return null;
     }
 
     private void OnStatus(QuorateException? error)
