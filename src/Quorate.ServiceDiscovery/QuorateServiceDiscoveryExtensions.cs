@@ -3,6 +3,7 @@ using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
+using Quorate.Client;
 using Quorate.ServiceDiscovery;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -94,7 +95,7 @@ public static class QuorateServiceDiscoveryExtensions
         LoopHealth.Add(services, "quorate_discovery", static provider => provider.GetRequiredService<ServiceCatalog>());
         services.AddSingleton<IServiceEndpointProviderFactory, EndpointProviderFactory>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHttpMessageHandlerBuilderFilter, FailoverFilter>());
-        return services;
+        return services.PostConfigureAll<QuorateClientSettings>(LoginRequests.Configure);
     }
 
     private static SafeLogger CreateLogger(IServiceProvider provider) =>

@@ -33,10 +33,7 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, IOptions<S
                 return;
             }
 
-            var name = query.ServiceName;
-            var looksLikeDns = name.AsSpan().ContainsAny('.', ':')
-                || (Uri.TryCreate(query.ToString(), UriKind.Absolute, out var url) && !url.IsDefaultPort);
-            await catalog.WhenReady(host, looksLikeDns).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await catalog.WhenReady(host, query).WaitAsync(cancellationToken).ConfigureAwait(false);
             endpoints.AddChangeToken(new CancellationChangeToken(catalog.NextChange));
             var (instances, removed) = catalog.Find(host);
             foreach (var removal in removed)
@@ -48,7 +45,7 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, IOptions<S
             foreach (var instance in instances.Where(one => schemes is null || (scheme != null && one.Serves(scheme))))
             {
                 var address = instance.Address with { Scheme = scheme ?? instance.Address.Scheme };
-                if (address.ToEndpoint(name, catalog.Options) is { } endpoint)
+                if (address.ToEndpoint(query.ServiceName, catalog.Options) is { } endpoint)
                 {
                     instance.IsOffered = true;
                     endpoint.Features.Set<IServiceEndpointProvider>(this);

@@ -22,6 +22,7 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
     public Action<HttpMessageHandlerBuilder> Configure(Action<HttpMessageHandlerBuilder> next) => builder =>
     {
         next(builder);
+        LoginRequests.AddHandlers(builder.AdditionalHandlers);
         builder.AdditionalHandlers.Insert(0, new RouteRecorder());
         builder.AdditionalHandlers.Add(new FailoverHandler(services));
     };

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.ServiceDiscovery;
 using Quorate.Client;
 
 namespace Quorate.ServiceDiscovery;
@@ -53,14 +54,19 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
 
     /// <summary>
     /// Completes when the first read for a service has succeeded or failed. A name that looks like one from DNS waits
-    /// only briefly, because the read itself may need it, for example to get a token from an identity provider.
+    /// only briefly, and a request of a credentials callback does not wait.
     /// </summary>
-    public Task WhenReady(string host, bool looksLikeDns) =>
-        _targets.TryGetValue(host, out var target) ? target.Attempted
-        : host == "localhost" || Uri.CheckHostName(host) is UriHostNameType.IPv4 or UriHostNameType.IPv6
-            ? Task.CompletedTask
-        : looksLikeDns ? _limitedFirstRead.Value
-        : _services.Attempted;
+    public Task WhenReady(string host, ServiceEndpointQuery query)
+    {
+        var url = Uri.TryCreate(query.ToString(), UriKind.Absolute, out var parsed) ? parsed : null;
+        return LoginRequests.IsMarked(url) ? Task.CompletedTask
+            : _targets.TryGetValue(host, out var target) ? target.Attempted
+            : host == "localhost" || Uri.CheckHostName(host) is UriHostNameType.IPv4 or UriHostNameType.IPv6
+                ? Task.CompletedTask
+            : query.ServiceName.AsSpan().ContainsAny('.', ':') || url is { IsDefaultPort: false }
+                ? _limitedFirstRead.Value
+            : _services.Attempted;
+    }
 
     /// <summary>Returns the last known instances of a service, and those that were recently removed.</summary>
     public (ServiceInstance[] Registered, Removal[] Removed) Find(string host)

@@ -32,16 +32,17 @@ internal sealed class WatchedPrefix(
 
     public HealthCheckResult Health => LoopHealth.Of(Volatile.Read(ref _failure), $"read the keys under '{prefix}'");
 
-    public void Start(Action onChanged, CancellationToken stopped)
-    {
-        var supervisor = LeaseClient.SupervisorOf(client.Lease);
-        foreach (var loop in (Func<Action, CancellationToken, Task>[])[FollowAsync, ReadStaleAsync])
+    public void Start(Action onChanged, CancellationToken stopped) => _ = Task.Run(
+        () =>
         {
-            _ = Task.Run(
-                () => supervisor.RunAsync("service discovery", () => loop(onChanged, stopped), stopped),
-                CancellationToken.None);
-        }
-    }
+            // This covers a client that was created without QuorateClientSettings.
+            LoginRequests.EnterScope();
+            var supervisor = LeaseClient.SupervisorOf(client.Lease);
+            return Task.WhenAll(
+                supervisor.RunAsync("service discovery", () => ReadStaleAsync(onChanged, stopped), stopped),
+                supervisor.RunAsync("service discovery", () => FollowAsync(onChanged, stopped), stopped));
+        },
+        CancellationToken.None);
 
     private async Task FollowAsync(Action onChanged, CancellationToken stopped)
     {

@@ -30,6 +30,17 @@ internal static class Caller
         return new NetworkStream(socket, ownsSocket: true);
     }
 
+    /// <summary>Replaces DNS with a map from a host and a port to a loopback port, or to null if unknown.</summary>
+    public static void UseDns(IServiceCollection services, Func<string, int, int?> resolve) => services
+        .AddHttpClient("").UseSocketsHttpHandler((handler, _) => handler.ConnectCallback = async (to, token) =>
+        {
+            var port = resolve(to.DnsEndPoint.Host, to.DnsEndPoint.Port)
+                ?? throw new SocketException((int)SocketError.HostNotFound);
+            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            await socket.ConnectAsync(IPAddress.Loopback, port, token);
+            return new NetworkStream(socket, ownsSocket: true);
+        });
+
     public static async Task<string[]> ResolveAsync(this App caller, string url, CancellationToken token = default) =>
     [
         .. (await caller.Get<ServiceEndpointResolver>().GetEndpointsAsync(url, token)).Endpoints
