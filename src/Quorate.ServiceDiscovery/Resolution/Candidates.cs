@@ -52,9 +52,9 @@ internal sealed class Candidates(ServiceCatalog catalog, string host, Uri resolv
     }
 
     /// <summary>Returns an instance that the request has not tried, after one failed to connect.</summary>
-    public Choice? ChooseAfter(Choice failed)
+    public Choice? ChooseAfter(ServiceInstance failed)
     {
-        _tried.Add(failed.Instance.Address.Authority);
+        _tried.Add(failed.Address.Authority);
         return PickRegistered() ?? PickExpired();
     }
 

@@ -71,12 +71,6 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
                 ? RouteAsync(request, route, candidates, cancellationToken)
                 : base.SendAsync(request, cancellationToken);
 
-        // A cancellation that the caller did not request is the connect timeout.
-        private static bool IsConnectError(Exception error, CancellationToken cancellationToken) =>
-            (error is OperationCanceledException && !cancellationToken.IsCancellationRequested)
-            || (error as HttpRequestException)?.HttpRequestError
-                is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError;
-
         // A redirect replaces the URL, and shows that the request has run.
         private static bool IsRedirected(HttpRequestMessage request, Uri url) =>
             !ReferenceEquals(request.RequestUri, url);
@@ -150,58 +144,36 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
             route.UsesCatalog = true;
             while (true)
             {
-                var address = choice.Instance.Address with { Scheme = choice.Scheme };
+                var (instance, address) = (choice.Instance, choice.Instance.Address with { Scheme = choice.Scheme });
                 if (route.IsLeftToDns(resolved) && address.ToEndpoint(route.Name, Catalog.Options) is { } endpoint)
                 {
                     request.Headers.Host ??= endpoint.Features.Get<IHostNameFeature>()?.HostName;
                 }
 
-                var url = new UriBuilder(resolved) { Scheme = choice.Scheme, Host = address.Host, Port = address.Port }
-                    .Uri;
+                var url = request.RequestUri =
+                    new UriBuilder(resolved) { Scheme = choice.Scheme, Host = address.Host, Port = address.Port }.Uri;
+                var sentAt = instance.OnSending();
                 try
                 {
-                    return await SendToAsync(request, choice.Instance, url, cancellationToken).ConfigureAwait(false);
+                    var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+                    instance.OnResponded();
+                    return response;
                 }
-                catch (Exception error) when (mayResend && IsConnectError(error, cancellationToken)
-                    && !IsRedirected(request, url) && candidates.ChooseAfter(choice) is { } next)
+                catch (Exception) when (IsRedirected(request, url))
                 {
+                    instance.OnResponded();
+                    throw;
+                }
+                catch (Exception error)
+                {
+                    var isUnreachable = instance.OnError(error, sentAt, cancellationToken.IsCancellationRequested);
+                    if (!mayResend || !isUnreachable || candidates.ChooseAfter(instance) is not { } next)
+                    {
+                        throw;
+                    }
+
                     choice = next;
                 }
-            }
-        }
-
-        private async Task<HttpResponseMessage> SendToAsync(
-            HttpRequestMessage request, ServiceInstance instance, Uri url, CancellationToken cancellationToken)
-        {
-            request.RequestUri = url;
-            var sentAt = instance.OnSending();
-            try
-            {
-                var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-                instance.OnResponded();
-                return response;
-            }
-            catch (Exception error)
-            {
-                if (request.RequestUri?.Authority != url.Authority)
-                {
-                    // The instance responded with a redirect, and its target failed.
-                    instance.OnResponded();
-                }
-                else if (IsConnectError(error, cancellationToken))
-                {
-                    instance.OnFailed(ServiceInstance.Condition.Unreachable, error);
-                }
-                else if (error is HttpRequestException && !cancellationToken.IsCancellationRequested)
-                {
-                    instance.OnFailed(ServiceInstance.Condition.Failed, error);
-                }
-                else
-                {
-                    instance.OnCanceled(sentAt, error);
-                }
-
-                throw;
             }
         }
     }

@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Quorate.Client;
+using static System.Net.Http.HttpRequestError;
 
 namespace Quorate.ServiceDiscovery;
 
@@ -80,7 +81,7 @@ internal sealed class ServiceInstance(
         }
     }
 
-    /// <summary>Records a request, and returns its timestamp for <see cref="OnCanceled"/>.</summary>
+    /// <summary>Records a request, and returns its timestamp for <see cref="OnError"/>.</summary>
     public long OnSending()
     {
         lock (_gate)
@@ -99,32 +100,35 @@ internal sealed class ServiceInstance(
         }
     }
 
-    /// <summary>Records a cancellation. After a silence, it counts as a timeout in an outer handler.</summary>
-    public void OnCanceled(long sentAt, Exception error)
+    /// <summary>Records a request that got no response. Returns true if it failed to connect.</summary>
+    public bool OnError(Exception error, long sentAt, bool isCanceled)
     {
         lock (_gate)
         {
-            if (_waitingSince <= sentAt && time.GetElapsedTime(sentAt) >= SilenceMin)
+            var isTimeout = _waitingSince <= sentAt && time.GetElapsedTime(sentAt) >= SilenceMin;
+            Condition? failure = error switch
             {
-                OnFailed(Condition.Failed, error);
-            }
-            else if (_waitingSince == sentAt)
-            {
-                _waitingSince = null;
-            }
-        }
-    }
+                HttpRequestException { HttpRequestError: ConnectionError or NameResolutionError } =>
+                    Condition.Unreachable,
+                HttpRequestException when !isCanceled => Condition.Failed,
 
-    public void OnFailed(Condition failure, Exception error)
-    {
-        lock (_gate)
-        {
+                // This is the connect timeout. A timeout in an outer handler looks like any other cancellation.
+                OperationCanceledException when !isCanceled => Condition.Unreachable,
+                _ => isTimeout ? Condition.Failed : null,
+            };
+            if (failure is null)
+            {
+                _waitingSince = _waitingSince == sentAt ? null : _waitingSince;
+                return false;
+            }
+
             if (_failure is null)
             {
                 logger.InstanceFailed(address, service, ProbeInterval.TotalSeconds, error.Message);
             }
 
             (_failure, _lastUsedAt) = (failure, time.GetTimestamp());
+            return failure == Condition.Unreachable;
         }
     }
 
