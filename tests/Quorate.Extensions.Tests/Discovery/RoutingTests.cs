@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -130,7 +129,7 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
         var server = await _fleet.StartAsync(_port, _users);
         var value = $$"""{"Addr":"{{_orders}}:80","Metadata":"http"}""";
         await node.Client.Kv.PutAsync($"services/{_orders}/1", value);
-        await using var caller = await StartCallerAsync(services => UseDns(services, (_, _) => _port));
+        await using var caller = await StartCallerAsync(services => Caller.UseDns(services, (_, _) => _port));
         await caller.CatchUpAsync();
         Assert.Equal(server.Address, await caller.TryGetAsync($"http://{_orders}"));
 
@@ -225,6 +224,17 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     }
 
     [Fact]
+    public async Task An_instance_that_restarts_at_its_explicit_address_takes_over_the_key_of_the_crashed_one()
+    {
+        await (await _fleet.StartAsync(_port, isExplicit: true, _orders)).CrashAsync();
+        var restarted = await _fleet.StartAsync(_port, isExplicit: true, _orders);
+
+        await restarted.App.StopAsync();
+
+        await node.UntilCountAsync($"services/{_orders}/", 0);
+    }
+
+    [Fact]
     public async Task An_explicit_address_of_the_own_server_is_lost_to_the_next_service_with_a_warning()
     {
         var orders = await _fleet.StartAsync(_port, isExplicit: true, _orders);
@@ -242,7 +252,7 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     {
         var old = await _fleet.StartAsync(_port, _orders);
         var asksDns = false;
-        await using var caller = await StartCallerAsync(services => UseDns(
+        await using var caller = await StartCallerAsync(services => Caller.UseDns(
             services.AddQuorateServiceEndpointProvider(static options => options.ReplacementTimeout = 2 * Wait.Limit),
             (host, port) => (asksDns = host == _orders) ? null : port));
         await caller.CatchUpAsync();
@@ -295,7 +305,7 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
     {
         var (expired, port) = (await _fleet.StartAsync(_port, _orders), Ports.Take());
         var other = await _fleet.StartAsync(port, rival == "an avoided instance" ? _orders : _users);
-        await using var caller = await StartCallerAsync(services => UseDns(services, (host, asked) =>
+        await using var caller = await StartCallerAsync(services => Caller.UseDns(services, (host, asked) =>
             host == _orders && rival == "DNS" ? port : asked == port || asked == _port ? asked : null));
         if (rival == "configuration")
         {
@@ -393,6 +403,7 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => caller.Get<IHttpClientFactory>()
             .CreateClient("silent").GetStringAsync($"http://{_orders}", timeout.Token));
+        _clock.AdjustTime(_clock.GetUtcNow().AddSeconds(1));
         var alive = await _fleet.StartAsync(_port, _orders);
         await caller.CatchUpAsync();
         await Wait.UntilAsync(async () => await caller.TryGetAsync($"http://{_orders}") == alive.Address);
@@ -492,17 +503,6 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
             services.AddSingleton<TimeProvider>(_clock).AddSingleton<ILoggerProvider>(_log)
                 .AddQuorateServiceEndpointProvider(static options => options.ReplacementTimeout = TimeSpan.Zero);
             add?.Invoke(services);
-        });
-
-    // The callback replaces DNS: it maps a host and a port to a loopback port, or to null if the host is unknown.
-    private static void UseDns(IServiceCollection services, Func<string, int, int?> resolve) => services
-        .AddHttpClient("").UseSocketsHttpHandler((handler, _) => handler.ConnectCallback = async (to, token) =>
-        {
-            var port = resolve(to.DnsEndPoint.Host, to.DnsEndPoint.Port)
-                ?? throw new SocketException((int)SocketError.HostNotFound);
-            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            await socket.ConnectAsync(System.Net.IPAddress.Loopback, port, token);
-            return new NetworkStream(socket, ownsSocket: true);
         });
 
     private static void Share(ServiceRegistrationOptions options) => options.SharesAddresses = true;
