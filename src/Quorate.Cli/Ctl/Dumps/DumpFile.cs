@@ -36,7 +36,7 @@ internal static class DumpFile
         }
     }
 
-    /// <summary>Replaces a file atomically: writes a temporary file next to it, syncs that and renames it.</summary>
+    /// <summary>Replaces a file atomically, and keeps its owner and permissions.</summary>
     /// <exception cref="CommandException">It cannot be written.</exception>
     public static async Task ReplaceAsync(string name, CliContext context, Func<Stream, Task> write)
     {
@@ -51,7 +51,12 @@ internal static class DumpFile
                 return;
             }
 
-            await DurableFile.ReplaceAsync(Resolve(target).FullName, write);
+            var path = Resolve(target).FullName;
+            await DurableFile.ReplaceAsync(path, file =>
+            {
+                FilePermissions.Copy(path, (FileStream)file);
+                return write(file);
+            });
         }
         catch (Exception e) when (IsOfFile(e))
         {
