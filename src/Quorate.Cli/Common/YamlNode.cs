@@ -17,6 +17,9 @@ internal abstract record YamlNode(long Line)
     {
         /// <summary>Whether the value was written without quotes.</summary>
         public bool IsPlain { get; init; }
+
+        /// <summary>Whether it stands for the position of a list item.</summary>
+        public bool IsIndex { get; init; }
     }
 
     /// <summary>A sequence.</summary>

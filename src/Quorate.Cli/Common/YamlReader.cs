@@ -49,10 +49,12 @@ internal sealed class YamlReader
     /// <summary>Streams documents as small nodes with their paths. Only nodes with an anchor stay in memory.</summary>
     /// <param name="open">Opens the text at its start. It is called again to locate an error.</param>
     /// <param name="selects">Gets the first line of each non-empty document, and returns whether to read it.</param>
-    /// <param name="join">Appends a key or a list index to a path. The path of the root is null.</param>
+    /// <param name="join">
+    /// Appends a key or a list index to a path. The path of the root is null. Without it, each document is one part.
+    /// </param>
     /// <exception cref="InvalidDataException">The text is invalid, or breaks a rule of this reader.</exception>
     public static IEnumerable<Part> ReadParts(
-        Func<TextReader> open, Func<long, bool> selects, Func<string?, YamlNode.Value, string> join)
+        Func<TextReader> open, Func<long, bool> selects, Func<string?, YamlNode.Value, string>? join)
     {
         using var text = open();
         var reader = new YamlReader(text);
@@ -130,7 +132,7 @@ internal sealed class YamlReader
         return root;
     }
 
-    private IEnumerable<Part> StreamDocuments(Func<long, bool> selects, Func<string?, YamlNode.Value, string> join)
+    private IEnumerable<Part> StreamDocuments(Func<long, bool> selects, Func<string?, YamlNode.Value, string>? join)
     {
         _parser.Consume<StreamStart>();
         while (_parser.TryConsume<DocumentStart>(out _))
@@ -141,7 +143,7 @@ internal sealed class YamlReader
             }
             else
             {
-                foreach (var part in StreamNode(path: null, depth: 0, join))
+                foreach (var part in join is null ? [(null, ReadNode(depth: 0))] : StreamNode(null, depth: 0, join))
                 {
                     yield return part;
                 }
@@ -236,7 +238,7 @@ internal sealed class YamlReader
     {
         for (var index = 0; !_parser.TryConsume<SequenceEnd>(out _); index++)
         {
-            yield return (new YamlNode.Value(_parser.Current!.Start.Line, $"{index}"), null);
+            yield return (new YamlNode.Value(_parser.Current!.Start.Line, $"{index}") { IsIndex = true }, null);
         }
     }
 

@@ -42,6 +42,7 @@ internal static class CommandExamples
         new("mv example/color example/shade --dry-run", "Preview renaming a key"),
         new("import example.yaml --prefix example/ --dry-run", "Preview what a file would change"),
         new("export --prefix example/ --format yaml", "Print the keys under a prefix as YAML"),
+        new("export --prefix example/ --like example.yaml", "Print them with the structure and types of a file"),
 
         new("history example/ --prefix --since 1h", "Show the last hour's changes under a prefix"),
         new("diff example/ --from 10m", "Show what has changed in the last ten minutes"),

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Configuration;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Input;
@@ -34,9 +35,68 @@ public sealed class ExportTests(RealNode node) : InputFixture(node)
         {
             foreach (var prefix in (string[])["none", "", ""])
             {
-                Assert.Equal("", (await RunAsync([], "export", $"~/a.{extension}", "--prefix", prefix)).Error);
+                string[] dialect = extension == "env" ? ["--dialect=shell"] : [];
+                var run = await RunAsync([], ["export", $"~/a.{extension}", "--prefix", prefix, .. dialect]);
+                Assert.Equal("", run.Error);
             }
         }
+    }
+
+    [Theory]
+    [InlineData("a.toml", "cannot write .toml files")]
+    [InlineData("a.INI", "cannot write .INI files")]
+    [InlineData("a.yaml", "would get the format env", "--dialect=docker")]
+    [InlineData("a.yaml", "--separator applies only", "--separator=__")]
+    [InlineData("a.yaml", "--document applies only", "--document=1")]
+    public async Task Export_rejects_a_name_or_flag_that_does_not_suit_the_format(
+        string name, string error, params string[] options)
+    {
+        var run = await RunAsync([], ["export", $"~/{name}", .. options]);
+
+        Assert.Contains(error, run.Error);
+        Assert.Equal((true, 0), (run.ExitCode > 0, Directory.GetFiles(Home).Length));
+    }
+
+    [Theory]
+    [InlineData("""{"A":" \"x\" #'"}""", "A= \"x\" #'\n", null, "--dialect=docker")]
+    [InlineData("""{"A":"1","B":"a\nb"}""", "", "value of \"B\", which has a line break", "--dialect=docker")]
+    [InlineData("""{"A":"$x","B":"'$x\\"}""", "A='$x'\nB=\"'\\$x\\\\\"\n", null, "--dialect=compose")]
+    [InlineData("""{"A":"C:\\","B":"'$\\n"}""", "A=C:\\\nB=\"'$\\\\n\"\n", null, "--dialect=python")]
+    [InlineData("""{"A":"${B}"}""", "A='${B}'\n", "interpolate=False", "--dialect=python")]
+    [InlineData("""{"A":"'\\n","B":"'`"}""", "A=`'\\n`\nB=\"'`\"\n", null, "--dialect=node")]
+    [InlineData("""{"A":"it's"}""", "A='it'\\''s'\n", null, "--dialect=shell")]
+    [InlineData("""{"A":"${B}"}""", "A='${B}'\n", "will not be expanded: \"A\"", "--dialect=compose")]
+    [InlineData("""{"A":"1"}""", "A='1'\n", "`docker run --env-file` does not remove")]
+    [InlineData("""{"A":"\\\\host"}""", "A='\\\\host'\n", "differently: \"A\"")]
+    [InlineData("""{"Smtp":{"Host":"x"}}""", "", "add --separator __")]
+    [InlineData("""{"Log":{"A.B":["x"]}}""", "Log__A.B__0=x\n", null, "--separator=__", "--dialect=docker")]
+    [InlineData("""{"A:B":"x"}""", "A__B=x\n", "under other keys", "--separator=__", "--dialect=docker")]
+    [InlineData("""{"A__B":"x","A":{"B":"y"}}""", "", "would both be written", "--separator=__")]
+    public async Task Env_file_is_written_for_its_program(
+        string settings, string expected, string? message, params string[] options)
+    {
+        await ImportAsync(settings, "--prefix=p/");
+
+        var run = await RunAsync([], ["export", "--prefix=p/", "--format=env", .. options]);
+
+        Assert.Equal((expected, expected is ""), (run.Out, run.ExitCode > 0));
+        Assert.True(message is null ? run.Error is "" : run.Error.Contains(message), run.Error);
+    }
+
+    [Fact]
+    public async Task Dotnet_reads_the_same_settings_from_exported_variables_as_from_the_file()
+    {
+        const string Json = """{"Smtp":{"Hosts":["a","b"]},"Log":{"A.B":"Warn"},"X:Y":1}""";
+        var (path, unique) = (Save("appsettings.json", Json), $"Q{Guid.NewGuid():N}_");
+        await RunAsync([], "import", path, "--prefix=p/");
+
+        var run = await RunAsync([], "export", "--prefix=p/", "--dialect=docker", "--separator=__");
+        var variables = run.Out.Split('\n')[..^1].Select(line => line.Split('=', 2)).ToList();
+        variables.ForEach(pair => Environment.SetEnvironmentVariable(unique + pair[0], pair[1]));
+        var read = new ConfigurationBuilder().AddEnvironmentVariables(unique).Build();
+        variables.ForEach(pair => Environment.SetEnvironmentVariable(unique + pair[0], null));
+
+        Assert.Equal(new ConfigurationBuilder().AddJsonFile(path).Build().AsEnumerable(), read.AsEnumerable());
     }
 
     [Fact]

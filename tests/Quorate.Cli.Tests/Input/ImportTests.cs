@@ -163,7 +163,7 @@ public sealed class ImportTests(RealNode node) : InputFixture(node)
 
         Assert.Equal(
             $"Dry run: 0 to add, 0 to change, 0 to delete, {pairs.Count} unchanged\n",
-            export.Error + run.Error + run.Out);
+            Regex.Replace(export.Error + run.Error, "warning: .*(--like|--dialect).*\n", "") + run.Out);
 
         string Word() => string.Concat(random.GetItems(parts, random.Next(5)));
     }

@@ -23,6 +23,13 @@ public sealed class SettingsFormatTests(RealNode node) : InputFixture(node)
     [InlineData(".env", "A='\\\\\\''\nB=\"\\'\\$\"", "A=\\'|B='\\$", "--dialect=python")]
     [InlineData(".env", "A=`'x\"`\nB=a#b\nC=\"\\t\"", "A='x\"|B=a|C=\\t", "--dialect=node")]
     [InlineData("x", "declare -x A='a'\\''s'\nB=a\\ \\\nb#\"\\n\"$'\\t' # c", "A=a's|B=a b#\\n\t", "--dialect=shell")]
+    [InlineData(".env", "Smtp__Hosts__0=x", "Smtp/Hosts/0=x", "--separator=__")]
+    [InlineData("a.properties", "a.b=c.d", "a/b=c.d", "--separator=.")]
+    [InlineData("x", "Id;Name;Setting\n1;a;1,5", "a=1,5", "--key-column=name", "--value-column=3")]
+    [InlineData("x", "a,1\r\nb,\"2,3\"", "a=1|b=2,3", "--no-header")]
+    [InlineData("x", "a,1,\nb,,", "a=1|b=", "--no-header")]
+    [InlineData("x", "sep=;\n1,5;x;a", "a=1,5", "--no-header", "--key-column=3", "--value-column=1")]
+    [InlineData("x", "key,encoding\na,base64", "a=base64", "--value-column=encoding")]
     public async Task Import_and_kvload_read_a_file_as_its_own_program_does(
         string name, string text, string expected, params string[] options)
     {
@@ -61,6 +68,14 @@ public sealed class SettingsFormatTests(RealNode node) : InputFixture(node)
     [InlineData(".env", "A: 1", "--dialect")]
     [InlineData(".env", "export A=1 B=2", "--dialect")]
     [InlineData(".env", "A=$(date)", "does not run", "--dialect=shell")]
+    [InlineData("a.csv", "name,value\na,1", "--key-column")]
+    [InlineData("a.csv", "name,value\na,1", "no column \"id\"", "--key-column=id")]
+    [InlineData("a.csv", "a,a,value\na,b,1", "several columns", "--key-column=a")]
+    [InlineData("a.csv", "a,1,5", "expected two columns", "--no-header")]
+    [InlineData("a.csv", "a,1,\nb,1,5", "line 2: the row has 3 columns", "--no-header")]
+    [InlineData("a.csv", "1,a", "the same column", "--no-header", "--key-column=2")]
+    [InlineData("a.csv", "a,1", "only to CSV", "--no-header", "--format=yaml")]
+    [InlineData(".env", "A=1", "--separator", "--separator", "--dry-run")]
     public async Task Ambiguous_settings_are_rejected(string name, string text, string error, params string[] options)
     {
         var run = await RunAsync([], ["import", Save(name, text), .. options]);
@@ -75,9 +90,16 @@ public sealed class SettingsFormatTests(RealNode node) : InputFixture(node)
     [InlineData("env", "A=x #y", "A=x")]
     [InlineData("env", "A=pa$$word", "A=pa$$word")]
     [InlineData("csv", "key,value\na, 1", "a= 1")]
-    public async Task Value_that_may_surprise_is_stored_with_a_warning(string format, string text, string stored)
+    [InlineData("csv", "a|b,1", "a=b,1", "--no-header")]
+    [InlineData("csv", "id,value", "id=value", "--no-header")]
+    [InlineData("csv", "key,value\n,1", "a/=1", "--prefix=a/")]
+    [InlineData("env", "A__B=1", "A__B=1")]
+    [InlineData("yaml", "a/b: x", "a/b=x")]
+    [InlineData("yaml", "a: {0: x}", "a/0=x")]
+    public async Task Value_that_may_surprise_is_stored_with_a_warning(
+        string format, string text, string stored, params string[] options)
     {
-        var run = await ImportAsync(text, "--format", format);
+        var run = await ImportAsync(text, ["--format", format, .. options]);
 
         Assert.StartsWith("warning: line ", run.Error);
         Assert.Equal($"{stored}|{Unchanged}", await StoreAsync());

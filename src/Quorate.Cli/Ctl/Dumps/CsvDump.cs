@@ -34,27 +34,35 @@ internal static partial class CsvDump
 
     /// <summary>Reads pairs one at a time. Columns may be in any order, and unknown ones are ignored.</summary>
     /// <exception cref="InvalidDataException">The header is missing, or a row is invalid.</exception>
-    public static IEnumerable<DumpPair> Read(TextReader text, long bytesMax, DumpNotes notes)
+    public static IEnumerable<DumpPair> Read(TextReader text, long bytesMax, CsvColumns columns, DumpNotes notes)
     {
         var rows = new CsvRows(text, bytesMax, notes);
-        if (rows.ReadHeader() is not { } header)
+        if (rows.ReadFirst(columns.HasHeader) is not { } first)
         {
             yield break;
         }
 
-        var (key, value, encoding) = (header.IndexOf("key"), header.IndexOf("value"), header.IndexOf("encoding"));
-        if (key < 0 || value < 0)
+        var (key, value, encoding) = columns.Locate(first, rows);
+        if (!columns.HasHeader && first[value].Trim().Equals("value", StringComparison.OrdinalIgnoreCase))
         {
-            throw rows.Error("expected XML, JSON, or CSV that starts with the header key,value; see --format");
+            notes.Warn(rows.Line, "this row looks like a header, but --no-header stores it as a key");
         }
 
-        while (rows.Read() is { } row)
+        // Without a header, an empty cell after the value is a trailing separator, and not a column to ignore.
+        var width = columns is { HasHeader: false, Key: null, Value: null } ? 2 : first.Count;
+        for (var row = columns.HasHeader ? rows.Read() : first; row is not null; row = rows.Read())
         {
-            if (row.Count <= Math.Max(key, value) || row.Skip(header.Count).Any(cell => cell.Length > 0))
+            if (row.Count <= Math.Max(key, value) || row.Skip(width).Any(cell => cell.Length > 0))
             {
                 throw rows.Error(
-                    $"the row has {Plural.Of(row.Count, "column")} and the header has {header.Count}; put quotes "
-                    + "around a value that contains the separator or a line break");
+                    $"the row has {Plural.Of(row.Count, "column")} and the "
+                    + $"{(columns.HasHeader ? "header" : "first row")} has {width}; put quotes around a "
+                    + "value that contains the separator or a line break");
+            }
+
+            if (row[key] is "")
+            {
+                notes.Warn(rows.Line, "the key is empty, so the value is stored at the prefix itself");
             }
 
             var isBase64 = (row.ElementAtOrDefault(encoding) ?? "").Trim().ToLowerInvariant() switch

@@ -4,16 +4,18 @@ using Quorate.Cli.Common;
 namespace Quorate.Cli.Ctl.Dumps;
 
 /// <summary>
-/// Reads RFC 4180 rows of bounded size, with the separator that the header uses: comma, semicolon, tab or bar. Empty
-/// rows are skipped, and every line break in a quoted cell is read as LF.
+/// Reads RFC 4180 rows of bounded size, with the separator that the first row uses: comma, semicolon, tab or bar.
+/// Empty rows are skipped, and every line break in a quoted cell is read as LF.
 /// </summary>
 internal sealed class CsvRows(TextReader text, long bytesMax, DumpNotes notes)
 {
     private const int End = -1;
+    private const string Separators = ",;\t|";
 
     private readonly StringBuilder _cell = new();
-    private string _separators = ",;\t|";
-    private bool _isHeader = true;
+    private string _separators = Separators;
+    private bool _isFirst = true;
+    private bool _isHeader;
     private bool _isPadded;
     private long _nextLine = 1;
     private long _rowChars;
@@ -23,15 +25,24 @@ internal sealed class CsvRows(TextReader text, long bytesMax, DumpNotes notes)
 
     public InvalidDataException Error(string cause) => new($"line {Line}: {cause}");
 
-    /// <summary>The column names in lower case; null if the file has no rows.</summary>
-    public List<string>? ReadHeader()
+    /// <summary>The first row; null if the file has none.</summary>
+    public List<string>? ReadFirst(bool isHeader)
     {
-        // Skip Excel's "sep=;" line. The separator is detected from the header anyway.
+        // Skip Excel's "sep=;" line, which sets the separator like any first row.
+        _isHeader = isHeader;
         var row = Read();
-        row = row is ["sep=", ..] ? Read() : row;
-        _isPadded = row?.Exists(name => name.Trim().Length < name.Length) ?? false;
-        _isHeader = false;
-        return row?.ConvertAll(name => name.Trim().ToLowerInvariant());
+        if (row is ["sep=", ..])
+        {
+            row = Read();
+        }
+        else if (!isHeader && _separators is not "," && row?.Exists(cell => cell.Contains(',')) == true)
+        {
+            notes.Warn(Line, $"columns are split at {ExportNotes.Quote(_separators)}, which comes before the comma");
+        }
+
+        _isPadded = isHeader && (row?.Exists(name => name.Trim().Length < name.Length) ?? false);
+        (_isFirst, _isHeader) = (false, false);
+        return row;
     }
 
     /// <summary>The next row; null at the end of the file.</summary>
@@ -45,7 +56,7 @@ internal sealed class CsvRows(TextReader text, long bytesMax, DumpNotes notes)
             do
             {
                 row.Add(ReadCell(out after));
-                _separators = _isHeader && after is not (End or '\n') ? $"{(char)after}" : _separators;
+                _separators = _isFirst && after is not (End or '\n') ? $"{(char)after}" : _separators;
             }
             while (after is not (End or '\n'));
 

@@ -3,7 +3,7 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// <summary>The warnings and other findings collected while a dump file is read.</summary>
 internal sealed class DumpNotes
 {
-    private readonly OrderedDictionary<string, long> _warnings = [];
+    private readonly OrderedDictionary<string, string> _warnings = [];
 
     /// <summary>
     /// Why the file may be incomplete; null if it appears complete. If this is set, it is unsafe to delete stored keys
@@ -11,8 +11,17 @@ internal sealed class DumpNotes
     /// </summary>
     public string? Incomplete { get; set; }
 
-    public IEnumerable<string> Warnings => _warnings.Select(warning => $"line {warning.Value}: {warning.Key}");
+    /// <summary>The names of nulls and empty collections, with their lines.</summary>
+    public Dictionary<string, long> Empty { get; } = [];
 
-    /// <summary>Records a warning with the first line that it applies to.</summary>
-    public void Warn(long line, string warning) => _warnings.TryAdd(warning, line);
+    public IEnumerable<string> Warnings => _warnings.Values;
+
+    /// <summary>Records a warning with the first line that it applies to, and that line's name if given.</summary>
+    public void Warn(long line, string warning, string? name = null)
+    {
+        if (!_warnings.ContainsKey(warning))
+        {
+            _warnings[warning] = $"line {line}: {(name is null ? "" : $"{ExportNotes.Quote(name)}: ")}{warning}";
+        }
+    }
 }

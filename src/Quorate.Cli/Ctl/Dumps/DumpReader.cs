@@ -1,3 +1,4 @@
+using System.Text;
 using System.Xml;
 using Quorate.Cli.Common;
 using Quorate.Cli.Common.Progress;
@@ -25,9 +26,28 @@ internal sealed record DumpOptions(DumpFormat? Format, RecordEncoding? Encoding)
 
     public EnvDialect? Dialect { get; init; }
 
+    /// <summary>The text that stands for a key's slash in the names of a .env or properties file.</summary>
+    public string? Separator { get; init; }
+
+    public CsvColumns Columns { get; init; } = new();
+
     public static DumpOptions Of(string? format, bool isText, bool isBase64) => isText && isBase64
         ? throw CommandException.Usage("--text and --base64 cannot be used together")
         : new(DumpFormats.Parse(format), isText ? RecordEncoding.Text : isBase64 ? RecordEncoding.Base64 : null);
+
+    /// <exception cref="CommandException">An option does not apply to the format.</exception>
+    public void Validate(DumpFormat format)
+    {
+        if (Document is not null && format is not (DumpFormat.Yaml or DumpFormat.Properties))
+        {
+            throw CommandException.Usage("--document applies only to --format yaml and properties");
+        }
+
+        if (Separator is not null && format is not (DumpFormat.Env or DumpFormat.Properties))
+        {
+            throw CommandException.Usage("--separator applies only to --format env and properties");
+        }
+    }
 }
 
 /// <summary>Reads the pairs of a seekable file in any format, once to validate them and again to write them.</summary>
@@ -44,12 +64,8 @@ internal sealed class DumpReader
     public DumpReader(Stream file, string name, DumpOptions options, TransactionLimits limits, CliContext context)
     {
         (_file, _name, _options, Limits, _context) = (file, name, options, limits, context);
-        Format = Guard(DetectFormat);
-        if (options.Document is not null && Format is not (DumpFormat.Yaml or DumpFormat.Properties))
-        {
-            throw CommandException.Usage("--document applies only to --format yaml and properties");
-        }
-
+        Format = Guard(() => DetectFormat(file, name, options, limits.CommitBytes));
+        options.Validate(Format);
         _encoding = Format == DumpFormat.Jsonl ? options.Encoding ?? Guard(DetectEncoding) : RecordEncoding.Consul;
     }
 
@@ -71,7 +87,7 @@ internal sealed class DumpReader
         for (var length = _file.Length; Guard(advance);)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            yield return pairs.Current;
+            yield return Format is DumpFormat.Env or DumpFormat.Properties ? Nest(pairs.Current) : pairs.Current;
             if (length > DumpFile.QuietBytes)
             {
                 progress.Report(title, _file.Position, length);
@@ -116,16 +132,20 @@ internal sealed class DumpReader
 
     public IEnumerable<string> Warnings => _notes.Warnings;
 
+    /// <inheritdoc cref="DumpNotes.Empty"/>
+    public IReadOnlyDictionary<string, long> Empty => _notes.Empty;
+
     public void Warn(long line, string warning) => _notes.Warn(line, warning);
 
     public CommandException Fault(string cause) =>
         new(TablePrinter.Printable($"\"{_name}\" cannot be loaded: {cause}"));
 
-    private DumpFormat DetectFormat()
+    /// <exception cref="InvalidDataException">The format is ambiguous.</exception>
+    public static DumpFormat DetectFormat(Stream file, string name, DumpOptions options, long bytesMax)
     {
-        var format = _options.Format ?? DumpFormats.Detect(_file, _name);
-        using var text = TextEncoding.Open(_file);
-        return format == DumpFormat.Json ? JsonShape.Detect(Tokens(text), _options) : format;
+        var format = options.Format ?? DumpFormats.Detect(file, name);
+        using var text = TextEncoding.Open(file);
+        return format == DumpFormat.Json ? JsonShape.Detect(new JsonTokens(text, bytesMax), options) : format;
     }
 
     private RecordEncoding DetectEncoding()
@@ -137,13 +157,29 @@ internal sealed class DumpReader
     private IEnumerable<DumpPair> Parse(TextReader text) => Format switch
     {
         DumpFormat.Xml => XmlDump.Read(text, Limits.CommitBytes),
-        DumpFormat.Csv => CsvDump.Read(text, Limits.CommitBytes, _notes),
+        DumpFormat.Csv => CsvDump.Read(text, Limits.CommitBytes, _options.Columns, _notes),
         DumpFormat.Yaml => NestedReader.ReadYaml(_file, _options.Document, _notes),
         DumpFormat.Env => new EnvReader(Lines(text), _options.Dialect, _notes) { IsGuess = IsFormatGuessed }.Read(),
         DumpFormat.Properties => PropertiesDump.Read(Lines(text), _options.Document, _notes),
         DumpFormat.Nested => NestedReader.ReadJson(Tokens(text), _notes),
         _ => Records(text).Select(record => record.Decode(_encoding)),
     };
+
+    private DumpPair Nest(DumpPair pair)
+    {
+        if (_options.Separator is { } separator)
+        {
+            var name = Encoding.UTF8.GetString(pair.Key);
+            return pair with { Key = Encoding.UTF8.GetBytes(name.Replace(separator, "/")) };
+        }
+
+        if (Format == DumpFormat.Env && pair.Key.AsSpan().Trim((byte)'_').IndexOf("__"u8) >= 0)
+        {
+            Warn(pair.Line, "__ in a name is stored as it is; for .NET's configuration provider, add --separator __");
+        }
+
+        return pair;
+    }
 
     private JsonTokens Tokens(TextReader text) => new(text, Limits.CommitBytes);
 

@@ -1,15 +1,10 @@
 using System.Text;
+using System.Text.Unicode;
 using Quorate.Cli.Common;
 using Quorate.Cli.Common.Progress;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;
-
-/// <summary>A setting to write. Its value stays UTF-8 until then, which halves the memory of an export.</summary>
-internal readonly record struct ExportedSetting(string Name, byte[] Value)
-{
-    public string Text => Encoding.UTF8.GetString(Value);
-}
 
 /// <summary>Exports the keys as of one revision in the given file format, and shows the progress.</summary>
 internal sealed class DumpWriter(ClientCall call, DumpFormat format)
@@ -35,14 +30,8 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
     /// <summary>Whether every JSON record has an <c>encoding</c> field.</summary>
     public bool StatesEncoding { get; init; }
 
-    /// <summary>Whether booleans and numbers are written without quotes.</summary>
-    public bool IsTyped
-    {
-        get;
-        init => field = value && format is not (DumpFormat.Nested or DumpFormat.Yaml)
-            ? throw CommandException.Usage("--typed applies only to --format nested and yaml")
-            : value;
-    }
+    /// <summary>Required for the formats that hold settings.</summary>
+    public SettingsWriter? Settings { get; init; }
 
     /// <summary>Whether JSON records name their lease, which keeps an import from reviving a lock.</summary>
     public bool MarksLeases { get; init; }
@@ -73,18 +62,15 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
         {
             DumpFormat.Csv => CsvDump.WriteAsync(ScanAsync(), file),
             DumpFormat.Xml => XmlDump.WriteAsync(ScanAsync(), file, IndentsXml),
-            DumpFormat.Nested => WriteSettingsAsync(new NestedWriter(IsTyped).WriteJson),
-            DumpFormat.Yaml => WriteSettingsAsync(new NestedWriter(IsTyped).WriteYaml),
-            DumpFormat.Env => WriteSettingsAsync(EnvWriter.Write),
-            DumpFormat.Properties => WriteSettingsAsync(PropertiesDump.Write),
+            _ when format.HoldsSettings() => WriteSettingsAsync(),
             _ => JsonDump.WriteAsync(ScanAsync(), file, this),
         });
 
-        async Task WriteSettingsAsync(Action<List<ExportedSetting>, Stream> write)
+        async Task WriteSettingsAsync()
         {
             try
             {
-                write(await ScanAsync().Select(ToSetting).ToListAsync(cancellationToken), file);
+                Settings!.Write(await ScanAsync().Select(ToSetting).ToListAsync(cancellationToken), file);
             }
             catch (OutOfMemoryException)
             {
@@ -118,8 +104,12 @@ internal sealed class DumpWriter(ClientCall call, DumpFormat format)
         }
     }
 
-    private ExportedSetting ToSetting(KeyValue pair) =>
-        PlainText.Of(pair.Key.Span[PrefixLength..]) is { } name && PlainText.Of(pair.Value.Span) is not null
-            ? new(name, pair.Value.Span.ToArray())
-            : throw NotText(pair);
+    private ExportedSetting ToSetting(KeyValue pair) => IsText(pair.Key.Span[PrefixLength..]) && IsText(pair.Value.Span)
+        ? new(Encoding.UTF8.GetString(pair.Key.Span[PrefixLength..]), pair.Value.Span.ToArray())
+        : throw NotText(pair);
+
+    // All formats but .env can escape control characters, such as those in the color codes of a log pattern.
+    private bool IsText(ReadOnlySpan<byte> bytes) => format == DumpFormat.Env
+        ? PlainText.Of(bytes) is not null
+        : Utf8.IsValid(bytes) && !bytes.Contains((byte)0) && bytes.IndexOf("\uFFFF"u8) < 0;
 }

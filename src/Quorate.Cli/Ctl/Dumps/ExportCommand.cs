@@ -22,14 +22,22 @@ internal sealed class ExportCommand
     };
 
     private readonly Option<string> _format =
-        DumpFormats.NewOption("The file format. The default follows the file extension, and is otherwise json.");
+        DumpFormats.NewOption("The file format. The default follows --like or the extension, or is json.");
 
     private readonly Option<bool> _text = new("--text") { Description = "Use base64 only for binary JSON records." };
 
     private readonly Option<bool> _typed = new("--typed")
     {
-        Description = "Write booleans and numbers without quotes in YAML and nested JSON, as Helm needs.",
+        Description = "Guess which values are booleans and numbers in YAML and nested JSON.",
     };
+
+    private readonly Option<string> _like = new("--like")
+    {
+        HelpName = "FILE",
+        Description = "Take names, order and types from this settings file, such as the one that was imported.",
+    };
+
+    private readonly SyntaxFlags _syntax = new();
 
     private readonly Option<bool> _skipLeased = new("--skip-leased") { Description = "Leave out keys with a lease." };
 
@@ -38,8 +46,10 @@ internal sealed class ExportCommand
         var (export, options) = (new ExportCommand(), new ClientOptions(context) { FailsOverEarly = true });
         var command = new Command("export", "Write the keys and values of one revision to a file.")
         {
-            export._file, export._prefix, export._format, export._text, export._typed, export._skipLeased,
+            export._file, export._prefix, export._format, export._like, export._syntax.Document, export._typed,
+            export._syntax.Dialect, export._syntax.Separator, export._text, export._skipLeased,
         };
+        export._syntax.Document.Description = "The document of the --like file, counted from 1.";
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, export.RunAsync);
         return command;
@@ -49,12 +59,16 @@ internal sealed class ExportCommand
     {
         var name = parsed.GetRequiredValue(_file);
         var isOutput = name is "-" or "/dev/stdout";
-        var format = DumpFormats.Parse(parsed.GetValue(_format)) ?? ExportTarget.FormatOf(name);
+        var options = _syntax.Apply(parsed, new DumpOptions(DumpFormats.Parse(parsed.GetValue(_format)), null));
+        var like = await ReadLikeAsync(parsed, options, call.Context, cancellationToken);
+        var format = like?.Format ?? options.Format ?? ExportTarget.FormatOf(name);
+        options.Validate(format);
+        var notes = new ExportNotes(listsAll: call.Form == OutputFormat.Wide);
         var prefix = format.CompletePrefix(ArgumentBytes.Of(parsed.GetValue(_prefix) ?? ""));
         var writer = new DumpWriter(call, format)
         {
             AsText = parsed.GetValue(_text),
-            IsTyped = parsed.GetValue(_typed),
+            Settings = new(format, options, like, notes) { IsTyped = parsed.GetValue(_typed) },
             MarksLeases = format is DumpFormat.Json or DumpFormat.Jsonl,
             SkipsLeased = parsed.GetValue(_skipLeased),
             StatesEncoding = true,
@@ -62,11 +76,11 @@ internal sealed class ExportCommand
             PrefixLength = prefix.Length,
             ShowsProgress = !(isOutput && call.Context.OutputIsTerminal),
         };
-        DumpFormat? found = null;
-        var replaces = !isOutput && ExportTarget.HasContent(name, call.Context, out found);
-        if (replaces && found != format && parsed.GetValue(_format) is null)
+        var replaces = !isOutput && ValidateTarget(parsed, format, options, call.Context);
+        if (replaces && format.HoldsSettings() && like is not { Root: null }
+            && ExportTarget.HasComments(name, call.Context))
         {
-            throw ExportTarget.Mismatch(name, found, format);
+            notes.Warn("the comments of the replaced file are not kept", name: null);
         }
 
         await using var transaction = await call.OpenAsync(
@@ -83,7 +97,7 @@ internal sealed class ExportCommand
             throw new CommandException("interrupted; the file was not written");
         }
 
-        Report(call, writer, isOutput ? null : name, transaction.Basis!.Revision);
+        Report(call, writer, notes, isOutput ? null : name, transaction.Basis!.Revision);
         return ExitCodes.Ok;
 
         async Task WriteAsync(Stream file)
@@ -97,8 +111,42 @@ internal sealed class ExportCommand
         }
     }
 
-    private static void Report(ClientCall call, DumpWriter writer, string? name, long revision)
+    private async Task<LikeFile?> ReadLikeAsync(
+        ParseResult parsed, DumpOptions options, CliContext context, CancellationToken cancellationToken) =>
+        parsed.GetValue(_like) is { } name ? await LikeFile.ReadAsync(name, options, context, cancellationToken)
+        : options.Document is null ? null
+        : throw CommandException.Usage("--document applies only to the file of --like");
+
+    // Returns whether the export replaces a file that has content.
+    private bool ValidateTarget(ParseResult parsed, DumpFormat format, DumpOptions options, CliContext context)
     {
+        var name = parsed.GetRequiredValue(_file);
+        var replaces = ExportTarget.HasContent(name, context, out var found);
+        if (parsed.GetValue(_format) is null)
+        {
+            if (replaces && found != format)
+            {
+                throw ExportTarget.Mismatch(name, found, format);
+            }
+
+            ExportTarget.ValidateName(name, format, hasDialect: options.Dialect is not null);
+        }
+
+        return replaces;
+    }
+
+    private static void Report(ClientCall call, DumpWriter writer, ExportNotes notes, string? name, long revision)
+    {
+        string[] warnings = [.. notes.Warnings];
+        if (!call.Context.ErrorsAreJson)
+        {
+            Array.ForEach(warnings, warning => call.Context.Error.WriteLine($"warning: {warning}"));
+        }
+        else if (name is null && warnings is not [])
+        {
+            call.Context.Error.WriteLine(EtcdJson.Object(json => EtcdJson.WriteTexts(json, "warnings", warnings)));
+        }
+
         var (leased, example) = writer.Leased;
         if (leased > 0 && !writer.MarksLeases && !call.Context.ErrorsAreJson)
         {
@@ -117,6 +165,7 @@ internal sealed class ExportCommand
             {
                 json.WriteNumber("keys", writer.Count);
                 json.WriteNumber("revision", revision);
+                EtcdJson.WriteTexts(json, "warnings", warnings);
             })
             : TablePrinter.Printable($"Exported {Plural.Of(writer.Count, "key")} at revision {revision} to {name}"));
     }

@@ -1,10 +1,11 @@
+using System.Text.RegularExpressions;
 using System.Xml;
 using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>Keeps an export without <c>--format</c> from replacing a file that has another format.</summary>
-internal static class ExportTarget
+/// <summary>Keeps an export without <c>--format</c> from writing a format that does not suit the file.</summary>
+internal static partial class ExportTarget
 {
     private const long PairBytesMax = 64 << 20;
 
@@ -17,6 +18,39 @@ internal static class ExportTarget
             DumpFormat.Nested,
         var format => format ?? DumpFormat.Json,
     };
+
+    /// <exception cref="CommandException">The file's extension promises another format.</exception>
+    public static void ValidateName(string name, DumpFormat format, bool hasDialect)
+    {
+        var extension = Path.GetExtension(name);
+        if (DumpFormats.OfName(name) is not { } named)
+        {
+            if (!hasDialect && FormatExtension().IsMatch(extension))
+            {
+                throw CommandException.Usage(
+                    $"export cannot write {extension} files; end the name with .json, .jsonl, .yaml, .env, "
+                    + ".properties, .csv or .xml, or choose the content with --format");
+            }
+        }
+        else if (named != format && (named, format) is not (DumpFormat.Json, DumpFormat.Nested))
+        {
+            throw CommandException.Usage(TablePrinter.Printable(
+                $"\"{name}\" would get the format {format.Name()}, unlike its extension; choose another name"));
+        }
+    }
+
+    /// <summary>Whether a settings file appears to have comments.</summary>
+    public static bool HasComments(string name, CliContext context)
+    {
+        try
+        {
+            return File.ReadLines(HomePath.Expand(name, context.Environment)).Any(Comment().IsMatch);
+        }
+        catch (Exception e) when (DumpFile.IsOfFile(e))
+        {
+            return false;
+        }
+    }
 
     /// <summary>Returns whether the file exists and is not empty. Devices and pipes count as empty.</summary>
     /// <param name="name">The file.</param>
@@ -73,11 +107,19 @@ internal static class ExportTarget
         _ = (format switch
         {
             DumpFormat.Xml => XmlDump.Read(text, PairBytesMax).Take(1),
-            DumpFormat.Csv => CsvDump.Read(text, PairBytesMax, notes).Take(1),
+            DumpFormat.Csv => CsvDump.Read(text, PairBytesMax, new(), notes).Take(1),
             DumpFormat.Yaml => NestedReader.ReadYaml(file, document: null, notes),
             DumpFormat.Properties => PropertiesDump.Read(new SettingsText(text, PairBytesMax), document: null, notes),
             _ => [],
         }).Count();
         return format;
     }
+
+    // After a value, a quote later in the line suggests that the sign is inside a string.
+    [GeneratedRegex("""\A\s*(#|//|/\*)|\s(#|//)[^"']*\z""")]
+    private static partial Regex Comment();
+
+    // Dates, the random suffix of mktemp and these four words promise no format.
+    [GeneratedRegex(@"\A\.(?!(dump|bak|backup|tmp)\z)[a-z][a-z0-9]{0,7}\z", RegexOptions.IgnoreCase)]
+    private static partial Regex FormatExtension();
 }

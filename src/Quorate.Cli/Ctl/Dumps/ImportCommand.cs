@@ -29,6 +29,7 @@ internal sealed class ImportCommand
         {
             import._file, import._prefix, import._strip, import._dryRun, import._prune, import._all, import._atomic,
             import._format, import._text, import._base64, import._syntax.Document, import._syntax.Dialect,
+            import._syntax.Separator, import._syntax.KeyColumn, import._syntax.ValueColumn, import._syntax.NoHeader,
         };
         import._edit.AddTo(command);
         options.AddTo(command);
@@ -88,7 +89,7 @@ internal sealed class ImportCommand
         }
     }
 
-    private Task<ImportReport> ImportAsync(
+    private async Task<ImportReport> ImportAsync(
         ParseResult parsed, ClientCall call, DumpReader reader, Mvcc.EditRules rules,
         CancellationToken cancellationToken)
     {
@@ -97,6 +98,7 @@ internal sealed class ImportCommand
         var stripped = parsed.GetValue(_strip) is { } text ? ArgumentBytes.Of(text) : null;
         var source = new ImportSource(reader, prefix, stripped);
         source.Load(cancellationToken);
+        await (prunes ? Task.CompletedTask : ListLeftovers.WarnAsync(call, reader, source, rules, cancellationToken));
         reader.Accept(prunes ? _prune.Name : null);
         var pruned = prunes ? PruneScope.Of(prefix, source.Keys, isConfirmed: parsed.GetValue(_all)) : null;
         var scope = KeyRange.Prefix(prefix);
@@ -107,7 +109,7 @@ internal sealed class ImportCommand
                 + "full key or prefix");
         }
 
-        return new Importer(call, reader, source, rules)
+        return await new Importer(call, reader, source, rules)
         {
             Pruned = pruned,
             IsDryRun = isDryRun,

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Security.Cryptography;
+using System.Text;
 using Quorate.Cli.Common;
 using Quorate.Client;
 
@@ -26,6 +27,17 @@ internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? str
 
     /// <summary>Distinct, and in key order.</summary>
     public IReadOnlyList<ImportKey> Keys => _keys;
+
+    public int PrefixLength => prefix.Length;
+
+    /// <summary>The keys that the file's nulls and empty collections would have.</summary>
+    public IEnumerable<(byte[] Key, long Line)> Empty =>
+        from empty in reader.Empty
+        let key = Encoding.UTF8.GetBytes(empty.Key)
+        where key.AsSpan().StartsWith(_stripped)
+        select ((byte[])[.. prefix, .. key.AsSpan(_stripped.Length)], empty.Value);
+
+    public bool Has(byte[] key) => _keys.BinarySearch(new ImportKey(key, Hash: default, Length: 0, Line: 0)) >= 0;
 
     public static string Quote(ReadOnlySpan<byte> bytes) => QuotedBytes.Write(bytes, onlyAscii: false);
 

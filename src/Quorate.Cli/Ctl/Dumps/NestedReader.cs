@@ -10,10 +10,6 @@ namespace Quorate.Cli.Ctl.Dumps;
 /// </summary>
 internal static class NestedReader
 {
-    // A null is not stored, because .NET configuration reads a missing key as null anyway. Storing an empty value
-    // instead would make binding fail for numeric settings.
-    private const string Skipped = "nulls, empty objects and empty arrays are not stored";
-
     public static IEnumerable<DumpPair> ReadJson(JsonTokens json, DumpNotes notes)
     {
         if (json.Read() is not (JsonTokenType.StartObject or JsonTokenType.StartArray))
@@ -35,9 +31,7 @@ internal static class NestedReader
     public static IEnumerable<DumpPair> ReadYaml(Stream file, long? document, DumpNotes notes)
     {
         var choice = new DocumentChoice(document);
-        var parts = YamlReader.ReadParts(
-            () => new SettingsText(TextEncoding.Open(file), bytesMax: long.MaxValue), choice.Enter,
-            (path, key) => Join(path, NameOf(key)));
+        var parts = ReadParts(file, choice, (path, key) => Join(path, key.IsIndex ? key.Text! : NameOf(key, notes)));
         foreach (var pair in parts.SelectMany(part => part is (null, not YamlNode.Map)
             ? throw new InvalidDataException($"line {part.Node.Line}: expected a mapping, as in 'name: value'")
             : Flatten(part.Node, part.Path, notes)))
@@ -47,6 +41,40 @@ internal static class NestedReader
 
         choice.Validate();
     }
+
+    /// <summary>Reads a whole document that <see cref="ReadYaml"/> has accepted.</summary>
+    public static YamlNode ReadYamlTree(Stream file, long? document) =>
+        ReadParts(file, new DocumentChoice(document), join: null).FirstOrDefault().Node ?? new YamlNode.Map(1, []);
+
+    /// <summary>Reads a whole document that <see cref="ReadJson"/> has accepted.</summary>
+    public static YamlNode ReadJsonTree(JsonTokens json)
+    {
+        var (entries, items) = (new List<(YamlNode.Value, YamlNode)>(), new List<YamlNode>());
+        switch (json.Type is JsonTokenType.None or JsonTokenType.PropertyName ? json.Read() : json.Type)
+        {
+            case JsonTokenType.StartObject:
+                while (json.Read() != JsonTokenType.EndObject)
+                {
+                    entries.Add((new(json.Line, Encoding.UTF8.GetString(json.Value)), ReadJsonTree(json)));
+                }
+
+                return new YamlNode.Map(json.Line, entries);
+            case JsonTokenType.StartArray:
+                while (json.Read() != JsonTokenType.EndArray)
+                {
+                    items.Add(ReadJsonTree(json));
+                }
+
+                return new YamlNode.List(json.Line, items);
+            case var type:
+                var text = type == JsonTokenType.Null ? null : Encoding.UTF8.GetString(json.Value);
+                return new YamlNode.Value(json.Line, text) { IsPlain = type != JsonTokenType.String };
+        }
+    }
+
+    private static IEnumerable<(string? Path, YamlNode Node)> ReadParts(
+        Stream file, DocumentChoice choice, Func<string?, YamlNode.Value, string>? join) =>
+        YamlReader.ReadParts(() => new SettingsText(TextEncoding.Open(file), long.MaxValue), choice.Enter, join);
 
     private static IEnumerable<DumpPair> Flatten(JsonTokens json, string? path, DumpNotes notes)
     {
@@ -62,7 +90,7 @@ internal static class NestedReader
             var name = $"{count}";
             if (json.Type == JsonTokenType.PropertyName)
             {
-                name = Encoding.UTF8.GetString(json.Value);
+                name = NoteName(Encoding.UTF8.GetString(json.Value), json.Line, notes);
                 json.Read();
             }
 
@@ -74,7 +102,7 @@ internal static class NestedReader
 
         if (count == 0)
         {
-            notes.Warn(json.Line, Skipped);
+            NoteEmpty(path, json.Line, notes);
         }
     }
 
@@ -89,21 +117,47 @@ internal static class NestedReader
             case YamlNode.List { Items: [_, ..] items }:
                 return items.SelectMany((item, index) => Flatten(item, Join(path, $"{index}"), notes));
             case YamlNode.Map { Entries: [_, ..] entries }:
-                return entries.SelectMany(entry => Flatten(entry.Node, Join(path, NameOf(entry.Key)), notes));
+                return entries.SelectMany(entry => Flatten(entry.Node, Join(path, NameOf(entry.Key, notes)), notes));
             default:
-                notes.Warn(node.Line, Skipped);
+                NoteEmpty(path, node.Line, notes);
                 return [];
         }
     }
 
     // Text pasted from a web page may be indented with non-breaking spaces, which YAML reads as part of the name.
-    private static string NameOf(YamlNode.Value key) => key.Text switch
+    private static string NameOf(YamlNode.Value key, DumpNotes notes) => key.Text switch
     {
         null => throw new InvalidDataException($"line {key.Line}: the name is null; put quotes around it"),
         ['\u00A0' or '\u200B' or TextEncoding.ByteOrderMark, ..] when key.IsPlain => throw new InvalidDataException(
             $"line {key.Line}: the name starts with a non-breaking or invisible space; use plain spaces"),
-        var name => name,
+        var name => NoteName(name, key.Line, notes),
     };
+
+    // The keys do not show these names for what they are, so only the import can warn about them reliably.
+    private static string NoteName(string name, long line, DumpNotes notes)
+    {
+        if (name.Contains('/'))
+        {
+            notes.Warn(line, "names with a slash are stored like nested names; `export --like` restores them", name);
+        }
+        else if (name is "0")
+        {
+            notes.Warn(line, "numbered names are stored like list items; `export --like` restores them");
+        }
+
+        return name;
+    }
+
+    // A null is not stored, because .NET configuration reads a missing key as null anyway. Storing an empty value
+    // instead would make binding fail for numeric settings.
+    private static void NoteEmpty(string? path, long line, DumpNotes notes)
+    {
+        notes.Warn(line, "nulls, empty objects and empty arrays are not stored; `export --like` restores them");
+        if (path is not null)
+        {
+            notes.Empty.TryAdd(path, line);
+        }
+    }
 
     private static string Join(string? path, string name) => path is null ? name : $"{path}/{name}";
 }

@@ -11,15 +11,8 @@ internal static partial class PropertiesDump
         new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Writes only ASCII, so that the file means the same in ISO 8859-1 and in UTF-8.</summary>
-    public static void Write(List<ExportedSetting> settings, Stream file)
-    {
-        using var text = new StreamWriter(file, leaveOpen: true);
-        foreach (var setting in settings)
-        {
-            text.Write($"{SpecialInName().Replace(setting.Name, Escape)}=");
-            text.Write($"{SpecialInValue().Replace(setting.Text, Escape)}\n");
-        }
-    }
+    public static string Format(ExportedSetting setting) =>
+        $"{SpecialInName().Replace(setting.Name, Escape)}={SpecialInValue().Replace(setting.Text, Escape)}";
 
     /// <summary>Like Java's resource bundles, falls back to ISO 8859-1 if the file is not UTF-8.</summary>
     public static StreamReader Open(Stream file, DumpNotes notes)

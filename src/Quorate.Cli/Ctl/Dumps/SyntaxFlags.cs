@@ -3,7 +3,7 @@ using Quorate.Cli.Common;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
-/// <summary>The flags of <c>import</c> and <c>kvload</c> that resolve an ambiguous settings file.</summary>
+/// <summary>The flags that describe the syntax of a file. Each command offers those that apply to it.</summary>
 internal sealed class SyntaxFlags
 {
     public Option<long> Document { get; } =
@@ -12,6 +12,17 @@ internal sealed class SyntaxFlags
     public Option<string> Dialect { get; } =
         new Option<string>("--dialect") { Description = "The program that a .env file is written for." }
             .AcceptOnlyFromAmong([.. Enum.GetNames<EnvDialect>().Select(name => name.ToLowerInvariant())]);
+
+    public Option<string> Separator { get; } =
+        new("--separator") { HelpName = "TEXT", Description = "Stands for / in .env and properties names, like __." };
+
+    public Option<string> KeyColumn { get; } =
+        new("--key-column") { HelpName = "NAME", Description = "The name or number of the CSV column of keys." };
+
+    public Option<string> ValueColumn { get; } =
+        new("--value-column") { HelpName = "NAME", Description = "The name or number of the CSV column of values." };
+
+    public Option<bool> NoHeader { get; } = new("--no-header") { Description = "The first CSV row holds data." };
 
     public DumpOptions Apply(ParseResult parsed, DumpOptions options)
     {
@@ -22,9 +33,25 @@ internal sealed class SyntaxFlags
                 : throw CommandException.Usage("--document counts from 1");
         }
 
+        var columns = new CsvColumns(Read(parsed, KeyColumn), Read(parsed, ValueColumn), !parsed.GetValue(NoHeader));
+        if (columns != options.Columns)
+        {
+            options = options.Format is null or DumpFormat.Csv
+                ? options with { Format = DumpFormat.Csv, Columns = columns }
+                : throw CommandException.Usage("--key-column, --value-column and --no-header apply only to CSV");
+        }
+
+        options = options with { Separator = Read(parsed, Separator) };
         return parsed.GetValue(Dialect) is not { } dialect ? options
             : options.Format is not (null or DumpFormat.Env)
                 ? throw CommandException.Usage("--dialect applies only to --format env")
             : options with { Format = DumpFormat.Env, Dialect = Enum.Parse<EnvDialect>(dialect, ignoreCase: true) };
     }
+
+    // In "--separator $EMPTY --dry-run", the parser takes "--dry-run" as the value.
+    private static string? Read(ParseResult parsed, Option<string> option) => parsed.GetValue(option) switch
+    {
+        "" or ['-', '-', _, ..] => throw CommandException.Usage($"{option.Name} needs a value"),
+        var value => value,
+    };
 }

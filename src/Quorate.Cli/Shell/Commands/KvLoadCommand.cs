@@ -23,7 +23,8 @@ internal sealed class KvLoadCommand : ReplCommand
     /// <inheritdoc/>
     public override Command Syntax => field ??= new("kvload", "Load keys and values from a file.")
     {
-        _wipe, _atomic, _text, _base64, _format, _flags.Document, _flags.Dialect, _file,
+        _wipe, _atomic, _text, _base64, _format, _flags.Document, _flags.Dialect, _flags.Separator, _flags.KeyColumn,
+        _flags.ValueColumn, _flags.NoHeader, _file,
     };
 
     /// <inheritdoc/>
