@@ -41,8 +41,7 @@ public sealed class ExportLikeTests(RealNode node) : InputFixture(node)
     }
 
     [Theory]
-    [InlineData(
-        "a.yaml", "a: x\nb: !!str 1\nc: no", "put p/a 1; put p/b 2; put p/c true", "a: \"1\"\nb: \"2\"\nc: true\n")]
+    [InlineData("a.yaml", "b: !!str 1\nc: no", "put p/b 2; put p/c true", "b: \"2\"\nc: true\n")]
     [InlineData("a.yaml", "a: &x {b: 1}\nc: {<<: *x}", "put p/c/b 2", "a:\n  b: 1\nc:\n  b: 2\n")]
     [InlineData("a.yaml", "a: x\n---\na: 2", "put p/a 3", "a: 3\n", "--document=2")]
     [InlineData("a.env", "# c\nexport A='1\n'", "put p/A 2; put p/C 3", "# c\nexport A=2\nexport C=3\n")]
@@ -56,6 +55,30 @@ public sealed class ExportLikeTests(RealNode node) : InputFixture(node)
         var run = await EditAsync(name, original, edits, options);
 
         Assert.Equal(("", expected), (run.Error, run.Out.ReplaceLineEndings("\n")));
+    }
+
+    [Theory]
+    [InlineData("a.yaml", "a: http", "put p/a 9090", "a: \"9090\"\n", "stay strings")]
+    [InlineData("a.env", "A=\"$HOME/a\"", "put p/A '$HOME/b'", "A='$HOME/b'\n", "no longer expanded")]
+    [InlineData("a.env", "A=~/a", "put p/A '~/b'", "A='~/b'\n", "no longer expanded")]
+    public async Task Quotes_that_change_a_meaning_are_reported(
+        string name, string original, string edits, string expected, string warning)
+    {
+        var run = await EditAsync(name, original, edits, name == "a.env" ? ["--dialect=shell"] : []);
+
+        Assert.Equal(expected, run.Out.ReplaceLineEndings("\n"));
+        Assert.Contains(warning, run.Error);
+    }
+
+    [Fact]
+    public async Task File_is_not_replaced_if_it_would_lose_most_of_its_settings()
+    {
+        var path = Save("a.env", "keep=1\nA=2\nB=3\n");
+
+        var run = await RunAsync([], "export", "~/a.env", "--like", path);
+
+        Assert.Contains("would lose 2 of its 3 settings", run.Error);
+        Assert.Equal("keep=1\nA=2\nB=3\n", File.ReadAllText(path));
     }
 
     [Fact]

@@ -43,6 +43,17 @@ public sealed class ExportTests(RealNode node) : InputFixture(node)
     }
 
     [Theory]
+    [InlineData("a.txt")]
+    [InlineData("a.json.new")]
+    [InlineData("a.json.TKgQr8")]
+    public async Task Extension_that_names_no_format_gets_a_dump(string name)
+    {
+        var run = await RunAsync([], "export", $"~/{name}");
+
+        Assert.Equal((0, '['), (run.ExitCode, File.ReadAllText(Path.Join(Home, name))[0]));
+    }
+
+    [Theory]
     [InlineData("a.toml", "cannot write .toml files")]
     [InlineData("a.INI", "cannot write .INI files")]
     [InlineData("a.yaml", "would get the format env", "--dialect=docker")]

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.Versioning;
+using Quorate.Cli.Ctl.Dumps;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.TestKit;
 
@@ -26,6 +27,35 @@ public sealed class ReplacedFileTests(RealNode node) : InputFixture(node)
 
         Assert.Equal((0, UnixFileMode.UserRead | UnixFileMode.UserWrite), (run.ExitCode, created));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.GroupRead, File.GetUnixFileMode(path));
+    }
+
+    [FactNeeding(Needs.Unix)]
+    public async Task Dump_that_all_users_can_read_gets_a_warning()
+    {
+        var path = Save("a.json", "");
+        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead);
+
+        Assert.Contains("all users can read", (await RunAsync([], "export", path)).Error);
+    }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("longer than before")]
+    public async Task File_that_is_overwritten_in_place_changes_only_once_the_export_is_complete(string text)
+    {
+        var path = Save("a.txt", "before");
+
+        await Assert.ThrowsAsync<IOException>(() => DumpFile.OverwriteAsync(path, async file =>
+        {
+            await WriteAsync(file);
+            throw new IOException();
+        }));
+        var afterFailure = File.ReadAllText(path);
+        await DumpFile.OverwriteAsync(path, WriteAsync);
+
+        Assert.Equal(("before", text), (afterFailure, File.ReadAllText(Assert.Single(Directory.GetFiles(Home)))));
+
+        Task WriteAsync(Stream file) => file.WriteAsync(System.Text.Encoding.UTF8.GetBytes(text)).AsTask();
     }
 
     [TheoryNeeding(Needs.Linux, Needs.Root, "python3")]

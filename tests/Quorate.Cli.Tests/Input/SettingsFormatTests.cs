@@ -29,6 +29,7 @@ public sealed class SettingsFormatTests(RealNode node) : InputFixture(node)
     [InlineData("x", "a,1\r\nb,\"2,3\"", "a=1|b=2,3", "--no-header")]
     [InlineData("x", "a,1,\nb,,", "a=1|b=", "--no-header")]
     [InlineData("x", "sep=;\n1,5;x;a", "a=1,5", "--no-header", "--key-column=3", "--value-column=1")]
+    [InlineData("x", "name,value,encoding\na,1,UTF-8", "a=1", "--key-column=name")]
     [InlineData("x", "key,encoding\na,base64", "a=base64", "--value-column=encoding")]
     public async Task Import_and_kvload_read_a_file_as_its_own_program_does(
         string name, string text, string expected, params string[] options)

@@ -22,10 +22,16 @@ internal sealed record CsvColumns(string? Key = null, string? Value = null, bool
 
         var key = Find(Key ?? (HasHeader ? "key" : "1"), "--key-column");
         var value = Find(Value ?? (HasHeader ? "value" : "2"), "--value-column");
-        var encoding = names.IndexOf("encoding");
-        return key == value
-            ? throw rows.Error("the keys and the values would be the same column; give --key-column and --value-column")
-            : (key, value, encoding == key || encoding == value ? -1 : encoding);
+        if (key == value)
+        {
+            throw rows.Error(
+                "the keys and the values would be the same column; give --key-column and --value-column"
+                + (HasHeader ? ", or add --no-header if this row holds data" : ""));
+        }
+
+        // In a file with other column names, "encoding" means something else.
+        var isDump = HasHeader && (names[key], names[value]) is ("key", "value");
+        return (key, value, isDump ? names.IndexOf("encoding") : -1);
 
         int Find(string column, string flag)
         {

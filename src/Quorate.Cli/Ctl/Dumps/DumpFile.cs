@@ -1,4 +1,5 @@
 using Quorate.Cli.Common;
+using Shared;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
@@ -36,9 +37,10 @@ internal static class DumpFile
         }
     }
 
-    /// <summary>Replaces a file atomically, and keeps its owner and permissions.</summary>
+    /// <summary>Replaces a file, and keeps its owner and permissions.</summary>
+    /// <returns>Whether all users can read the file.</returns>
     /// <exception cref="CommandException">It cannot be written.</exception>
-    public static async Task ReplaceAsync(string name, CliContext context, Func<Stream, Task> write)
+    public static async Task<bool> ReplaceAsync(string name, CliContext context, Func<Stream, Task> write)
     {
         try
         {
@@ -48,19 +50,58 @@ internal static class DumpFile
                 // Write to a device in place, because a rename would replace the device file itself.
                 await using var device = target.Open(FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
                 await write(device);
-                return;
+                return false;
             }
 
             var path = Resolve(target).FullName;
-            await DurableFile.ReplaceAsync(path, file =>
+            try
             {
-                FilePermissions.Copy(path, (FileStream)file);
-                return write(file);
-            });
+                await DurableFile.ReplaceAsync(path, file =>
+                {
+                    FilePermissions.Copy(path, (FileStream)file);
+                    return write(file);
+                });
+            }
+            catch (FilePermissions.OwnerException)
+            {
+                await OverwriteAsync(path, write);
+            }
+
+            return !OperatingSystem.IsWindows() && File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead);
         }
         catch (Exception e) when (IsOfFile(e))
         {
             throw new CommandException(TablePrinter.Printable($"\"{name}\" cannot be written: {e.Message}"));
+        }
+    }
+
+    /// <summary>Writes a complete copy first, and then copies it into the file. That last step is not atomic.</summary>
+    public static async Task OverwriteAsync(string path, Func<Stream, Task> write)
+    {
+        await using var target = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.Read, bufferSize: 0);
+        await using var copy = DurableFile.CreatePrivate(
+            $"{path}.{Path.GetRandomFileName()}.part", FileOptions.DeleteOnClose);
+        await write(copy);
+        var oldLength = target.Length;
+        try
+        {
+            // Append the end first, so that a full disk leaves the old content.
+            await CopyFromAsync(Math.Min(oldLength, copy.Length));
+        }
+        catch (IOException)
+        {
+            target.SetLength(oldLength);
+            throw;
+        }
+
+        await CopyFromAsync(0);
+        target.SetLength(copy.Length);
+        DiskSync.File(target);
+
+        Task CopyFromAsync(long position)
+        {
+            copy.Position = target.Position = position;
+            return copy.CopyToAsync(target);
         }
     }
 

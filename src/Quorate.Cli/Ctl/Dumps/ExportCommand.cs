@@ -77,6 +77,7 @@ internal sealed class ExportCommand
             ShowsProgress = !(isOutput && call.Context.OutputIsTerminal),
         };
         var replaces = !isOutput && ValidateTarget(parsed, format, options, call.Context);
+        like?.IsReplaced = replaces && FullNameOf(name) == FullNameOf(parsed.GetRequiredValue(_like));
         if (replaces && format.HoldsSettings() && like is not { Root: null }
             && ExportTarget.HasComments(name, call.Context))
         {
@@ -88,9 +89,15 @@ internal sealed class ExportCommand
         using var interruption = isOutput ? null : new Interruption(call.Context, cancellationToken);
         try
         {
-            await (isOutput
-                ? DumpFile.WriteOutputAsync(call.Context, WriteAsync)
-                : DumpFile.ReplaceAsync(name, call.Context, WriteAsync));
+            if (isOutput)
+            {
+                await DumpFile.WriteOutputAsync(call.Context, WriteAsync);
+            }
+            else if (await DumpFile.ReplaceAsync(name, call.Context, WriteAsync)
+                && (format == DumpFormat.Env || !format.HoldsSettings()))
+            {
+                notes.Warn("all users can read the file, because it keeps its earlier mode", name: null);
+            }
         }
         catch (OperationCanceledException) when (interruption is { HasCome: true })
         {
@@ -99,6 +106,9 @@ internal sealed class ExportCommand
 
         Report(call, writer, notes, isOutput ? null : name, transaction.Basis!.Revision);
         return ExitCodes.Ok;
+
+        string FullNameOf(string file) =>
+            DumpFile.Resolve(new FileInfo(HomePath.Expand(file, call.Context.Environment))).FullName;
 
         async Task WriteAsync(Stream file)
         {
@@ -129,7 +139,8 @@ internal sealed class ExportCommand
                 throw ExportTarget.Mismatch(name, found, format);
             }
 
-            ExportTarget.ValidateName(name, format, hasDialect: options.Dialect is not null);
+            var isLike = Path.GetExtension(parsed.GetValue(_like)) == Path.GetExtension(name);
+            ExportTarget.ValidateName(name, format, allowsForeign: isLike || options.Dialect is not null);
         }
 
         return replaces;

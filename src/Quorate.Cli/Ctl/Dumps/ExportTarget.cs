@@ -19,13 +19,16 @@ internal static partial class ExportTarget
         var format => format ?? DumpFormat.Json,
     };
 
+    /// <param name="name">The file.</param>
+    /// <param name="format">The format to write.</param>
+    /// <param name="allowsForeign">Whether other flags show that this format is meant, whatever the extension.</param>
     /// <exception cref="CommandException">The file's extension promises another format.</exception>
-    public static void ValidateName(string name, DumpFormat format, bool hasDialect)
+    public static void ValidateName(string name, DumpFormat format, bool allowsForeign)
     {
         var extension = Path.GetExtension(name);
         if (DumpFormats.OfName(name) is not { } named)
         {
-            if (!hasDialect && FormatExtension().IsMatch(extension))
+            if (!allowsForeign && ForeignExtension().IsMatch(extension))
             {
                 throw CommandException.Usage(
                     $"export cannot write {extension} files; end the name with .json, .jsonl, .yaml, .env, "
@@ -119,7 +122,13 @@ internal static partial class ExportTarget
     [GeneratedRegex("""\A\s*(#|//|/\*)|\s(#|//)[^"']*\z""")]
     private static partial Regex Comment();
 
-    // Dates, the random suffix of mktemp and these four words promise no format.
-    [GeneratedRegex(@"\A\.(?!(dump|bak|backup|tmp)\z)[a-z][a-z0-9]{0,7}\z", RegexOptions.IgnoreCase)]
-    private static partial Regex FormatExtension();
+    // Scripts end backup names with anything, so only the extensions of known formats are rejected.
+    [GeneratedRegex(
+        """
+        \A\.( toml | ini | conf | config | cfg | cnf | hcl | tf | tfvars | hocon | plist | reg | cue | kdl | edn | nix
+        | tsv | xlsx? | ods | parquet | sql | sqlite3? | html? | md | pdf | sh | ps1 | bat | cs | js | ts | py | rb
+        | php | gz | tgz | bz2 | xz | zst | zip | tar | 7z )\z
+        """,
+        RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex ForeignExtension();
 }

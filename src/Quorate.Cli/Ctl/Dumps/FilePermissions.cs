@@ -16,6 +16,7 @@ internal static partial class FilePermissions
     private const UnixFileMode Special = UnixFileMode.SetUser | UnixFileMode.SetGroup | UnixFileMode.StickyBit;
 
     /// <summary>Does nothing if the old file does not exist.</summary>
+    /// <exception cref="OwnerException">This user cannot give the new file the old one's owner.</exception>
     /// <exception cref="IOException">The new file would be accessible to other users than the old one.</exception>
     public static void Copy(string old, FileStream file)
     {
@@ -59,9 +60,7 @@ internal static partial class FilePermissions
 
         if (Fchown(file.SafeFileHandle, owner.User, owner.Group) != 0 && (needsGroup || owner.User != own.User))
         {
-            throw new IOException(
-                $"you cannot give the new file the same owner (user {owner.User}, group {owner.Group}); run the "
-                + "command as that user and group, or choose another file");
+            throw new OwnerException();
         }
     }
 
@@ -98,4 +97,6 @@ internal static partial class FilePermissions
 
     [LibraryImport("libc", EntryPoint = "fremovexattr", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Fremovexattr(SafeFileHandle file, string name);
+
+    public sealed class OwnerException : Exception;
 }

@@ -10,6 +10,7 @@ internal sealed partial class LikeFile
     private const long BytesMax = 64 << 20;
 
     private readonly string _name;
+    private readonly bool _expandsVariables;
     private readonly List<(ExportedSetting Setting, Range Lines)> _entries = [];
     private readonly string[] _lines = [];
     private readonly Encoding _encoding = new UTF8Encoding();
@@ -23,6 +24,8 @@ internal sealed partial class LikeFile
             > BytesMax => throw new InvalidDataException($"it is larger than {BytesMax >> 20} MiB"),
             _ => DumpReader.DetectFormat(file, name, options, BytesMax),
         };
+        _expandsVariables = Format == DumpFormat.Env
+            && options.Dialect is null or EnvDialect.Shell or EnvDialect.Compose;
         var notes = new DumpNotes();
         using var text = Format == DumpFormat.Properties ? PropertiesDump.Open(file, notes) : TextEncoding.Open(file);
         var content = text.ReadToEnd().TrimStart(TextEncoding.ByteOrderMark);
@@ -62,6 +65,9 @@ internal sealed partial class LikeFile
     /// <summary>The document; null for .env and properties.</summary>
     public YamlNode? Root { get; }
 
+    /// <summary>Whether the export replaces this file.</summary>
+    public bool IsReplaced { get; set; }
+
     /// <exception cref="CommandException">It cannot be read, or does not hold settings.</exception>
     public static async Task<LikeFile> ReadAsync(
         string name, DumpOptions options, CliContext context, CancellationToken cancellationToken)
@@ -78,15 +84,23 @@ internal sealed partial class LikeFile
     }
 
     /// <summary>Warns about the settings of this file that are not stored.</summary>
-    /// <exception cref="CommandException">None of them is stored.</exception>
+    /// <exception cref="CommandException">So many are missing that the prefix is probably wrong.</exception>
     public void Compare(List<ExportedSetting> settings, ExportNotes notes)
     {
         var names = _entries.Select(entry => entry.Setting.Name).Distinct().ToList();
         var missing = names.Except(settings.Select(setting => setting.Name)).ToList();
+        var flags = Root is null ? "--prefix and --separator" : "--prefix";
         if (settings is [] || (names.Count > 0 && missing.Count == names.Count))
         {
-            var flags = Root is null ? "--prefix and --separator" : "--prefix";
             throw Fault(_name, $"none of its settings is stored; check {flags}");
+        }
+
+        if (IsReplaced && missing.Count > names.Count / 2)
+        {
+            throw Fault(
+                _name,
+                $"it would lose {missing.Count} of its {names.Count} settings, which are not stored; check {flags}, or "
+                + "export to another file");
         }
 
         missing.ForEach(name => notes.Warn("settings of the --like file are not stored, and are left out", name));
@@ -96,7 +110,9 @@ internal sealed partial class LikeFile
     /// <param name="settings">The settings to write.</param>
     /// <param name="file">The output.</param>
     /// <param name="format">Formats an entry, given whether this file already has its name.</param>
-    public void WriteLines(List<ExportedSetting> settings, Stream file, Func<ExportedSetting, bool, string> format)
+    /// <param name="notes">Receives the warnings.</param>
+    public void WriteLines(
+        List<ExportedSetting> settings, Stream file, Func<ExportedSetting, bool, string> format, ExportNotes notes)
     {
         // Format all entries first, so that a pipe gets nothing if one of them is rejected.
         using var text = new StringWriter();
@@ -106,9 +122,21 @@ internal sealed partial class LikeFile
         {
             text.Write(string.Concat(_lines[next..lines.Start]));
             (next, last) = (lines.End.Value, string.Concat(_lines[lines]));
-            last = !stored.TryGetValue(old.Name, out var setting) ? ""
-                : setting.Value.AsSpan().SequenceEqual(old.Value) ? last
-                : (Format == DumpFormat.Env ? Export().Match(last).Value : "") + format(setting, true) + text.NewLine;
+            if (!stored.TryGetValue(old.Name, out var setting))
+            {
+                last = "";
+            }
+            else if (!setting.Value.AsSpan().SequenceEqual(old.Value))
+            {
+                if (_expandsVariables && Expansion().IsMatch(last) && Expansion().IsMatch($"={setting.Text}"))
+                {
+                    notes.Warn("changed values are quoted, so $NAME and ~ are no longer expanded in them", old.Name);
+                }
+
+                last = (Format == DumpFormat.Env ? Export().Match(last).Value : "") + format(setting, true);
+                last += text.NewLine;
+            }
+
             text.Write(last);
         }
 
@@ -132,4 +160,8 @@ internal sealed partial class LikeFile
 
     [GeneratedRegex(@"\A[ \t]*(export|declare\s+-x)[ \t]+(?=\w)")]
     private static partial Regex Export();
+
+    // An entry whose value starts with a tilde, or has $NAME and no single quotes around it.
+    [GeneratedRegex(@"\A[^=]*=(~|(?!').*\$[A-Za-z_])")]
+    private static partial Regex Expansion();
 }

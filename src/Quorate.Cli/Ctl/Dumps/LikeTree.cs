@@ -91,6 +91,10 @@ internal sealed class LikeTree(DumpFormat format, GuessedTree guess, ExportNotes
         {
             notes.Warn(TypeChanged, setting.Name);
         }
+        else if (value is { IsPlain: true, Tag: null } && format.TypeOf(text) != ScalarType.String)
+        {
+            notes.Warn("values look like another type, but stay strings as in the --like file", setting.Name);
+        }
 
         return new(text, format == DumpFormat.Yaml && value.IsPlain && ScalarTypes.IsWord(text)) { AllowsBlock = true };
     }

@@ -67,7 +67,7 @@ internal sealed class SettingsWriter(DumpFormat format, DumpOptions options, Lik
     {
         if (like is not null)
         {
-            like.WriteLines(settings, file, entryOf);
+            like.WriteLines(settings, file, entryOf, notes);
             return;
         }
 
