@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Quorate.Raft.Tests.Golden;
 
 namespace Quorate.Raft.Tests;
 

@@ -7,7 +7,7 @@ public class RaftLogTests
     [Fact]
     public void Log_matches_a_list_model_under_every_change()
     {
-        var random = new TestRandom(7);
+        var random = new SeededRandom(7);
         var log = new RaftLog(EntryId.Zero, new ConfigEntry(LogIndex.Zero, ClusterConfig.Empty));
         var twin = new List<EntryHeader>();
         var trimmed = 0;
@@ -36,7 +36,7 @@ public class RaftLogTests
         Assert.Equal(EntryId.Zero, found);
     }
 
-    private static void Change(TestRandom random, RaftLog log, List<EntryHeader> twin, ref int trimmed)
+    private static void Change(SeededRandom random, RaftLog log, List<EntryHeader> twin, ref int trimmed)
     {
         switch (random.Below(10))
         {
@@ -59,7 +59,7 @@ public class RaftLogTests
         }
     }
 
-    private static void Compare(TestRandom random, RaftLog log, List<EntryHeader> twin, int trimmed)
+    private static void Compare(SeededRandom random, RaftLog log, List<EntryHeader> twin, int trimmed)
     {
         Assert.Equal((ulong)twin.Count, log.LastIndex.Value);
         Assert.Equal((ulong)trimmed, log.Before.Index.Value);

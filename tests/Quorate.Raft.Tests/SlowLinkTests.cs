@@ -26,7 +26,7 @@ public sealed class SlowLinkTests
     [Fact]
     public void After_a_split_vote_candidates_start_at_least_a_round_trip_apart()
     {
-        var timer = new ElectionTimer(new RaftOptions { Self = N1 }, new TestRandom(1));
+        var timer = new ElectionTimer(new RaftOptions { Self = N1 }, new SeededRandom(1));
         timer.Hasten(place: 0, places: 4, roundTripTicks: 40);
         var first = timer.TicksLeft;
 

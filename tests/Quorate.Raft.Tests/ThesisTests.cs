@@ -49,7 +49,7 @@ public class ThesisTests
             ElectionTicksMax = ticksMax,
             HeartbeatTicks = 3,
         };
-        var timer = new ElectionTimer(options, new TestRandom(1));
+        var timer = new ElectionTimer(options, new SeededRandom(1));
         var seen = new SortedSet<int>();
         for (var i = 0; i < 500; i++)
         {

@@ -7,7 +7,7 @@ internal sealed partial class FuzzRun
 
     // Proposes a random membership change, which may be invalid: the Raft core must validate it. Sometimes transfers
     // leadership or forces an election instead.
-    private void ChangeSome(TestMember asked)
+    private void ChangeSome(SimulatedMember asked)
     {
         if (_random.Chance(20))
         {
@@ -33,7 +33,7 @@ internal sealed partial class FuzzRun
         var proposal = asked.NextProposal().Id;
         var isForced = _random.Chance(10);
         Trace($"ask {asked.Id} for {wanted}");
-        asked.Do(core => _laws.OnChange(core, core.ProposeConfig(proposal, wanted, isForced)));
+        asked.Do(core => _safety.OnChange(core, core.ProposeConfig(proposal, wanted, isForced)));
     }
 
     private void Draw(List<NodeId> voters, List<NodeId> learners)

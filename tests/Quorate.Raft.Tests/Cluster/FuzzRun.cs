@@ -6,13 +6,13 @@ namespace Quorate.Raft.Tests.Cluster;
 /// </summary>
 internal sealed partial class FuzzRun
 {
-    private readonly TestRandom _random;
-    private readonly TestMember[] _members;
+    private readonly SeededRandom _random;
+    private readonly SimulatedMember[] _members;
     private readonly RaftInvariants.Mark?[] _marks;
     private readonly List<Message> _network = [];
-    private readonly List<(TestMember To, NodeId From, SnapshotMetadata Metadata)> _transfers = [];
+    private readonly List<(SimulatedMember To, NodeId From, SnapshotMetadata Metadata)> _transfers = [];
     private readonly bool[,] _cut;
-    private readonly SafetyLaws _laws = new();
+    private readonly SafetyChecker _safety = new(static violation => Assert.Fail($"{violation}"));
     private readonly Queue<string> _trace = new();
     private readonly bool _isTraced;
     private ulong _reads;
@@ -20,7 +20,7 @@ internal sealed partial class FuzzRun
     public FuzzRun(ulong seed, int count, int spares, bool isTraced)
     {
         _isTraced = isTraced;
-        _random = new TestRandom(seed);
+        _random = new SeededRandom(seed);
         _hasSpares = spares > 0;
         var all = count + spares;
         var ids = Enumerable.Range(1, all).Select(id => new NodeId((ulong)id)).ToArray();
@@ -84,7 +84,7 @@ internal sealed partial class FuzzRun
         CheckLogs();
     }
 
-    private TestMember MakeMember(NodeId id, ClusterConfig? config, ulong seed)
+    private SimulatedMember MakeMember(NodeId id, ClusterConfig? config, ulong seed)
     {
         var options = new RaftOptions
         {
@@ -98,7 +98,7 @@ internal sealed partial class FuzzRun
             UnappliedBytesMax = 5000,
             CommittedBytesMax = 300,
         };
-        var disk = new TestDisk();
+        var disk = new SimulatedDisk();
         if (config is not null)
         {
             var first = new EntryHeader(
@@ -106,14 +106,14 @@ internal sealed partial class FuzzRun
             disk.Format(new HardState(new Term(1), NodeId.None), [first], [new ConfigEntry(first.Id.Index, config)]);
         }
 
-        var member = new TestMember(options, new TestRandom(seed ^ (id.Value << 40)), disk);
+        var member = new SimulatedMember(options, new SeededRandom(seed ^ (id.Value << 40)), disk);
         if (_isTraced)
         {
             member.OnFact = fact => Trace($"  {id} {fact}");
         }
 
-        member.OnApply = header => _laws.OnApply(member, header);
-        member.OnInstall = metadata => _laws.OnInstall(metadata);
+        member.OnApply = header => _safety.OnApply(member, header);
+        member.OnInstall = metadata => _safety.OnInstall(member, metadata);
         return member;
     }
 
@@ -187,7 +187,7 @@ internal sealed partial class FuzzRun
         Fetch(member);
     }
 
-    private void Hint(TestMember member)
+    private void Hint(SimulatedMember member)
     {
         var peer = _members[_random.Below(_members.Length)].Id;
         switch (_random.Below(3))
@@ -204,7 +204,7 @@ internal sealed partial class FuzzRun
         }
     }
 
-    private void PersistOne(TestMember member)
+    private void PersistOne(SimulatedMember member)
     {
         // Syncing and notifying the Raft core are separate steps. After a sync, the real log thread first sends the
         // messages that were waiting for it. The core may learn of the sync much later.
@@ -222,7 +222,7 @@ internal sealed partial class FuzzRun
     }
 
     // Simulates disk writes that become durable just before a crash, without Raft being notified.
-    private void KeepSomeWrites(TestMember member)
+    private void KeepSomeWrites(SimulatedMember member)
     {
         while (member.Disk.PendingCount > 0 && _random.Chance(40))
         {
@@ -230,7 +230,7 @@ internal sealed partial class FuzzRun
         }
     }
 
-    private void ApplyOne(TestMember member)
+    private void ApplyOne(SimulatedMember member)
     {
         if (member.ApplyCount > 0)
         {
@@ -238,16 +238,16 @@ internal sealed partial class FuzzRun
         }
     }
 
-    private void ProposeSome(TestMember member)
+    private void ProposeSome(SimulatedMember member)
     {
         var count = 1 + _random.Below(3);
         member.Propose([.. Enumerable.Range(0, count).Select(_ => member.NextProposal(40 + _random.Below(120)))]);
     }
 
-    private void AskRead(TestMember member)
+    private void AskRead(SimulatedMember member)
     {
         var id = new ReadId(++_reads);
-        _laws.OnReadAsked(id);
+        _safety.OnReadAsked(id);
         member.Do(core => core.ReadIndex(id));
     }
 
@@ -313,13 +313,13 @@ internal sealed partial class FuzzRun
         }
     }
 
-    private void Fetch(TestMember member)
+    private void Fetch(SimulatedMember member)
     {
         _network.AddRange(member.Outbox);
         member.Outbox.Clear();
         foreach (var answer in member.Reads)
         {
-            _laws.OnReadAnswered(answer);
+            _safety.OnReadAnswered(member, answer);
         }
 
         member.Reads.Clear();
@@ -381,7 +381,7 @@ internal sealed partial class FuzzRun
     }
 
     // Check each member right after it acts, to catch transient invariant violations.
-    private void CheckState(TestMember member)
+    private void CheckState(SimulatedMember member)
     {
         var at = (int)member.Id.Value - 1;
         if (member.Core is not { } core)
@@ -398,7 +398,7 @@ internal sealed partial class FuzzRun
         }
 
         _marks[at] = mark;
-        _laws.CheckLeader(member, core);
+        _safety.CheckLeader(core);
     }
 
     private void CheckLogs()
@@ -407,7 +407,7 @@ internal sealed partial class FuzzRun
         {
             if (member.Core is { } core)
             {
-                _laws.CheckLog(core);
+                _safety.CheckLog(core);
             }
         }
     }

@@ -11,11 +11,11 @@ internal sealed class Solo
     public static readonly NodeId N3 = new(3);
     public static readonly NodeId N4 = new(4);
 
-    private readonly TestMember _member;
+    private readonly SimulatedMember _member;
 
     public Solo(ulong[]? terms = null, ulong term = 1, ClusterConfig? config = null)
     {
-        var disk = new TestDisk();
+        var disk = new SimulatedDisk();
         disk.Format(
             new HardState(new Term(1), NodeId.None),
             [new EntryHeader(Id(1, 1), EntryKind.ConfigChange, ProposalId.None, 80)],
@@ -27,13 +27,13 @@ internal sealed class Solo
         }
 
         var options = new RaftOptions { Self = N1, ElectionTicks = 10, HeartbeatTicks = 3 };
-        _member = new TestMember(options, new NoJitter(), disk) { OnFact = fact => Facts.Add(fact) };
+        _member = new SimulatedMember(options, new NoJitter(), disk) { OnFact = fact => Facts.Add(fact) };
         _member.Start();
     }
 
     public List<RaftFact> Facts { get; } = [];
 
-    public TestDisk Disk => _member.Disk;
+    public SimulatedDisk Disk => _member.Disk;
 
     public RaftCore Core => _member.Core!;
 

@@ -1,24 +1,32 @@
-namespace Quorate.Raft.Tests.Cluster;
+using Quorate.Raft;
+
+namespace Shared;
 
 /// <summary>
 /// A minimal driver for the Raft core. It carries out each <see cref="Ready"/> in order, and its disk and apply queue
 /// advance only on request.
 /// </summary>
-internal sealed class TestMember(RaftOptions options, IRandomSource random, TestDisk disk)
+internal sealed class SimulatedMember(RaftOptions options, IRandomSource random, SimulatedDisk disk)
 {
     private readonly Queue<EntryHeader> _toApply = new();
-    private readonly Queue<TestDisk.PendingWrite> _synced = new();
+    private readonly Queue<SimulatedDisk.PendingWrite> _synced = new();
     private readonly List<ConfigEntry> _configs = [];
     private ulong _nonce;
     private ulong _sequence;
 
     public NodeId Id => options.Self;
 
-    public TestDisk Disk => disk;
+    public SimulatedDisk Disk => disk;
 
     public RaftCore? Core { get; private set; }
 
     public bool IsUp => Core is not null;
+
+    /// <summary>The core, for an input that only a running member can accept.</summary>
+    public RaftCore Running => Core ?? throw new ScenarioException($"{Id} is not running");
+
+    /// <summary>Whether the process is suspended, so that the scenario's clock skips it.</summary>
+    public bool IsPaused { get; set; }
 
     public List<ReadAnswer> Reads { get; } = [];
 
@@ -56,6 +64,7 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
     public void Crash()
     {
         Core = null;
+        IsPaused = false;
         disk.LosePending();
         _synced.Clear();
         _toApply.Clear();
@@ -71,10 +80,10 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
     /// <summary>Proposes on this member. On a follower, the driver forwards the proposal.</summary>
     public StepOutcome Propose(params ProposalHeader[] proposals)
     {
-        var outcome = Core!.Propose(proposals);
+        var outcome = Running.Propose(proposals);
         if (outcome.ForwardTo != NodeId.None)
         {
-            Outbox.Add(new Message.ForwardedProposals(Id, outcome.ForwardTo, Core.Status().HardState.Term, proposals));
+            Outbox.Add(new Message.ForwardedProposals(Id, outcome.ForwardTo, Running.Term, proposals));
         }
 
         Turn();
@@ -86,8 +95,10 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
         var outcome = Core!.Step(message);
         if (message is Message.AppendRequest append && outcome.Count > 0)
         {
-            Assert.Equal(append.Entries[outcome.Skipped].Id.Index, outcome.First);
-            Assert.Equal(append.Entries.Count, outcome.Skipped + outcome.Count);
+            Invariant.Holds(
+                append.Entries[outcome.Skipped].Id.Index == outcome.First
+                && append.Entries.Count == outcome.Skipped + outcome.Count,
+                "a follower keeps a suffix of an append");
             _configs.RemoveAll(config => config.Index >= outcome.First);
             _configs.AddRange(append.Configs.Where(config => config.Index >= outcome.First));
         }
@@ -97,7 +108,7 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
 
     public void Do(Action<RaftCore> input)
     {
-        input(Core!);
+        input(Running);
         Turn();
     }
 
@@ -146,7 +157,7 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
     /// <summary>Takes a snapshot of what is applied and keeps some entries for slow followers.</summary>
     public SnapshotMetadata? TakeSnapshot(int keep, bool sparesCatchingUp = false)
     {
-        var core = Core!;
+        var core = Running;
         var applied = core.AppliedIndex;
         if (applied <= (disk.Snapshot?.Last.Index ?? LogIndex.Zero) || !core.Log.TryTermAt(applied, out _))
         {
@@ -194,7 +205,8 @@ internal sealed class TestMember(RaftOptions options, IRandomSource random, Test
             OnWrite(write);
             disk.Submit(
                 write, Headers(write.Entries), Configs(write.Entries), [.. ready.HeldMessages], ready.Install);
-            Assert.True(ready.HeldMessages.Count == 0 || ready.HeldUntil == write.Id);
+            Invariant.Holds(
+                ready.HeldMessages.Count == 0 || ready.HeldUntil == write.Id, "messages wait for the newest write");
         }
         else if (disk.PendingCount > 0 && ready.HeldMessages.Count > 0)
         {

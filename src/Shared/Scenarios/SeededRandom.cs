@@ -1,7 +1,9 @@
-namespace Quorate.Raft.Tests.Cluster;
+using Quorate.Raft;
+
+namespace Shared;
 
 /// <summary>SplitMix64: small, seeded, good enough for jitter and for choosing the next step.</summary>
-internal sealed class TestRandom(ulong seed) : IRandomSource
+internal sealed class SeededRandom(ulong seed) : IRandomSource
 {
     private ulong _state = seed;
 

@@ -1,4 +1,6 @@
-namespace Quorate.Raft.Tests.Cluster;
+using Quorate.Raft;
+
+namespace Shared;
 
 /// <summary>Formats messages for golden files, omitting fields that no scenario needs.</summary>
 internal static class MessageText

@@ -1,11 +1,30 @@
-namespace Quorate.Raft.Tests.Cluster;
+using Quorate.Raft;
+
+namespace Shared;
+
+/// <summary>How a disk behaves while a scenario's clock runs.</summary>
+internal enum DiskMode
+{
+    Ok,
+
+    /// <summary>No fsync completes.</summary>
+    Stalled,
+
+    /// <summary>An fsync completes, but its data stays in a cache that a crash erases.</summary>
+    Lying,
+}
 
 /// <summary>The disk of one member: what is durable, and the writes that are not yet.</summary>
-internal sealed class TestDisk
+internal sealed class SimulatedDisk
 {
     private readonly List<EntryHeader> _entries = [];
     private readonly List<ConfigEntry> _configs = [];
     private readonly Queue<PendingWrite> _pending = new();
+
+    // What the disk held when it began to lie, which is all that survives a crash. Null unless it is lying.
+    private RaftStart? _reallyStored;
+
+    public DiskMode Mode { get; private set; }
 
     public HardState HardState { get; private set; }
 
@@ -69,7 +88,35 @@ internal sealed class TestDisk
         return done;
     }
 
-    public void LosePending() => _pending.Clear();
+    /// <summary>Changes the mode. A disk that stops lying first stores what it has in its cache.</summary>
+    public void SetMode(DiskMode mode)
+    {
+        Mode = mode;
+        _reallyStored = mode == DiskMode.Lying ? _reallyStored ?? Recover() : null;
+    }
+
+    /// <summary>The term and vote that would survive a crash.</summary>
+    public HardState DurableHardState => _reallyStored?.HardState ?? HardState;
+
+    /// <summary>Whether an entry would survive a crash.</summary>
+    public bool IsDurable(EntryHeader entry) =>
+        _reallyStored is { } stored ? Covers(stored.Before, stored.Entries, entry) : IsSynced(entry);
+
+    /// <summary>Whether the disk has reported an entry as stored, in the log or in a snapshot.</summary>
+    public bool IsSynced(EntryHeader entry) => Covers(Before, Entries, entry);
+
+    /// <summary>Discards the writes that a crash loses.</summary>
+    public void LosePending()
+    {
+        _pending.Clear();
+        if (_reallyStored is { } stored)
+        {
+            (Snapshot, Before) = (stored.Snapshot, stored.Before);
+            _entries.Clear();
+            _configs.Clear();
+            Format(stored.HardState, stored.Entries, stored.Configs);
+        }
+    }
 
     /// <summary>
     /// Simulates data loss: discards the log and snapshot, increments the stored term and clears the vote.
@@ -101,6 +148,10 @@ internal sealed class TestDisk
         DropUpTo(upTo);
     }
 
+    private static bool Covers(EntryId before, IReadOnlyList<EntryHeader> entries, EntryHeader entry) =>
+        entry.Id.Index <= before.Index
+        || entries.ElementAtOrDefault((int)(entry.Id.Index.Value - before.Index.Value - 1)) == entry;
+
     private void Store(PendingWrite done)
     {
         var write = done.Write;
@@ -110,7 +161,7 @@ internal sealed class TestDisk
             Snapshot = install;
             if (write.KeepSuffix)
             {
-                Assert.True(Holds(install.Last), "a suffix is kept behind an entry that the disk holds");
+                Invariant.Holds(Holds(install.Last), "a suffix is kept after an entry that the disk holds");
                 DropUpTo(install.Last.Index);
             }
             else
@@ -134,7 +185,7 @@ internal sealed class TestDisk
         var first = done.Entries[0].Id.Index;
         _entries.RemoveAll(entry => entry.Id.Index >= first);
         _configs.RemoveAll(config => config.Index >= first);
-        Assert.Equal(Last.Index.Next, first);
+        Invariant.Holds(Last.Index.Next == first, "a write leaves no gap in the log");
         _entries.AddRange(done.Entries);
         _configs.AddRange(done.Configs);
     }
