@@ -1,10 +1,10 @@
-using System.Net;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Cli.Serve.Supervised;
 using Quorate.Server;
 using Quorate.Server.Api.Dashboard;
 using Quorate.Server.Api.Http;
+using static Quorate.Cli.Common.LoopbackServer;
 
 namespace Quorate.Cli.Dev.Dashboard;
 
@@ -19,14 +19,10 @@ internal sealed class DevRoutes(string url, string[] nodes, TraceFeed feed, DevE
         var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
         await ((request.Path.Value ?? "").Split('/') switch
         {
-            _ when !HasLoopbackHost(request) => SendErrorAsync(
-                http, new(421, "forbidden", $"this dashboard is served on loopback only; open {url}")),
-
             // Static files skip the cross-site check: other pages may link to them, and they hold no private data.
             ["", "" or "ui"] when isRead => RedirectAsync(http),
             ["", "ui", not "api", ..] when isRead => ServeFileAsync(http, request.Path.Value!["/ui/".Length..]),
-            _ when IsCrossSite(request) => SendErrorAsync(
-                http, new(403, "forbidden", "requests from other web pages are not allowed")),
+            _ when IsCrossSite(request) => RejectCrossSiteAsync(http),
             ["", "ui", "api", "dev", "events"] => HttpMethods.IsGet(request.Method)
                 ? StreamAsync(http)
                 : SendErrorAsync(http, ApiError.WrongMethod("use GET", "GET")),
@@ -38,25 +34,6 @@ internal sealed class DevRoutes(string url, string[] nodes, TraceFeed feed, DevE
                 http, ApiError.NotFound("this port serves only the dashboard; send API requests to a node")),
         });
     }
-
-    /// <summary>Sends an error in the format of the HTTP API.</summary>
-    public static async Task SendErrorAsync(HttpContext http, ApiError error)
-    {
-        var response = http.Response;
-        (response.StatusCode, response.ContentType) = (error.Status, "application/json");
-        response.Headers.XContentTypeOptions = "nosniff";
-        response.Headers.Allow = error.Allow;
-        await response.Body.WriteAsync(error.ToJson());
-    }
-
-    // Guards against DNS rebinding: any other host name may belong to a site that points its DNS at this machine.
-    private static bool HasLoopbackHost(HttpRequest request) =>
-        BrowserRequests.HostOf(request) is var host
-        && (host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
-            || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address)));
-
-    private static bool IsCrossSite(HttpRequest request) => BrowserRequests.IsCrossOrigin(request)
-        || (request.Headers.Origin.Count > 0 && request.Headers.Origin != $"http://{request.Headers.Host}");
 
     private static Task RedirectAsync(HttpContext http)
     {

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Cli.Common;
 using Quorate.Cli.Certs;
 using Quorate.Cli.Serve.Supervised;
 using Quorate.Server;
@@ -90,7 +91,7 @@ internal sealed class NodeProxy : IDisposable
         string? asked = http.Request.Headers[NodeHeader];
         if (Choose(asked) is not var (target, ended))
         {
-            await DevRoutes.SendErrorAsync(http, Unavailable(
+            await LoopbackServer.SendErrorAsync(http, Unavailable(
                 asked is null ? "no node is running; start one in the Raft view" : $"{asked} is not available"));
             return;
         }
@@ -111,7 +112,7 @@ internal sealed class NodeProxy : IDisposable
             }
 
             http.Response.Clear();
-            await DevRoutes.SendErrorAsync(
+            await LoopbackServer.SendErrorAsync(
                 http, Unavailable($"{target.Name} did not respond") with { Outcome = "unknown", Retryable = false });
         }
     }
