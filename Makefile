@@ -2,7 +2,7 @@
 SEEDS ?= 2000
 SIMULATOR = dotnet run --project tests/Quorate.Simulator -c Release --
 
-.PHONY: build test system sim mutants bench package verify fix nightly
+.PHONY: build test system sim mutants bench package lessons verify fix nightly
 
 build:
 	dotnet build --nologo
@@ -27,6 +27,11 @@ bench:
 # Executables, archives and the Debian package, in artifacts/package.
 package:
 	dotnet run eng/package.cs
+
+# The lessons of `quorate learn` as a static site.
+lessons:
+	mkdir -p artifacts/lessons
+	./quorate learn --export artifacts/lessons/index.html
 
 # The quick stages of .ci/run. They change no source file.
 verify:

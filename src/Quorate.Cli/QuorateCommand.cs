@@ -18,6 +18,7 @@ using Quorate.Cli.Ctl.Policies;
 using Quorate.Cli.Ctl.Users;
 using Quorate.Cli.Dev;
 using Quorate.Cli.Help;
+using Quorate.Cli.Learn;
 using Quorate.Cli.Offline;
 using Quorate.Cli.Offline.Inspect;
 using Quorate.Cli.Offline.Snapshots;
@@ -78,6 +79,7 @@ internal static class QuorateCommand
         var root = new Command(ProgramName.Usual, Description)
         {
             DevCommand.Create(context),
+            LearnCommand.Create(context),
             ServeCommand.Create(context),
             ShellCommand.Create(context),
             PutCommand.Create(context),

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Architecture.Tests;
 
-/// <summary>The executable has eight folders, and dependencies between them point one way.</summary>
+/// <summary>The executable has nine folders, and dependencies between them point one way.</summary>
 public sealed partial class CliLayersTests
 {
     private const string Project = "src/Quorate.Cli";
@@ -15,6 +15,7 @@ public sealed partial class CliLayersTests
         ["Ctl"] = 1,
         ["Certs"] = 1,
         ["Dev"] = 2,
+        ["Learn"] = 2,
         ["Offline"] = 2,
         ["Shell"] = 2,
         ["Help"] = 3,
@@ -57,7 +58,8 @@ public sealed partial class CliLayersTests
     // Matches a folder's namespace in a using directive or a qualified name. Also matches the class QuorateCommand by
     // name, because any folder can use it without a using directive.
     [GeneratedRegex(
-        @"(\bCli\.|(?<![\w.]))(?<name>Common|Serve|Ctl|Certs|Dev|Offline|Shell|Help|QuorateCommand)(\.[A-Z]|;$)")]
+        @"(\bCli\.|(?<![\w.]))(?<name>Common|Serve|Ctl|Certs|Dev|Learn|Offline|Shell|Help|QuorateCommand)"
+        + @"(\.[A-Z]|;$)")]
     private static partial Regex Reference();
 
     [GeneratedRegex(@"new (HttpClient|\w*Http\w*Handler|TcpClient)\b|Http(Client|Handler) .*new\(|\.ForAddress")]

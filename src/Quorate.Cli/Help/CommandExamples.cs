@@ -28,6 +28,9 @@ internal static class CommandExamples
         new("serve --name n1 --data-dir example.quorate", "Run a single-node cluster on localhost:2379"),
         new("shell", "Open a prompt"),
         new("shell -n -c 'begin; put example/a 1; put example/b 2; commit'", "Run a transaction and exit"),
+        new("learn", "Serve the lessons, and print their URL"),
+        new("learn example.golden", "Open a run that you saved"),
+        new("learn --export example.html", "Write all lessons to one page that works offline"),
 
         new("put example/color green", "Set a key"),
         new("put example/session active --ttl 30s", "Set a key that expires after 30 seconds"),

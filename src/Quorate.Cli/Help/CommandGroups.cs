@@ -5,7 +5,7 @@ internal static class CommandGroups
 {
     public static IReadOnlyList<(string Title, string[] Names)> All { get; } =
     [
-        ("Get started", ["dev", "serve", "shell"]),
+        ("Get started", ["dev", "serve", "shell", "learn"]),
         ("Read and write keys", ["put", "get", "del", "txn", "watch", "cp", "mv", "import", "export"]),
         ("Review and undo changes", ["history", "diff", "revert", "purge-history"]),
         ("Coordinate processes", ["lease", "lock", "elect"]),

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Numerics;
+using System.Text;
 using Microsoft.AspNetCore.Http;
 
 namespace Quorate.Server.Api.Dashboard;
@@ -21,6 +22,9 @@ internal static class DashboardFiles
 
     /// <summary>Whether the dashboard has a file with this name. An empty name means the main page.</summary>
     public static bool Contains(string name) => Find(name) is not null;
+
+    /// <summary>The text of a file that is known to exist.</summary>
+    public static string ReadText(string name) => Encoding.UTF8.GetString(Files.Value[name].Bytes);
 
     /// <summary>Sends a file, or 304 if the browser has it, or 404.</summary>
     /// <param name="http">A GET or HEAD request.</param>
@@ -84,7 +88,7 @@ internal static class DashboardFiles
     // Uses CRC-32C, because SHA-256 would require OpenSSL even on a node that does not use TLS.
     private static uint ChecksumOf(byte[] bytes) => bytes.Aggregate(uint.MaxValue, BitOperations.Crc32C);
 
-    private static string ContentTypeOf(string name) => Path.GetExtension(name) switch
+    public static string ContentTypeOf(string name) => Path.GetExtension(name) switch
     {
         ".html" => "text/html; charset=utf-8",
         ".js" => "text/javascript; charset=utf-8",

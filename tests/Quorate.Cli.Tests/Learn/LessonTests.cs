@@ -1,0 +1,150 @@
+using System.Text.RegularExpressions;
+using Quorate.Cli.Learn;
+
+namespace Quorate.Cli.Tests.Learn;
+
+/// <summary>
+/// Each lesson shows what its text claims. Its golden file has the text beside the events and states, for review; the
+/// claims below hold whatever <c>QUORATE_REWRITE=1</c> writes there.
+/// </summary>
+public sealed class LessonTests
+{
+    // For each step, patterns that its transcript matches in this order. One that starts with "!" matches nowhere.
+    private static readonly Dictionary<string, string[][]> Claims = new()
+    {
+        ["election"] =
+        [
+            ["n3 hears no heartbeat", "n3 wins the election and leads term 2", "!n[12] hears no heartbeat"],
+            ["n3 crashes", "n1 hears no heartbeat", "n2 votes for n1", "n1 wins the election and leads term 3"],
+        ],
+        ["split-vote"] =
+        [
+            ["n2 does not vote for n1", "n1 does not vote for n2", "n1 candidate t2", "n2 candidate t2", "!wins"],
+            ["n2 becomes a candidate in term 3", "n1 votes for n2", "n2 leader t3", "!n1 hears no heartbeat"],
+        ],
+        ["commit"] =
+        [
+            ["n1 .*3@2:A n2=2", @"n2 .*3@2:A\(not on disk", @"n3 .*3@2:A\(not on disk", "waiting", "!commits"],
+            ["n1 commits entry 3.*disks of n1 and n2", "x=A succeeded", @"n3 .*3@2:A\(not on disk"],
+        ],
+        ["isolated-leader"] =
+        [
+            [@"n1 appends entry 4 \(B", "n1 leader t2 commit=3", "x=B at n1: waiting", "!n[23] appends"],
+            ["n1 steps down", "n2 wins .* term 3", "x=C succeeded", "n1 .*4@2:B", "n2 .*4@3:no-op", "n3 .*4@3:no-op"],
+            ["n1 follows n2", "n1 discards entry 4", "x=B failed", "n1 follower t3 commit=5 x=C", "!:B"],
+        ],
+        ["log-repair"] =
+        [
+            ["n1 rejects the pre-vote of n2", "n3 rejects the pre-vote of n2", "6@5\n", "8@3\n", "4@4\n", "!wins"],
+            ["n1 wins", "n2 rejects an append", "n2 discards entries 4 to 8", "n2 .* 7@6:no-op\n", "!n3 discards"],
+        ],
+        ["old-terms"] =
+        [
+            ["n1 leader t4 commit=0 .*n3=2 n4=2", "n2 .* 2@2\n", "n3 .* 2@2\n", "n4 .* 2@2\n", "!commits entr"],
+            ["n5 wins", "n2 discards entry 2", "n3 discards entry 2", "n4 discards entry 2", "n4 .* 2@3 3@5"],
+        ],
+        ["reads"] =
+        [
+            ["n1 returns x=A, which is stale", "x=B at n2: succeeded"],
+            ["level=default", "n1 returns x=A, which is stale", "n1 leader t2", "n2 leader t3"],
+            ["n2 returns x=B", "n1 steps down", "n1 tells the client that the read failed", "!n1 returns"],
+        ],
+        ["pre-vote"] =
+        [
+            ["n3 .* starts a pre-vote", "n3 starts another pre-vote", "n3 pre-candidate t2"],
+            ["n1 ignores", "n2 ignores", "n3 follows n1", "n1 leader t2", "!steps down"],
+        ],
+        ["joining"] =
+        [
+            ["n1 commits entry 4.*disks of n1 and n2,", "n4 learner t2 commit=4 x=A .*1@1.*4@2:config"],
+            [@"joint configuration", @"appends entry 5", @"voters \{n1, n2, n3, n4\}", "n1 commits entry 6"],
+            ["n1 leader t2 commit=6 .*7@2:B n2=7", "x=B at n1: waiting", "!commits"],
+        ],
+        ["snapshot"] =
+        [
+            [@"n1 leader .*snapshot=6 7@2:E", "n2 .*snapshot=6 7@2:E", "n3 down .*2@2:no-op\n"],
+            ["n3 installs a snapshot up to entry 6", "n3 appends entry 7", "n3 .*x=E", "!n3 appends entr[a-z]* [3-6]"],
+        ],
+        ["lying-disk"] =
+        [
+            ["x=B succeeded", @"n1 .*4@2:B n2=4", @"n2 .*4@2:B\(not on disk", "!broken"],
+            ["n2 votes for n3", "n3 .*4@3:no-op", "broken: LeaderCompleteness", "broken: StateMachineSafety"],
+            ["n3 returns x=A, which is stale", "broken: LinearizableReads"],
+        ],
+    };
+
+    public static TheoryData<string> Lessons => [.. Catalog.BuiltIn().Where(one => one.IsLesson).Select(one => one.Id)];
+
+    [Theory]
+    [MemberData(nameof(Lessons))]
+    public void Lesson_shows_what_its_text_claims(string id)
+    {
+        var recording = Record(id);
+        var steps = recording.Lesson.Steps;
+
+        string[] transcripts = [.. steps.Select(step => TranscriptOf(recording, step))];
+
+        Assert.Equal(steps.Length, Claims[id].Length);
+        foreach (var (transcript, claims) in transcripts.Zip(Claims[id]))
+        {
+            Assert.Matches(string.Join(@"[\s\S]*", claims.Where(claim => claim[0] != '!')), transcript);
+            Assert.All(claims.Where(claim => claim[0] == '!'), claim => Assert.DoesNotMatch(claim[1..], transcript));
+        }
+
+        Assert.Null(recording.Stopped);
+        Assert.Equal(id == "lying-disk", recording.Frames[^1].Violations.Count > 0);
+        GoldenText.Demand(
+            Path.Combine(Checkout.Root, "tests/Quorate.Cli.Tests/Learn/lessons", $"{id}.golden"),
+            string.Concat(steps.Zip(transcripts, (step, transcript) =>
+                $"{step.Situation}\n{step.Question}\n> {step.Choices[step.Answer]}\n"
+                + $"{transcript}{step.Explanation}\n\n"))
+            + $"{recording.Lesson.Summary}\n");
+    }
+
+    [Fact]
+    public void Every_event_of_every_scenario_has_a_reason_and_names_a_method_and_a_note_that_exist()
+    {
+        var core = string.Concat(Directory.GetFiles(Path.Combine(Checkout.Root, "src/Quorate.Raft"), "RaftCore*.cs")
+            .Select(File.ReadAllText));
+        var goldens = Directory.GetFiles(
+            Path.Combine(Checkout.Root, "tests/Quorate.Raft.Tests/scenarios"), "*.golden", SearchOption.AllDirectories);
+
+        var events = Catalog.BuiltIn().Select(one => one.Text!).Concat(goldens.Select(File.ReadAllText))
+            .SelectMany(text => Recorder.Record(ScenarioFile.Parse(text)).Frames)
+            .SelectMany(frame => frame.Events)
+            .ToArray();
+
+        Assert.All(events, one => Assert.EndsWith(".", one.Why));
+        Assert.All(
+            events.Select(one => one.Method).OfType<string>().Distinct(),
+            method => Assert.True(Regex.IsMatch(core, $@"\n    (public|private) [^=\n]* {method}\("), method));
+        Assert.All(
+            events.Select(one => one.Note).Distinct(),
+            note => Assert.True(File.Exists(Path.Combine(Checkout.Root, $"docs/raft/{note}.md")), note));
+    }
+
+    private static Recording Record(string id) =>
+        Recorder.Record(ScenarioFile.Parse(Catalog.BuiltIn().Single(one => one.Id == id).Text!));
+
+    // The events of a step, followed by the state at its end.
+    private static string TranscriptOf(Recording recording, LessonStep step)
+    {
+        var frames = Array.FindAll(recording.Frames, frame => frame.Command >= step.From && frame.Command < step.To);
+        var last = frames[^1];
+        string[] lines =
+        [
+            .. frames.SelectMany(frame => frame.Events.Select(
+                one => $"{frame.Now}: {one.Text}{(one.Kind == "commit" ? $" {one.Why}" : "")}")),
+            .. last.Nodes.Select(TextOf),
+            .. last.Requests.Select(request => $"{request.Text}: {request.Outcome}"),
+            .. last.Violations.Keys.Select(property => $"broken: {property}"),
+        ];
+        return string.Concat(lines.Select(line => $"  {line}\n"));
+    }
+
+    private static string TextOf(NodeView node) =>
+        $"{node.Name} {node.Role} t{node.Term} commit={node.Commit} x={node.Value} snapshot={node.Trimmed}"
+        + string.Concat(node.Entries.Select(entry =>
+            $" {entry.Index}@{entry.Term}:{entry.Label}".TrimEnd(':') + (entry.IsDurable ? "" : "(not on disk)")))
+        + string.Concat(node.Followers.Select(follower => $" {follower.Name}={follower.Match}"));
+}

@@ -1,0 +1,174 @@
+import { execFile } from 'node:child_process';
+import { readFile, readdir } from 'node:fs/promises';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { environment, executable } from '../support/cluster.js';
+import { test as base, expect, expectAccessible, expectFitsPhone, expectNoDialog } from '../support/fixtures.js';
+import { startLearn } from '../support/learn.js';
+
+const test = base.extend({
+  learn: [async ({}, use) => {
+    const learn = await startLearn();
+    await use(learn);
+    await learn.stop();
+  }, { scope: 'worker' }],
+});
+
+test.use({ contextOptions: { reducedMotion: 'reduce' } });
+
+const lessonFolder = new URL('../../../src/Quorate.Cli/Learn/Lessons/', import.meta.url);
+const button = (page, name) => page.getByRole('button', { name, exact: true });
+const row = (page, name) => page.getByRole('group', { name, exact: true });
+const list = (page, name) => page.getByRole('list', { name });
+const clock = (page) => page.locator('.lab-clock');
+
+/** The title of each lesson, and the position of the right answer to each of its questions. */
+async function readLessons() {
+  const files = (await readdir(lessonFolder)).sort();
+  const texts = await Promise.all(files.map((file) => readFile(new URL(file, lessonFolder), 'utf8')));
+  return texts.map((text) => ({
+    title: /^# title: (.*)/.exec(text)[1],
+    answers: text.split('# question:').slice(1).map((step) => step.split('# right:')[0].split('# wrong:').length - 1),
+  })).filter(({ answers }) => answers.length > 0);
+}
+
+/** Presses "Next event" until an event appears. */
+async function stepTo(page, text) {
+  const event = list(page, 'Events').getByText(text).first();
+  for (let left = 40; left > 0 && !await event.isVisible(); left--) {
+    const before = await clock(page).innerText();
+    await button(page, 'Next event').click();
+    await expect(clock(page)).not.toHaveText(before);
+  }
+
+  await expect(event).toBeVisible();
+}
+
+async function download(page, name, path) {
+  const [file] = await Promise.all([page.waitForEvent('download'), button(page, name).click()]);
+  await file.saveAs(path);
+  return path;
+}
+
+test('every lesson can be completed by keyboard', async ({ page, learn }) => {
+  const lessons = await readLessons();
+  const focused = page.locator(':focus');
+
+  // With the page's timers stopped, playback cannot reach the result before the test skips to it.
+  await page.clock.install({ time: 0 });
+  await page.clock.pauseAt(3_600_000);
+  await page.goto(learn.url);
+  await page.locator('.lab-choices').waitFor();
+  while (!await focused.and(button(page, 'Switch theme')).count()) await page.keyboard.press('Tab');
+
+  for (const { title, answers } of lessons) {
+    await expect(page.locator('.lab-lesson h2')).toHaveText(title);
+    for (const [step, answer] of answers.entries()) {
+      await expect(page.locator('.lab-progress')).toContainText(`Question ${step + 1} of ${answers.length}`);
+      await expect(page.locator('.lab-result')).toBeEmpty();
+      for (let at = 0; at <= answer; at++) await page.keyboard.press('Tab');
+      await page.keyboard.press('Enter');
+      await expect(focused).toHaveText(/^(Skip|Next)/);
+      if (await focused.innerText() === 'Skip to the result') await page.keyboard.press('Enter');
+      await expect(page.locator('.lab-result')).toContainText(/^Right\./);
+      if (step === answers.length - 1) {
+        await expect(page.getByText('What to remember')).toBeVisible();
+        await expect(list(page, 'Safety').getByText('broken')).toHaveCount(title.includes('lies') ? 3 : 0);
+      }
+
+      await page.keyboard.press('Enter');
+      await expect(page.locator('.lab-lesson h2')).toBeFocused();
+    }
+  }
+
+  expect(lessons.length).toBeGreaterThanOrEqual(10);
+});
+
+test('a wrong prediction is corrected, and the reader can leave the lesson and return', async ({ page, learn }) => {
+  await page.goto(`${learn.url}#commit`);
+  await button(page, '4×').click();
+  await button(page, 'Yes, as soon as a majority has received it').click();
+  await expect(page.locator('.lab-result')).toContainText('Not quite.');
+  await expect(row(page, 'n2').getByRole('img')).toHaveAccessibleName(/3: term 2 A, not on disk/);
+  await expect(row(page, 'n1')).toContainText('n2 match 2, next 4');
+  await expect(list(page, 'Events')).toContainText('RaftCore.AppendToLog · docs/raft/durability.md');
+  await expectAccessible(page);
+  await expectFitsPhone(page);
+
+  await button(page, 'Crash').click();
+  await expect(row(page, 'n1')).toContainText('Down');
+  await button(page, 'Back to the lesson').click();
+  await expect(row(page, 'n1')).toContainText('Leader');
+});
+
+test('acting after a rewind continues from there, and the run can be shared', async ({ page, learn }, info) => {
+  await page.goto(`${learn.url}#three-nodes`);
+  await button(page, 'Time out').click();
+  await button(page, 'PreVoteRequest n1→n2').waitFor();
+  await stepTo(page, 'n1 commits entries 1 to 2');
+  await button(page, 'Write').click();
+  await stepTo(page, 'x=A succeeded');
+
+  await page.getByRole('slider').press('Home');
+  await expect(clock(page)).toHaveText('tick 0');
+  await button(page, 'Step forward').click();
+  await button(page, 'PreVoteRequest n1→n2').click();
+  await expect(page.getByRole('dialog')).toContainText('Would you vote for me in term 2?');
+  await button(page, 'Drop').click();
+  await expectNoDialog(page);
+  await row(page, 'Link to n3').getByRole('button', { name: 'no receive' }).click();
+  await expect(list(page, 'Events')).toContainText('n3 → n1');
+  await stepTo(page, 'wins the election');
+  await expect(list(page, 'Events')).toContainText('n1 starts another pre-vote');
+  await expect(list(page, 'Events')).not.toContainText('x=A');
+
+  await button(page, 'Add a node').click();
+  await expect(list(page, 'Events')).toContainText('A new leader must first commit an entry of its own term');
+  await stepTo(page, 'commits entries 1 to 2');
+  await row(page, 'Node').getByRole('button', { name: 'n4' }).click();
+  await button(page, 'Add n4').click();
+  await stepTo(page, 'n4 appends entries');
+  const events = await list(page, 'Events').innerText();
+  const scenario = await download(page, 'Save', info.outputPath('run.golden'));
+  const html = await download(page, 'Export HTML', info.outputPath('run.html'));
+
+  await page.goto(learn.url);
+  await page.locator('input[type=file]').setInputFiles(scenario);
+  await expect(page.locator('.lab-lesson h2')).toHaveText('run.golden');
+  await page.getByRole('slider').press('End');
+  await expect.poll(() => list(page, 'Events').innerText()).toBe(events);
+
+  await page.context().setOffline(true);
+  await page.goto(pathToFileURL(html).href);
+  await button(page, '4×').click();
+  await button(page, 'Play').click();
+  await expect(list(page, 'Events')).toContainText('is dropped');
+  await page.getByRole('slider').press('End');
+  await expect.poll(() => list(page, 'Events').innerText()).toBe(events);
+  await expect(button(page, 'Crash')).toHaveCount(0);
+});
+
+test('the text of a loaded file stays text, and a bad file gets an error', async ({ page, learn }) => {
+  const title = '</script><img src=x onerror=alert(1)>';
+  const load = (text) => page.locator('input[type=file]')
+    .setInputFiles({ name: 'a.golden', mimeType: 'text/plain', buffer: Buffer.from(text) });
+  await page.goto(learn.url);
+
+  await load('cluster\n<b>crash</b> 1');
+  await expect(page.locator('.toast')).toContainText('Line 2: unknown command \'<b>crash</b>\'');
+  await load(`# title: ${title}\ncluster`);
+  await expect(page.locator('.lab-lesson h2')).toHaveText(title);
+});
+
+test('the exported lessons work without a server', async ({ page, context }, info) => {
+  const site = info.outputPath('index.html');
+  await promisify(execFile)(executable, ['learn', '--export', site], { env: environment });
+  await context.setOffline(true);
+
+  await page.goto(pathToFileURL(site).href);
+  await expect(page.getByRole('option')).toHaveCount((await readLessons()).length);
+  await page.getByRole('combobox').selectOption('reads');
+  await button(page, 'x=A').click();
+  await expect(list(page, 'Client requests')).toContainText('x=A, stale');
+  await expect(page.locator('.lab-result')).toContainText('Right.');
+});
