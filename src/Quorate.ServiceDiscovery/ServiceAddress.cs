@@ -16,6 +16,9 @@ internal sealed record ServiceAddress(string? Scheme, string Host, int Port)
 
     public string Authority => $"{Host}:{Port}";
 
+    /// <summary>The authorities that a server at this address occupies. Kestrel binds localhost to two.</summary>
+    public string[] Claims => Host == "localhost" ? [$"127.0.0.1:{Port}", $"[::1]:{Port}"] : [Authority];
+
     /// <summary>Whether the application declares that other services use the address too, as with a gateway.</summary>
     public bool IsShared { get; init; }
 

@@ -76,13 +76,16 @@ internal sealed class Candidates(ServiceCatalog catalog, string host, Uri resolv
     }
 
     // While another instance is responsive, only a request that service discovery sent to an instance may probe it.
+    // An instance that returns errors at once is never silent. It keeps its own requests, but for those of other
+    // instances it is no better than a silent one.
     private Choice? Pick(IEnumerable<ServiceInstance> instances, Condition worst) => (
         from condition in Conditions
         where condition <= worst
         from scheme in schemes
         from one in instances
+        let mayProbe = condition != Condition.Responsive || one.IsAt(resolved)
         where one.Serves(scheme) && !_tried.Contains(one.Address.Authority)
-            && one.TryUse(condition, mayProbe: condition != Condition.Responsive || one.IsAt(resolved))
+            && (mayProbe || !one.HasServerError) && one.TryUse(condition, mayProbe)
         select new Choice(one, scheme)).FirstOrDefault();
 
     internal sealed record Choice(ServiceInstance Instance, string Scheme);

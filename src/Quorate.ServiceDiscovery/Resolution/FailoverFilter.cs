@@ -22,10 +22,31 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
     public Action<HttpMessageHandlerBuilder> Configure(Action<HttpMessageHandlerBuilder> next) => builder =>
     {
         next(builder);
-        LoginRequests.AddHandlers(builder.AdditionalHandlers);
-        builder.AdditionalHandlers.Insert(0, new RouteRecorder());
-        builder.AdditionalHandlers.Add(new FailoverHandler(services));
+        var (handlers, library) = (builder.AdditionalHandlers, typeof(ServiceEndpointResolver).Assembly);
+        if (handlers.Where(one => one.GetType().Assembly == library).ToArray() is not [var first, ..] resolvers)
+        {
+            return;
+        }
+
+        // Any other handler may point the request at another service, so none may come between these two.
+        handlers.Insert(handlers.IndexOf(first), new Recorder(RecordOriginal));
+        handlers.Insert(handlers.IndexOf(first) + 1, new Recorder(RecordResolved));
+        handlers.Add(new FailoverHandler(services));
+        foreach (var resolver in resolvers)
+        {
+            LoginRequests.AddHandlers(handlers, resolver);
+        }
     };
+
+    private static void RecordOriginal(HttpRequestOptions options, Uri url) => options.Set(RouteKey, new Route(url));
+
+    private static void RecordResolved(HttpRequestOptions options, Uri url)
+    {
+        if (options.TryGetValue(RouteKey, out var route))
+        {
+            route.Resolved = url.GetLeftPart(UriPartial.Authority);
+        }
+    }
 
     /// <param name="Original">The URL before service discovery.</param>
     private sealed record Route(Uri Original)
@@ -33,22 +54,33 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
         /// <summary>The host without the name of an endpoint, as in <c>_grpc.orders</c>.</summary>
         public string Name => Original.Host is ['_', ..] host ? host[(host.IndexOf('.') + 1)..] : Original.Host;
 
+        /// <summary>The scheme, host and port that service discovery chose.</summary>
+        public string? Resolved { get; set; }
+
         /// <summary>Whether an attempt of the request went to an instance from the catalog.</summary>
         public bool UsesCatalog { get; set; }
 
         /// <summary>Whether no provider knew the service, so that its name was left to DNS.</summary>
         public bool IsLeftToDns(Uri resolved) => (resolved.Host == Name || resolved.Host == Original.Host)
             && (resolved.Port == Original.Port || (resolved.IsDefaultPort && Original.IsDefaultPort));
+
+        /// <summary>Returns the URL that service discovery would have chosen without any registration.</summary>
+        public Uri ToDns(Uri resolved) => new UriBuilder(resolved)
+        {
+            Scheme = Original.Scheme.Split('+')[0],
+            Host = Name,
+            Port = Original.IsDefaultPort ? -1 : Original.Port,
+        }.Uri;
     }
 
-    private sealed class RouteRecorder : DelegatingHandler
+    private sealed class Recorder(Action<HttpRequestOptions, Uri> record) : DelegatingHandler
     {
         protected override Task<HttpResponseMessage> SendAsync(
             HttpRequestMessage request, CancellationToken cancellationToken)
         {
             if (request.RequestUri is { IsAbsoluteUri: true } url)
             {
-                request.Options.Set(RouteKey, new Route(url));
+                record(request.Options, url);
             }
 
             return base.SendAsync(request, cancellationToken);
@@ -65,9 +97,10 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
 
         protected override Task<HttpResponseMessage> SendAsync(
             HttpRequestMessage request, CancellationToken cancellationToken) =>
-            // Service discovery replaces the URL even if it leaves the name to DNS.
-            request.Options.TryGetValue(RouteKey, out var route) && request.RequestUri is { } resolved
-            && !ReferenceEquals(resolved, route.Original) && FindCandidates(route, resolved) is { } candidates
+            request.Options.TryGetValue(RouteKey, out var route)
+            && request.RequestUri is { IsAbsoluteUri: true } resolved
+            && resolved.GetLeftPart(UriPartial.Authority) == route.Resolved
+            && FindCandidates(route, resolved) is { } candidates
                 ? RouteAsync(request, route, candidates, cancellationToken)
                 : base.SendAsync(request, cancellationToken);
 
@@ -109,17 +142,22 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
             request.Content ??= empty;
             try
             {
+                // A catalog that is out of date may need this login to learn that an instance has moved.
+                var inDns = candidates is { IsLeftToDns: true, HasRegistered: false } ? resolved
+                    : LoginRequests.IsInScope && Catalog.IsFailing(route.Original.Host) ? route.ToDns(resolved)
+                    : null;
                 HttpRequestException? dnsError = null;
-                if (candidates is { IsLeftToDns: true, HasRegistered: false })
+                if (inDns is not null)
                 {
                     try
                     {
+                        request.RequestUri = inDns;
                         return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
                     }
                     catch (HttpRequestException error) when (error.HttpRequestError
-                        is HttpRequestError.NameResolutionError && !IsRedirected(request, resolved))
+                        is HttpRequestError.NameResolutionError && !IsRedirected(request, inDns))
                     {
-                        dnsError = error;
+                        (dnsError, request.RequestUri) = (error, resolved);
                     }
                 }
 
@@ -156,12 +194,12 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
                 try
                 {
                     var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-                    instance.OnResponded();
+                    instance.OnResponded(isServerError: (int)response.StatusCode >= 500);
                     return response;
                 }
                 catch (Exception) when (IsRedirected(request, url))
                 {
-                    instance.OnResponded();
+                    instance.OnResponded(isServerError: false);
                     throw;
                 }
                 catch (Exception error)

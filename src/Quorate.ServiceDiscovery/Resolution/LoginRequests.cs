@@ -1,4 +1,3 @@
-using Microsoft.Extensions.ServiceDiscovery;
 using Quorate.Client;
 
 namespace Quorate.ServiceDiscovery;
@@ -12,10 +11,12 @@ internal static class LoginRequests
 {
     private const string User = "quorate-login";
 
-    private static readonly AsyncLocal<bool> IsInScope = new();
+    private static readonly AsyncLocal<Scope?> Current = new();
 
-    /// <summary>Marks the requests that the calling async method causes.</summary>
-    public static void EnterScope() => IsInScope.Value = true;
+    public static bool IsInScope => Current.Value is { IsActive: true };
+
+    /// <summary>Marks the requests that the calling async method causes, until the result is disposed.</summary>
+    public static IDisposable EnterScope() => Current.Value = new Scope();
 
     /// <summary>Marks the requests of the callback, whichever call of the client needs the login first.</summary>
     public static void Configure(QuorateClientSettings settings)
@@ -24,36 +25,45 @@ internal static class LoginRequests
         {
             settings.Credentials = ClientCredentials.FromCallback(async cancellationToken =>
             {
-                EnterScope();
+                using var scope = EnterScope();
                 return await callback(cancellationToken).ConfigureAwait(false);
             });
         }
     }
 
-    /// <summary>Adds the user name before each handler of the library, and removes it before any other.</summary>
-    public static void AddHandlers(IList<DelegatingHandler> handlers)
+    /// <summary>Adds the user name directly before a handler of the library, and removes it directly after.</summary>
+    public static void AddHandlers(IList<DelegatingHandler> handlers, DelegatingHandler resolver)
     {
-        var library = typeof(ServiceEndpointResolver).Assembly;
-        foreach (var resolver in handlers.Where(one => one.GetType().Assembly == library).ToArray())
-        {
-            handlers.Insert(handlers.IndexOf(resolver), new UserReplacer("", User));
-            handlers.Insert(handlers.IndexOf(resolver) + 1, new UserReplacer(User, ""));
-        }
+        var index = handlers.IndexOf(resolver);
+        handlers.Insert(index, new UserReplacer(static url => IsInScope && url.UserInfo == "", User));
+
+        // The scope may end while the URL is being resolved, so the removal does not depend on it.
+        handlers.Insert(index + 2, new UserReplacer(IsMarked, ""));
     }
 
     public static bool IsMarked(Uri? url) => url?.UserInfo == User;
 
-    private sealed class UserReplacer(string from, string to) : DelegatingHandler
+    // A task that the callback starts inherits this object, and so sees the end of the scope.
+    private sealed class Scope : IDisposable
+    {
+        private volatile bool _isEnded;
+
+        public bool IsActive => !_isEnded;
+
+        public void Dispose() => _isEnded = true;
+    }
+
+    private sealed class UserReplacer(Func<Uri, bool> applies, string user) : DelegatingHandler
     {
         protected override async Task<HttpResponseMessage> SendAsync(
             HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            if (!IsInScope.Value || request.RequestUri is not { IsAbsoluteUri: true } url || url.UserInfo != from)
+            if (request.RequestUri is not { IsAbsoluteUri: true } url || !applies(url))
             {
                 return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
             }
 
-            request.RequestUri = new UriBuilder(url) { UserName = to }.Uri;
+            request.RequestUri = new UriBuilder(url) { UserName = user }.Uri;
             try
             {
                 return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);

@@ -75,6 +75,9 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
         return ([.. state.Services[service]], [.. state.Removals[service].Where(IsRecent)]);
     }
 
+    /// <summary>Returns whether the instances of a service may be out of date, because they cannot be read.</summary>
+    public bool IsFailing(string host) => _targets.GetValueOrDefault(host, _services).IsFailing;
+
     /// <summary>Returns whether any service is registered at the address of a URL.</summary>
     public bool IsRegistered(Uri url) => _state.Registered.Any(one => one.IsAt(url));
 
@@ -116,10 +119,12 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
         {
             previous = _state;
             ServiceInstance[] all = [.. _watches.SelectMany(static one => one.Instances)];
-            var claims = all.ToLookup(static one => one.Address.Authority, StringComparer.Ordinal);
+            var claims = all
+                .SelectMany(static one => one.Address.Claims, static (one, claim) => (Claim: claim, Instance: one))
+                .ToLookup(static one => one.Claim, static one => one.Instance, StringComparer.Ordinal);
             foreach (var one in all.Where(static one => !one.IsSuperseded))
             {
-                if (claims[one.Address.Authority].FirstOrDefault(other => other.Supersedes(one)) is { } next)
+                if (AtAddressOf(one).FirstOrDefault(other => other.Supersedes(one)) is { } next)
                 {
                     one.IsSuperseded = true;
                     _logger.RegistrationSuperseded(Interval.Show(one.Stored.Key), Interval.Show(next.Stored.Key));
@@ -134,7 +139,10 @@ internal sealed class ServiceCatalog : IHostedService, IHealthCheck, IDisposable
                 Task.Delay(Options.ReplacementTimeout, _stopped.Token)));
             _state = new(registered, [.. older, .. newer]);
 
-            bool IsClaimed(ServiceInstance one) => claims[one.Address.Authority].Any(other => Conflicts(one, other));
+            bool IsClaimed(ServiceInstance one) => AtAddressOf(one).Any(other => Conflicts(one, other));
+
+            IEnumerable<ServiceInstance> AtAddressOf(ServiceInstance one) =>
+                one.Address.Claims.SelectMany(claim => claims[claim]);
         }
 
         _ = LeaseClient.SupervisorOf(_client.Lease)

@@ -25,6 +25,7 @@ internal sealed class ServiceInstance(
     private long _lastUsedAt;
     private bool _isFallback;
     private volatile bool _isOffered;
+    private volatile bool _hasServerError;
 
     /// <summary>What has happened since the last response, from best to worst.</summary>
     public enum Condition
@@ -43,6 +44,9 @@ internal sealed class ServiceInstance(
 
     /// <summary>Whether service discovery has asked the catalog for it, and no other provider overrode that.</summary>
     public bool IsOffered { get => _isOffered; set => _isOffered = value; }
+
+    /// <summary>Whether its last response had a 5xx status.</summary>
+    public bool HasServerError => _hasServerError;
 
     /// <summary>Whether another application has registered the address since. This is never reset.</summary>
     public bool IsSuperseded { get; set; }
@@ -92,11 +96,11 @@ internal sealed class ServiceInstance(
         }
     }
 
-    public void OnResponded()
+    public void OnResponded(bool isServerError)
     {
         lock (_gate)
         {
-            (_failure, _waitingSince) = (null, null);
+            (_failure, _waitingSince, _hasServerError) = (null, null, isServerError);
         }
     }
 

@@ -30,17 +30,21 @@ internal sealed class WatchedPrefix(
     /// <summary>The valid registrations. An unchanged registration keeps its object.</summary>
     public IEnumerable<ServiceInstance> Instances => _decoded?.Values.OfType<ServiceInstance>() ?? [];
 
+    /// <summary>Whether the read or the watch has failed, and no read has succeeded since.</summary>
+    public bool IsFailing => Volatile.Read(ref _failure) is not null;
+
     public HealthCheckResult Health => LoopHealth.Of(Volatile.Read(ref _failure), $"read the keys under '{prefix}'");
 
     public void Start(Action onChanged, CancellationToken stopped) => _ = Task.Run(
-        () =>
+        async () =>
         {
             // This covers a client that was created without QuorateClientSettings.
-            LoginRequests.EnterScope();
+            using var scope = LoginRequests.EnterScope();
             var supervisor = LeaseClient.SupervisorOf(client.Lease);
-            return Task.WhenAll(
+            await Task.WhenAll(
                 supervisor.RunAsync("service discovery", () => ReadStaleAsync(onChanged, stopped), stopped),
-                supervisor.RunAsync("service discovery", () => FollowAsync(onChanged, stopped), stopped));
+                supervisor.RunAsync("service discovery", () => FollowAsync(onChanged, stopped), stopped))
+                .ConfigureAwait(false);
         },
         CancellationToken.None);
 

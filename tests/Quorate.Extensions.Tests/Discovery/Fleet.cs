@@ -77,6 +77,10 @@ internal sealed class Fleet(IQuorateClient client) : IAsyncDisposable
             context.Features.Get<IConnectionSocketFeature>()!.Socket.Shutdown(SocketShutdown.Send);
             _ = path == "/crash" ? instance.CrashAsync() : Task.CompletedTask;
         }
+        else if (path == "/error")
+        {
+            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        }
         else if (path == "/poll")
         {
             await Task.Delay(Timeout.Infinite, context.RequestAborted);

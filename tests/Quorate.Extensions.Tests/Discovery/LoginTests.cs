@@ -1,8 +1,11 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Quorate.Client;
 using Quorate.Extensions.Tests.Integrations;
 using Quorate.ServiceDiscovery;
+using Quorate.Testing;
 
 namespace Quorate.Extensions.Tests.Discovery;
 
@@ -83,6 +86,83 @@ public sealed class LoginTests(OneNode node) : IClassFixture<OneNode>
             }));
 
         Assert.Equal(identity.Address, await responder.Task.WaitAsync(Wait.Limit));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_callback_prefers_dns_only_while_the_registrations_cannot_be_read(bool isInDns)
+    {
+        var (url, dnsPort, log) = ($"http://{_identity}", Ports.Take(), new TestLog());
+        await using var fleet = new Fleet(node.Client);
+        var registered = await fleet.StartAsync(Ports.Take(), $"first{_identity}");
+        var inDns = await fleet.StartAsync(dnsPort, $"second{_identity}");
+        await using var cluster = await TestCluster.StartAsync(1);
+        await cluster.Client.Kv.PutAsync($"services/{_identity}/1", $$"""{"Addr":"{{registered.Address}}"}""");
+        string? responder = null;
+        await using var caller = await Caller.StartAsync(
+            cluster.CreateClient(new() { LeaderTimeout = TimeSpan.Zero }), services =>
+            {
+                Caller.UseDns(services, (host, port) => host != _identity ? port : isInDns ? dnsPort : null);
+                services.AddSingleton<ILoggerProvider>(log);
+                SetCallback(services, async http => responder = await http.GetStringAsync(url));
+            });
+        await caller.CatchUpAsync();
+
+        await LogInAsync(caller);
+        var whileUpToDate = responder;
+        log.Clear();
+        await cluster.Nodes[0].KillAsync();
+        await log.AwaitAsync("Using the last known endpoints");
+        await LogInAsync(caller);
+
+        Assert.Equal(registered.Address, whileUpToDate);
+        Assert.Equal(isInDns ? inDns.Address : registered.Address, responder);
+        Assert.Equal(registered.Address, await caller.TryGetAsync(url));
+    }
+
+    [Fact]
+    public async Task A_task_that_outlives_the_callback_waits_for_the_first_read()
+    {
+        await using var identity = await WebService.StartAsync(node.Client, _identity);
+        await node.UntilCountAsync($"services/{_identity}/", 1);
+        var (returned, mayRead) = (new TaskCompletionSource(), new TaskCompletionSource<ClientCredentials>());
+        var client = node.Cluster.CreateClient(new()
+        {
+            Credentials = ClientCredentials.FromCallback(token => new(mayRead.Task.WaitAsync(token))),
+            CallTimeout = Never,
+        });
+        var sent = new TaskCompletionSource<Task<string>>();
+        await using var caller = await Caller.StartAsync(
+            client, services => SetCallback(services, http => Task.FromResult(SendLaterAsync(http))));
+
+        await LogInAsync(caller);
+        returned.SetResult();
+        var sending = await sent.Task;
+        mayRead.SetResult(ClientCredentials.FromPassword("app", "unused"));
+
+        Assert.Equal(identity.Address, await sending.WaitAsync(Wait.Limit));
+
+        async Task SendLaterAsync(HttpClient http)
+        {
+            await returned.Task;
+            sent.SetResult(http.GetStringAsync($"http://{_identity}"));
+        }
+    }
+
+    private static void SetCallback(IServiceCollection services, Func<HttpClient, Task> call) => services
+        .AddOptions<QuorateClientSettings>().Configure<IServiceProvider>((settings, provider) =>
+            settings.Credentials = ClientCredentials.FromCallback(async _ =>
+            {
+                await call(provider.GetRequiredService<HttpClient>());
+                return ClientCredentials.FromPassword("app", "unused");
+            }));
+
+    // A new client runs the callback of SetCallback once, whatever the state of the provider's client.
+    private async Task LogInAsync(App caller)
+    {
+        var credentials = caller.Get<IOptions<QuorateClientSettings>>().Value.Credentials;
+        await node.Cluster.CreateClient(new() { Credentials = credentials, CallTimeout = Never }).Kv.GetAsync("key");
     }
 
     private sealed class Observer : DelegatingHandler

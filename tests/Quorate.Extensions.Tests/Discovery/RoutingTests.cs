@@ -167,6 +167,34 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
         Assert.False(polling.IsCompleted);
     }
 
+    [Fact]
+    public async Task An_instance_that_returned_a_server_error_takes_over_from_a_dead_one_but_not_a_silent_one()
+    {
+        var slow = await _fleet.StartAsync(_port, _orders);
+        await _caller.CatchUpAsync();
+        var polling = _caller.TryGetAsync($"http://{_orders}/poll");
+        await Wait.UntilAsync(() => !_fleet.Runs.IsEmpty);
+        var other = await _fleet.StartAsync(Ports.Take(), _orders);
+        await _caller.CatchUpAsync();
+        await Wait.UntilAsync(async () => (await _caller.ResolveAsync($"http://{_orders}")).Length == 2);
+        _clock.AdjustTime(_clock.Start.AddSeconds(1));
+
+        // Only the other instance gets requests, until an error makes the next one stay with the silent instance.
+        await Wait.UntilAsync(async () => await GetAfterErrorsAsync(1) == slow.Address
+            || await GetAfterErrorsAsync(2) == slow.Address);
+        await slow.CrashAsync();
+        await polling;
+
+        Assert.Equal(other.Address, await GetAfterErrorsAsync(1));
+        Assert.Equal(other.Address, await GetAfterErrorsAsync(2));
+
+        async Task<string?> GetAfterErrorsAsync(int count)
+        {
+            await Task.WhenAll(Enumerable.Range(0, count).Select(_ => _caller.TryGetAsync($"http://{_orders}/error")));
+            return await _caller.TryGetAsync($"http://{_orders}");
+        }
+    }
+
     [Theory]
     [InlineData("GET", 2)]
     [InlineData("DELETE", 1)]
