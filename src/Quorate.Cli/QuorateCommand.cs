@@ -87,8 +87,8 @@ internal static class QuorateCommand
             DelCommand.Create(context),
             TxnCommand.Create(context),
             WatchCommand.Create(context),
-            CopyCommand.Create(context, isMove: false),
-            CopyCommand.Create(context, isMove: true),
+            CopyCommand.Create(context, ConfirmationPrompt.At(context), isMove: false),
+            CopyCommand.Create(context, ConfirmationPrompt.At(context), isMove: true),
             KeyHistoryCommand.Create(context),
             DiffCommand.Create(context),
             new RevertCommand(ConfirmationPrompt.At(context)).Create(context),
@@ -114,7 +114,7 @@ internal static class QuorateCommand
             CertCommand.Create(context),
             AuthCommand.Create(context),
             UserCommand.Create(context, new PasswordInput(context)),
-            RoleCommand.Create(context),
+            RoleCommand.Create(context, ConfirmationPrompt.At(context)),
             version,
         };
         foreach (var verb in RaftCommands.All())

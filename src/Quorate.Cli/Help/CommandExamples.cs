@@ -49,6 +49,7 @@ internal static class CommandExamples
 
         new("history example/ --prefix --since 1h", "Show the last hour's changes under a prefix"),
         new("diff example/ --from 10m", "Show what has changed in the last ten minutes"),
+        new("diff example/blue/ example/green/", "Show how two folders differ"),
         new("revert example/ --to 10m --dry-run", "Preview returning a prefix to its state ten minutes ago"),
         new("purge-history example/password", "Discard a key's old values, after a confirmation"),
 

@@ -29,7 +29,7 @@ internal sealed class ReplCommands
                 SharedCommand.Status(context), SharedCommand.Member(context),
                 .. RaftCommands.All(() => session.Transactions.Current).Select(verb => new RaftVerbCommand(verb)),
             ],
-            [SharedCommand.Auth(context), SharedCommand.User(session), SharedCommand.Role(context)],
+            [SharedCommand.Auth(context), SharedCommand.User(session), SharedCommand.Role(session)],
             [new HelpCommand(this), new InfoCommand(), new TimingCommand(), new QuitCommand()],
         ];
     }

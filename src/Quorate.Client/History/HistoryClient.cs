@@ -113,6 +113,19 @@ internal sealed class HistoryClient(Caller caller) : IHistoryClient
         Bytes source, Bytes destination, CopyOptions? options = null, CancellationToken cancellationToken = default) =>
         CopyAsync(source, destination, isMove: true, options ?? new(), cancellationToken);
 
+    public async Task<IReadOnlyList<SkippedKey>> ClassifyAsync(
+        IEnumerable<(Bytes Key, LeaseId Lease)> keys, bool includeLeased = false,
+        CancellationToken cancellationToken = default)
+    {
+        var request = new ClassifyRequest { IncludeLeased = includeLeased };
+        request.Keys.Add(keys.Select(
+            static one => new Protocol.KeyValue { Key = one.Key.Wire, Lease = one.Lease.Value }));
+        var (response, from) = await AskAsync(
+            static (at, request, call) => at.ClassifyAsync(request, call), request, isHarmlessTwice: true,
+            cancellationToken).ConfigureAwait(false);
+        return ResponseOf(caller.HeaderOf(from, response.Header), response).SkippedKeys;
+    }
+
     public async Task<PurgeAnswer> PurgeAsync(KeyRange keys, CancellationToken cancellationToken = default)
     {
         var (response, from) = await AskAsync(

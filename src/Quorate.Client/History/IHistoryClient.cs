@@ -80,6 +80,18 @@ public interface IHistoryClient
         Bytes source, Bytes destination, CopyOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>
+    /// Finds the keys that a revert or copy would skip, such as locks, so that your own bulk edit can skip them too.
+    /// </summary>
+    /// <param name="keys">Up to 20,000 keys to write or delete, each with its lease in the store or the source.</param>
+    /// <param name="includeLeased">Whether keys with a lease may be edited.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>The keys to skip, in the given order.</returns>
+    Task<IReadOnlyList<SkippedKey>> ClassifyAsync(
+        IEnumerable<(Bytes Key, LeaseId Lease)> keys, bool includeLeased = false,
+        CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot classify keys.");
+
+    /// <summary>
     /// Permanently discards all but the current version of the given keys. Afterwards, etcd's API reports earlier
     /// revisions as compacted, even for keys that were not purged. Requires the root role.
     /// </summary>

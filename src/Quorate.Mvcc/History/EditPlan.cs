@@ -17,7 +17,7 @@ internal sealed class EditPlan
     /// <summary>The maximum size of one revert, undo, copy or move, as measured by <see cref="Bytes"/>.</summary>
     public const int BytesMax = 32 << 20;
 
-    private const int SkippedBytesMax = 1 << 20, SkipOverheadBytes = 128;
+    private const int SkippedBytesMax = 1 << 20;
 
     private readonly ReadView _view;
     private readonly HistoryReader _history;
@@ -65,12 +65,16 @@ internal sealed class EditPlan
     /// <summary>The size of the commit; see <see cref="TransactionLimits.SizeOf"/>.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>Recognizes keys that a program owns although they have no lease.</summary>
+    private Func<ReadOnlySpan<byte>, bool>? IsMembership { get; init; }
+
     /// <summary>Plans an edit that has already been validated. Comparing values may block on the disk.</summary>
     public static EditPlan Create(
-        ReadView view, KeyEdit edit, long nowMs, ReadOnlyMemory<byte> preview = default, EditAttempts? attempts = null)
+        ReadView view, KeyEdit edit, long nowMs, ReadOnlyMemory<byte> preview = default, EditAttempts? attempts = null,
+        Func<ReadOnlySpan<byte>, bool>? isMembership = null)
     {
         var request = edit.Identify();
-        var plan = new EditPlan(view, edit, HistoryToken.Read(preview, request));
+        var plan = new EditPlan(view, edit, HistoryToken.Read(preview, request)) { IsMembership = isMembership };
         var fault = edit switch
         {
             _ when !preview.IsEmpty && plan._preview is null => new(HistoryError.InvalidPreview),
@@ -236,7 +240,7 @@ internal sealed class EditPlan
     }
 
     private bool SkipIfOwned(KeptVersion? version) => !_isOneKey && version is { } some
-        && _edit.Rules.Check(some.Key, some.Lease, _view) is { } reason && Skip(some, reason);
+        && _edit.Rules.Check(some.Key, some.Lease, IsMembership) is { } reason && Skip(some, reason);
 
     private bool SkipIfEnded(KeptVersion? version) => version is { Lease: not 0 } old
         && !(_view.Leases.TryGet(old.Lease, out var lease) && lease.GrantRevision < old.Revision)
@@ -269,7 +273,7 @@ internal sealed class EditPlan
         if (SkippedBytes < SkippedBytesMax)
         {
             Skipped.Add(skip);
-            SkippedBytes += SkipOverheadBytes + skip.Key.Length;
+            SkippedBytes += skip.Bytes;
         }
     }
 

@@ -32,10 +32,10 @@ internal sealed class EditRules(KeySpan[] exclude, bool includesLeased = false, 
     /// <summary>Returns why a key belongs to a running program and must not change, or null if it may.</summary>
     /// <param name="key">The key.</param>
     /// <param name="lease">The lease that the key has or would get; 0 if there is none.</param>
-    /// <param name="view">The store, if the caller has it.</param>
-    public SkipReason? Check(ReadOnlySpan<byte> key, long lease, ReadView? view = null) =>
+    /// <param name="isMembership">Recognizes the keys of membership tables; null if there are none.</param>
+    public SkipReason? Check(ReadOnlySpan<byte> key, long lease, Func<ReadOnlySpan<byte>, bool>? isMembership) =>
         lease != 0 && !includesLeased ? SkipReason.Leased
-        : OrleansKeys.IsMembership(key, view) ? SkipReason.Membership
+        : isMembership?.Invoke(key) == true ? SkipReason.Membership
         : null;
 
     /// <summary>Finds a listed span outside the keys of an edit. It has no effect, so it is probably a typo.</summary>

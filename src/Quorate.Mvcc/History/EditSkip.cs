@@ -12,6 +12,11 @@ internal enum SkipReason
 /// <summary>A key that an edit skips, with the lease that is the cause, or 0.</summary>
 internal sealed record EditSkip(ReadOnlyMemory<byte> Key, SkipReason Reason, long Lease = 0)
 {
+    private const int OverheadBytes = 128;
+
+    /// <summary>The approximate size in memory.</summary>
+    public long Bytes => OverheadBytes + Key.Length;
+
     /// <summary>The version that is the cause, if there is one, without its value.</summary>
     public KeyValue? Version { get; init; }
 

@@ -141,7 +141,7 @@ public sealed class RangeCommandTests
     }
 
     [Theory]
-    [InlineData("a..b", "del", "a", "--prefix")]
+    [InlineData("a/..a0", "del", "a/", "--prefix")]
     [InlineData("a..\0", "del", "a", "--from-key")]
     [InlineData("a..c", "del", "a", "c")]
     [InlineData("\0..\0", "del", "--all")]
@@ -155,6 +155,20 @@ public sealed class RangeCommandTests
         var request = Assert.IsType<DeleteRangeRequest>(Assert.Single(store.Seen));
         Assert.Equal(range, $"{request.Key.ToStringUtf8()}..{request.RangeEnd.ToStringUtf8()}");
         Assert.Equal("2\n", run.Out);
+    }
+
+    [Fact]
+    public async Task Prefix_without_a_slash_is_deleted_in_one_request_after_a_read_of_its_keys()
+    {
+        await using var store = await FakeStore.StartAsync("a", "ab");
+
+        var run = await TestRun.OfAsync(["del", "a", "--prefix", "--endpoints", store.Endpoint]);
+
+        Assert.Collection(
+            store.Seen,
+            read => Assert.True(Assert.IsType<RangeRequest>(read).KeysOnly),
+            delete => Assert.Equal("b", Assert.IsType<DeleteRangeRequest>(delete).RangeEnd.ToStringUtf8()));
+        Assert.Equal(("2\n", ""), (run.Out, run.Error));
     }
 
     [Fact]

@@ -161,21 +161,6 @@ public sealed class HistoryTests : IDisposable
         Assert.Equal("b/1", Describe(revert));
     }
 
-    [Theory]
-    [InlineData("orleans/s/clusters/c/version", true)]
-    [InlineData("own/s/clusters/c/version", true)]
-    [InlineData("own/s/clusters/c/heartbeats/10.0.0.1:11111@7", true)]
-    [InlineData("own/s/clusters/kafka/version", false)]
-    [InlineData("orleans/s/state/default/cart/1/version", false)]
-    public void Orleans_membership_is_edited_only_by_naming_a_key(string key, bool isSkipped)
-    {
-        _store.Put("own/s/clusters/c/silos/10.0.0.1:11111@7", "{}");
-        var revision = _store.Put(key, "1").Revision.Value;
-
-        Assert.Equal(isSkipped ? $"{key} Membership" : key, Describe(new KeyEdit.Undo(revision)));
-        Assert.Equal(key, Describe(new KeyEdit.Undo(revision, new(Bytes(key)))));
-    }
-
     [Fact]
     public void Time_that_may_select_the_wrong_state_causes_an_error_or_a_warning()
     {

@@ -151,6 +151,51 @@ public sealed class HistoryRouteTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("orleans/s/clusters/c/version", true)]
+    [InlineData("own/s/clusters/c/version", true)]
+    [InlineData("own/s/clusters/c/heartbeats/10.0.0.1:11111@7", true)]
+    [InlineData("own/s/clusters/kafka/version", false)]
+    [InlineData("orleans/s/state/default/cart/1/version", false)]
+    public async Task Orleans_membership_is_edited_only_by_naming_a_key(string key, bool isSkipped)
+    {
+        Member.Apply(Put("own/s/clusters/c/silos/10.0.0.1:11111@7"));
+        var undo = $"?revision={Member.Execute(Put(key)).Revision.Value}&dry_run";
+        var planned = $$"""[{"key":"{{Convert.ToBase64String(Encoding.UTF8.GetBytes(key))}}"}]""";
+
+        Assert.Equal(isSkipped ? $"{key} membership" : key, Describe(await PostAsync($"/revert{undo}")));
+        Assert.Equal(key, Describe(await PostAsync($"/revert/{key}{undo}")));
+        Assert.Equal(isSkipped ? $"{key} membership" : "", Describe(await _api.PostAsync("/ui/api/classify", planned)));
+
+        static string Describe(Answer plan) => string.Join(", ", [
+            .. plan.Json.GetProperty("diffs").EnumerateArray().Select(static diff => $"{diff.GetProperty("key")}"),
+            .. from skip in plan.Json.GetProperty("skipped").EnumerateArray()
+               select $"{skip.GetProperty("key")} {skip.GetProperty("reason")}"]);
+    }
+
+    [Theory]
+    [InlineData("/move?source=a&destination=b&prefix", "also selects \"ab/1\"")]
+    [InlineData("/copy?source=a/&destination=b&prefix", "becomes \"b1\"")]
+    [InlineData("/copy?source=ab/&destination=b/&prefix", null)]
+    [InlineData("/copy?source=ab&destination=b&prefix", null)]
+    [InlineData("/bulk-delete?prefix=a", "also selects \"ab/1\"")]
+    [InlineData("/revert?prefix=a&to=2", "also selects \"ab/1\"")]
+    [InlineData("/revert?start=a&end=c&to=2", null)]
+    public async Task Plan_warns_if_a_missing_slash_changes_it(string target, string? expected)
+    {
+        Member.Apply(Put("ab/1"));
+
+        var warnings = (await PostAsync($"{target}&dry_run")).Json.GetProperty("warnings").EnumerateArray()
+            .Where(static warning => warning.GetProperty("code").ValueEquals("missing_separator")).ToList();
+
+        Assert.Equal(expected is null ? 0 : 1, warnings.Count);
+        Assert.All(warnings, warning => Assert.Contains(expected!, $"{warning.GetProperty("message")}"));
+    }
+
+    [Theory]
+    [InlineData("POST", "/ui/api/classify", 400, "JSON array", """{"key":"YQ=="}""")]
+    [InlineData("POST", "/ui/api/classify", 400, "JSON array", """[{"key":"YQ==","lease":"10000000000000000"}]""")]
+    [InlineData("POST", "/ui/api/classify", 400, "must not be empty", "[{}]")]
+    [InlineData("GET", "/ui/api/compare?source=a/&destination=a/b/", 400, "overlap")]
     [InlineData("POST", "/revert?to=1", 400, "all=true")]
     [InlineData("POST", "/revert?revision=2&prefix=", 400, "no keys selected")]
     [InlineData("POST", "/revert/?revision=2", 400, "must not be empty")]

@@ -102,6 +102,8 @@ internal sealed class OddRoutes(OddValues values)
         "/ui/api/keys/search" => ([.. Some(["prefix", "values", "deleted", .. OfPages]), .. Most("text")], null),
         "/ui/api/keys/history" => ([.. Some(["before", "limit", "level"]), .. Most("key")], null),
         "/ui/api/keys/value" => (Most("key", "revision"), null),
+        "/ui/api/compare" => (Most("source", "destination"), null),
+        "/ui/api/classify" => ([], $"[{Json(Fields(("key", KeyText()), ("lease", values.Text())))}]"),
         "/ui/api/leases" => (Some(["id", .. OfPages]), null),
         "/ui/api/locks" => (Some(OfPages), null),
         "/ui/api/login" => (Some(OfCluster), Json(Fields(("name", values.Text()), ("password", values.Text())))),

@@ -68,6 +68,7 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
         new ReserveRequest { TransactionId = 1, Spans = { new KeySpan { Key = Key } } },
         new ChangesRequest { Key = Key }, new RangeAtRequest { Key = Key }, new DiffRequest { Key = Key },
         new RevertRequest { Revision = 2 }, new CopyRequest { Source = Key, Destination = Name },
+        new ClassifyRequest { Keys = { new Protocol.KeyValue { Key = Key } } },
         new ConfirmRequest { Basis = new() { Revision = 2 } },
         new PinRequest { TransactionId = 2 }, new ReleaseRequest { TransactionId = 2 },
     ];
@@ -142,7 +143,8 @@ public sealed class EveryCallTests(SecuredNode node) : IClassFixture<SecuredNode
         "/range" or "/watch" or "/bulk-delete" => ($"{path}?prefix=secret/", null),
         "/diff" or "/diff/**" => ($"{path.Replace("**", "secret/key")}?from=1", null),
         "/revert" or "/revert/**" => ($"{path.Replace("**", "secret/key")}?revision=2", null),
-        "/copy" or "/move" => ($"{path}?source=secret/key&destination=x", null),
+        "/copy" or "/move" or "/ui/api/compare" => ($"{path}?source=secret/key&destination=x", null),
+        "/ui/api/classify" => (path, """[{"key":"c2VjcmV0L2tleQ=="}]"""),
         "/txn" => (path, """{"writes":[{"op":"remove","key":"secret/key"}]}"""),
         "/set" => ("/set?key=secret/key&value=x", null),
         "/get" or "/remove" => ($"{path}?key=secret/key", null),

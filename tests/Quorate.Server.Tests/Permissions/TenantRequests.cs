@@ -73,6 +73,8 @@ internal sealed class TenantRequests(Random random)
         "/ui/api/keys" => ($"{path}?prefix={Encode(Pick("", Key()))}&{Page()}", ""),
         "/ui/api/keys/search" => ($"{path}?values=true&deleted=true&text={Pick("a", "/", Value())}&{Page()}", ""),
         "/ui/api/keys/value" => ($"{path}?key={Encode(Key())}&revision={Revision()}", ""),
+        "/ui/api/compare" => ($"{path}?source={Key()}&destination={Key()}", ""),
+        "/ui/api/classify" => (path, $$"""[{"key":"{{Convert.ToBase64String(Encoding.UTF8.GetBytes(Key()))}}"}]"""),
         "/ui/api/leases" => (Pick(path, $"{path}?id={Pick(Lease(), 100, 101):x}&{Page()}"), ""),
         "/ui/api/locks" => ($"{path}?{Page()}", ""),
         _ => (path.Replace("*", "n1"), ""),

@@ -47,7 +47,7 @@ internal static class Candidates
         return target?.Name switch
         {
             null => NamesOf(command.Subcommands),
-            "KEY" or "RANGE_END" or "PREFIX" or "NEW_KEY" =>
+            "KEY" or "RANGE_END" or "PREFIX" or "OTHER_PREFIX" or "NEW_KEY" =>
                 await new ClusterCompletions(before, context).KeysAsync(word),
             "NAME|ID" => await new ClusterCompletions(before, context).MembersAsync(word),
             "ID" when command.Name is "move-leader" or "raft-remove" =>

@@ -19,6 +19,7 @@ internal sealed class ImportCommand
     private readonly Option<bool> _atomic = Switch("--atomic", "Fail if the changes do not fit into one transaction.");
     private readonly Option<bool> _text = Switch("--text", "JSON records hold plain text.");
     private readonly Option<bool> _base64 = Switch("--base64", "JSON records hold base64.");
+    private readonly Option<bool> _yes = ConfirmationPrompt.Yes();
     private readonly SyntaxFlags _syntax = new();
     private readonly EditFlags _edit = new();
 
@@ -31,6 +32,7 @@ internal sealed class ImportCommand
             import._format, import._text, import._base64, import._syntax.Document, import._syntax.Dialect,
             import._syntax.Separator, import._syntax.KeyColumn, import._syntax.ValueColumn, import._syntax.NoHeader,
         };
+        command.Options.Add(import._yes);
         import._edit.AddTo(command);
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, import.RunAsync);
@@ -99,6 +101,7 @@ internal sealed class ImportCommand
         var source = new ImportSource(reader, prefix, stripped);
         source.Load(cancellationToken);
         await (prunes ? Task.CompletedTask : ListLeftovers.WarnAsync(call, reader, source, rules, cancellationToken));
+        var lacksSlash = ImportPrefixes.Check(reader, source, prefix, stripped);
         reader.Accept(prunes ? _prune.Name : null);
         var pruned = prunes ? PruneScope.Of(prefix, source.Keys, isConfirmed: parsed.GetValue(_all)) : null;
         var scope = KeyRange.Prefix(prefix);
@@ -107,6 +110,11 @@ internal sealed class ImportCommand
             throw CommandException.Usage(
                 $"the exclusion {ImportSource.Quote(stray.Key.Span)} is outside {ImportSource.Quote(prefix)}; give the "
                 + "full key or prefix");
+        }
+
+        if (lacksSlash && !isDryRun && !parsed.GetValue(_yes))
+        {
+            await ConfirmationPrompt.At(call.Context).AskToContinueAsync(call, cancellationToken);
         }
 
         return await new Importer(call, reader, source, rules)

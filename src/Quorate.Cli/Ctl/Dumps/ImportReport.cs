@@ -30,13 +30,17 @@ internal sealed class ImportReport(ImportPlan plan, long revision, bool isAtomic
         if (isDryRun && plan.Changes.Count > 0)
         {
             var sampler = new ValueSampler(isEnabled: true);
-            var values = plan.ReadValues("reading", cancellationToken).TakeWhile(_ => !sampler.IsFull)
+            var values = plan.ReadForReview(cancellationToken).TakeWhile(_ => !sampler.IsFull)
                 .ToDictionary(put => put.Key, put => sampler.Take(put.Value));
 
             // The preview groups its items in memory, and indexes are smaller than changes.
             preview.Print(
                 call, Enumerable.Range(0, plan.Changes.Count), at => plan.Changes[at].Kind,
-                at => output.WriteLine(LineOf(plan.Changes[at], values).Painted(call.Context.HasColor)),
+                at =>
+                {
+                    output.WriteLine(LineOf(plan.Changes[at], values).Painted(call.Context.HasColor));
+                    new DiffPrinter(call).Warn(plan.Changes[at].Key, plan.WarningOf(plan.Changes[at]));
+                },
                 listsAll: true);
         }
         else

@@ -48,9 +48,9 @@ internal sealed class Importer(ClientCall call, DumpReader reader, ImportSource 
         TransactionOptions options, bool isNarrow, CancellationToken cancellationToken)
     {
         await using var transaction = await call.OpenAsync(options, cancellationToken);
-        var plan = new ImportPlan(source, rules, Pruned?.Keys, new ValueSampler(IsDryRun));
+        var plan = new ImportPlan(source, rules, Pruned?.Keys, IsDryRun);
         var reads = plan.ChooseReads(needsOneRange: options.HasPriority);
-        await plan.CompareAsync(isNarrow ? transaction.Weak : transaction, reads, call.Context, cancellationToken);
+        await plan.CompareAsync(isNarrow ? transaction.Weak : transaction, reads, call, cancellationToken);
         (_isPlanStable, _lastFingerprint) = (plan.Fingerprint == _lastFingerprint, plan.Fingerprint);
         Pruned?.Validate(plan);
         var (limits, bytes) = (reader.Limits, plan.ComputeWriteBytes(reader.Limits));

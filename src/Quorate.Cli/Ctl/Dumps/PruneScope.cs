@@ -1,5 +1,6 @@
 using Quorate.Cli.Common;
 using Quorate.Client;
+using Quorate.Server.Services;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
@@ -11,7 +12,7 @@ internal sealed record PruneScope(byte[] Prefix, bool IsAmbiguous)
     public KeyRange Keys => KeyRange.Prefix(Prefix);
 
     /// <summary>Whether a byte continues a name, rather than separating two names.</summary>
-    public static bool IsInName(byte character) => character > 0x7F || char.IsAsciiLetterOrDigit((char)character);
+    public static bool IsInName(byte character) => FolderPrefix.IsInName(character);
 
     /// <summary>A prefix that ends in a name means that folder, if all keys of the file are in it.</summary>
     public static PruneScope Of(byte[] prefix, IReadOnlyList<ImportKey> keys, bool isConfirmed)

@@ -8,6 +8,9 @@ namespace Quorate.Cli.Ctl.History;
 /// <param name="ask">Shows a prompt and reads a line, or returns null at the end of the input.</param>
 internal sealed class ConfirmationPrompt(Func<bool> isInteractive, Func<string, CancellationToken, Task<string?>> ask)
 {
+    /// <summary>How long <see cref="WarnAsync"/> waits. Some scripts have a terminal that nobody watches.</summary>
+    public TimeSpan WarningTimeout { get; init; } = TimeSpan.FromMinutes(1);
+
     public static Option<bool> Yes() => new("--yes") { Description = "Do not ask for confirmation." };
 
     /// <summary>A prompt that reads standard input.</summary>
@@ -17,6 +20,45 @@ internal sealed class ConfirmationPrompt(Func<bool> isInteractive, Func<string, 
         context.Out.Flush();
         return new LineReader(context.RawIn).ReadLineAsync(token);
     });
+
+    /// <summary>Prints warnings about a change. If there are any, a terminal asks, and a script continues.</summary>
+    /// <exception cref="CommandException">The user did not confirm.</exception>
+    public async Task WarnAsync(
+        ClientCall call, IReadOnlyList<string> warnings, bool isConfirmed, CancellationToken cancellationToken)
+    {
+        foreach (var warning in warnings)
+        {
+            call.Context.Error.WriteLine($"warning: {TerminalText.Escape(warning)}");
+        }
+
+        if (warnings.Count > 0 && !isConfirmed)
+        {
+            await AskToContinueAsync(call, cancellationToken);
+        }
+    }
+
+    /// <summary>Asks after a warning, but only on a terminal.</summary>
+    /// <exception cref="CommandException">The user did not confirm.</exception>
+    public async Task AskToContinueAsync(ClientCall call, CancellationToken cancellationToken)
+    {
+        if (call.WantsJson || !isInteractive())
+        {
+            return;
+        }
+
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(WarningTimeout);
+        try
+        {
+            await RequireAsync(call, "Continue?", timeout.Token);
+        }
+        catch (OperationCanceledException) when (
+            timeout.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            call.Context.Out.WriteLine();
+            throw new CommandException("nothing was changed: the question timed out; check the prefix");
+        }
+    }
 
     /// <exception cref="CommandException">The user did not confirm, or cannot be asked.</exception>
     public async Task RequireAsync(ClientCall call, string question, CancellationToken cancellationToken)

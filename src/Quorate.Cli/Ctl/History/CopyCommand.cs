@@ -2,25 +2,27 @@ using System.CommandLine;
 using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Client;
+using Quorate.Server.Services;
 
 namespace Quorate.Cli.Ctl.History;
 
 /// <summary><c>quorate cp KEY NEW_KEY</c> and <c>quorate mv KEY NEW_KEY</c></summary>
 internal static class CopyCommand
 {
-    public static Command Create(CliContext context, bool isMove)
+    public static Command Create(CliContext context, ConfirmationPrompt prompt, bool isMove)
     {
         var source = new Argument<string>("KEY") { Description = "The source key or prefix." };
         var destination = new Argument<string>("NEW_KEY") { Description = "The destination key or prefix." };
         var prefix = new Option<bool>("--prefix")
         {
-            Description = "Select all keys that start with KEY, and replace that prefix with NEW_KEY.",
+            Description = "Replace the prefix KEY with NEW_KEY in all keys. End a folder with a slash.",
         };
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace existing keys instead of failing." };
-        var (dryRun, options) = (EditCalls.DryRun(), new ClientOptions(context, EditCalls.Timeout));
+        var (dryRun, yes) = (EditCalls.DryRun(), ConfirmationPrompt.Yes());
+        var options = new ClientOptions(context, EditCalls.Timeout);
         var command = new Command(isMove ? "mv" : "cp", $"{(isMove ? "Move" : "Copy")} a key or a prefix atomically.")
         {
-            source, destination, prefix, overwrite, dryRun,
+            source, destination, prefix, overwrite, dryRun, yes,
         };
         var flags = new EditFlags();
         flags.AddTo(command);
@@ -36,20 +38,19 @@ internal static class CopyCommand
                 Exclude = rules.Exclude,
                 IncludeLeased = rules.IncludeLeased,
             };
-            EditReport report;
-            try
+            var edit = new Mvcc.KeyEdit.Copy(from, to, copy.IsPrefix, isMove, copy.Overwrite);
+            List<string> shown = [];
+            if (copy is { IsPrefix: true, DryRun: false } && !call.WantsJson
+                && (FolderPrefix.EndsInName(from) || FolderPrefix.EndsInName(to)))
             {
-                report = new(call, await call.EditAsync(
-                    history => isMove
-                        ? history.MoveAsync(from, to, copy, cancellationToken)
-                        : history.CopyAsync(from, to, copy, cancellationToken),
-                    cancellationToken));
-            }
-            catch (QuorateException e) when (e.Reason == QuorateErrorReason.KeyNotFound && !copy.IsPrefix)
-            {
-                throw new CommandException($"{e.Message}; add --prefix for all keys that start with it", e);
+                var plan = await SendAsync(call, edit, copy with { DryRun = true }, cancellationToken);
+                shown = PrefixCheck.OfPlan(edit, plan);
+                await prompt.WarnAsync(call, shown, parsed.GetValue(yes), cancellationToken);
             }
 
+            var done = await SendAsync(call, edit, copy, cancellationToken);
+            var report = new EditReport(
+                call, done with { Warnings = [.. PrefixCheck.OfPlan(edit, done).Union(done.Warnings).Except(shown)] });
             if (copy.DryRun)
             {
                 report.PrintPreview("from", isDryRun: true);
@@ -63,6 +64,23 @@ internal static class CopyCommand
             return ExitCodes.Ok;
         });
         return command;
+    }
+
+    private static async Task<EditAnswer> SendAsync(
+        ClientCall call, Mvcc.KeyEdit.Copy edit, CopyOptions options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await call.EditAsync(
+                history => edit.IsMove
+                    ? history.MoveAsync(edit.Source, edit.Destination, options, cancellationToken)
+                    : history.CopyAsync(edit.Source, edit.Destination, options, cancellationToken),
+                cancellationToken);
+        }
+        catch (QuorateException e) when (e.Reason == QuorateErrorReason.KeyNotFound && !edit.IsPrefix)
+        {
+            throw new CommandException($"{e.Message}; add --prefix for all keys that start with it", e);
+        }
     }
 
     private static byte[] Read(ParseResult parsed, Argument<string> key) => parsed.GetValue(key) is [_, ..] text

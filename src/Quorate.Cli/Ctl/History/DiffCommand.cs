@@ -1,56 +1,88 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.Keys;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.History;
 
-/// <summary><c>quorate diff PREFIX --from POINT [--to POINT]</c></summary>
+/// <summary><c>quorate diff PREFIX --from POINT [--to POINT]</c> and <c>quorate diff PREFIX OTHER_PREFIX</c></summary>
 internal static class DiffCommand
 {
     public static Command Create(CliContext context)
     {
         var prefix = new PrefixArgument("The prefix of the keys; '' selects all keys.", isOptional: false);
-        var from = PointOption.Create("--from", $"The point to compare from (required): {PointOption.Forms}.");
+        var other = new Argument<string?>("OTHER_PREFIX")
+        {
+            Description = "Instead of --from: show how this folder differs from the folder PREFIX now.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var from = PointOption.Create("--from", $"The point to compare from: {PointOption.Forms}.");
         var to = PointOption.Create("--to", "The point to compare to. [default: now]");
         var keysOnly = new Option<bool>("--keys-only") { Description = "Do not print values." };
         var options = new ClientOptions(context) { FailsOverEarly = true };
-        var command = new Command("diff", "Compare keys between two points in history.") { from, to, keysOnly };
+        var command = new Command("diff", "Compare two prefixes, or two points in history.") { from, to, keysOnly };
         prefix.AddTo(command);
+        command.Arguments.Add(other);
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
-            var keys = prefix.Read(parsed)!.Value;
-            var before = parsed.GetValue(from)
-                ?? throw CommandException.Usage($"--from is missing; give {PointOption.Forms}");
-            var after = parsed.GetValue(to) ?? HistoryPoint.Now;
-            var diff = await call.AskAsync(
-                client => client.History.DiffAsync(keys, before, after, parsed.GetValue(keysOnly), cancellationToken),
-                cancellationToken);
-            await (call.WantsJson ? PrintJsonAsync(call, diff) : PrintAsync(call, diff));
+            var (keys, before, after) = (prefix.Read(parsed)!.Value, parsed.GetValue(from), parsed.GetValue(to));
+            await ((parsed.GetValue(other), before) switch
+            {
+                (null, { } point) => CompareHistoryAsync(point),
+                (null, null) => throw CommandException.Usage(
+                    $"--from is missing; give {PointOption.Forms}, or name a second prefix"),
+                _ when (before ?? after) is not null =>
+                    throw CommandException.Usage($"{other.Name} cannot be combined with --from or --to"),
+                ([_, ..] name, _) when keys != KeyRange.All => ComparePrefixesAsync(ArgumentBytes.Of(name)),
+                _ => throw CommandException.Usage("the two prefixes must not be empty"),
+            });
             return ExitCodes.Ok;
+
+            async Task CompareHistoryAsync(HistoryPoint point)
+            {
+                var diff = await call.AskAsync(
+                    client => client.History.DiffAsync(
+                        keys, point, after ?? HistoryPoint.Now, parsed.GetValue(keysOnly), cancellationToken),
+                    cancellationToken);
+                await PrintAsync(call, diff, $"revision {diff.FromRevision} to {diff.ToRevision}", warns: false);
+            }
+
+            async Task ComparePrefixesAsync(Bytes name)
+            {
+                var first = PrefixComparison.AsFolder(keys);
+                var second = PrefixComparison.AsFolder(keys.IsOneKey ? name : KeyRange.Prefix(name));
+                var diff = await PrefixComparison.RunAsync(
+                    call, first, second, parsed.GetValue(keysOnly), cancellationToken);
+                var sides = $"{DiffPrinter.Quote(first.Key)} to {DiffPrinter.Quote(second.Key)}";
+                await PrintAsync(call, diff, sides, warns: true);
+            }
         });
         return command;
     }
 
-    private static Task PrintJsonAsync(ClientCall call, DiffAnswer diff) =>
-        ChangesJson.PrintAsync(call, diff.Header, diff.Differences, ChangesJson.Write, json =>
-        {
-            json.WriteNumber("from_revision", diff.FromRevision);
-            json.WriteNumber("to_revision", diff.ToRevision);
-        });
-
-    private static async Task PrintAsync(ClientCall call, DiffAnswer diff)
+    private static async Task PrintAsync(ClientCall call, DiffAnswer diff, string sides, bool warns)
     {
+        if (call.WantsJson)
+        {
+            await ChangesJson.PrintAsync(call, diff.Header, diff.Differences, ChangesJson.Write, json =>
+            {
+                json.WriteNumber("from_revision", diff.FromRevision);
+                json.WriteNumber("to_revision", diff.ToRevision);
+            });
+            return;
+        }
+
         var (printer, count) = (new DiffPrinter(call), 0L);
         await foreach (var difference in diff.Differences.TakeWhile(_ => !call.Context.IsOutputClosed()))
         {
-            printer.Print(difference, ChangeKinds.Of(difference));
+            printer.Print(difference, warns);
             count++;
         }
 
         if (call.WantsTable)
         {
-            printer.Line($"{Plural.Of(count, "difference")} from revision {diff.FromRevision} to {diff.ToRevision}");
+            printer.Line($"{Plural.Of(count, "difference")} from {sides}");
         }
     }
 }

@@ -40,6 +40,30 @@ internal sealed class DiffPrinter(ClientCall call)
         PrintLines(lines ?? []);
     }
 
+    /// <summary>Prints a difference, and optionally the warning of <see cref="ValueReview"/>.</summary>
+    public void Print(KeyDifference difference, bool warns)
+    {
+        Print(difference, ChangeKinds.Of(difference));
+        if (warns && difference is { ValuesOmitted: false, After.Value: var value })
+        {
+            var before = ValueReview.TraitsOf((difference.Before?.Value ?? Bytes.Empty).Span);
+            Warn(difference.Key, ValueReview.Describe(before, ValueReview.TraitsOf(value.Span)));
+        }
+    }
+
+    /// <summary>Prints a warning, if there is one, below its key. A script gets it on standard error.</summary>
+    public void Warn(Bytes key, string? warning)
+    {
+        if (warning is not null && call.WantsTable)
+        {
+            Line($"{Indent}Warning: {warning}", LineStyle.Bold);
+        }
+        else if (warning is not null)
+        {
+            call.Context.Error.WriteLine($"warning: {Quote(key)}: {warning}");
+        }
+    }
+
     // Returns a line diff if both values are text, they differ, and either has several lines; otherwise null.
     private static List<(char Mark, string Text)>? CompareLines(KeyValue? before, KeyValue? after) =>
         before is not null && after is not null && before.Value != after.Value
@@ -65,7 +89,10 @@ internal sealed class DiffPrinter(ClientCall call)
             }
 
             var style = mark switch { '+' => LineStyle.Good, '-' => LineStyle.Bad, _ => LineStyle.Dim };
-            Line($"{Indent}{mark} {TerminalText.EscapeLines(text)}", style);
+            var shown = call.WantsTable && mark != ' ' && ValueReview.NeedsQuotes(text)
+                ? Quote(text)
+                : TerminalText.EscapeLines(text);
+            Line($"{Indent}{mark} {shown}", style);
             last = i;
         }
     }

@@ -22,12 +22,6 @@ internal sealed record EditPreview(int Deleted, int Changed, int Added)
 
     public string SkippedSuffix => Skipped.Count > 0 ? $", {Skipped.Count + Unlisted} skipped" : "";
 
-    public static SkippedKey Skip(Bytes key, Mvcc.SkipReason reason, long lease)
-    {
-        var (code, message) = new Mvcc.EditSkip(key.Memory, reason, lease).Text;
-        return new(key, code, message) { Lease = new(lease) };
-    }
-
     /// <summary>Prints the summary, the changes and the notes, unless the output is JSON.</summary>
     public void Print<T>(
         ClientCall call, IEnumerable<T> changes, Func<T, ChangeKind> kindOf, Action<T> print, bool listsAll)

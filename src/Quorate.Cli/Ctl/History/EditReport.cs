@@ -26,7 +26,7 @@ internal sealed class EditReport(ClientCall call, EditAnswer edit)
     {
         var basis = $"{relation} revision {edit.ResolvedRevision}{(Time is null ? "" : $" of {Time}")}";
         (Preview with { Basis = edit.ResolvedRevision > 0 ? basis : null }).Print(
-            call, edit.Differences, ChangeKinds.Of, one => _printer.Print(one, ChangeKinds.Of(one)), isDryRun);
+            call, edit.Differences, ChangeKinds.Of, one => _printer.Print(one, warns: true), isDryRun);
         if (!call.WantsJson && edit.Differences.Any(static difference => difference.ValuesOmitted))
         {
             _printer.Line("Some values are not shown, because the change is large.", LineStyle.Dim);

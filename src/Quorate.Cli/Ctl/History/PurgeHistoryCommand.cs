@@ -3,6 +3,7 @@ using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Ctl.Printing;
 using Quorate.Client;
+using Quorate.Server.Services;
 
 namespace Quorate.Cli.Ctl.History;
 
@@ -12,6 +13,8 @@ namespace Quorate.Cli.Ctl.History;
 /// </summary>
 internal static class PurgeHistoryCommand
 {
+    private const int CheckedChangesMax = 10_000;
+
     public static Command Create(CliContext context, ConfirmationPrompt prompt)
     {
         var key = new Argument<string>("KEY") { Description = "The key. Its current value is kept." };
@@ -29,6 +32,12 @@ internal static class PurgeHistoryCommand
                 : throw CommandException.Usage("KEY must not be empty");
             var keys = parsed.GetValue(prefix) ? KeyRange.Prefix(name) : name;
             var what = $"{(keys.IsOneKey ? "" : "the keys that start with ")}{DiffPrinter.Quote(name)}";
+            if (PrefixCheck.Applies(keys))
+            {
+                var warnings = await CheckPrefixAsync(call, keys, cancellationToken);
+                await prompt.WarnAsync(call, warnings, isConfirmed: true, cancellationToken);
+            }
+
             if (!parsed.GetValue(yes))
             {
                 Warn(call, what);
@@ -56,6 +65,19 @@ internal static class PurgeHistoryCommand
             return ExitCodes.Ok;
         });
         return command;
+    }
+
+    // Deleted keys have history too, so the latest changes are checked along with the current keys.
+    private static async Task<List<string>> CheckPrefixAsync(
+        ClientCall call, KeyRange keys, CancellationToken cancellationToken)
+    {
+        var sample = await PrefixCheck.SampleAsync(call, keys.Key, cancellationToken);
+        var history = await call.AskAsync(
+            client => client.History.GetChangesAsync(keys, new() { KeysOnly = true }, cancellationToken),
+            cancellationToken);
+        var changed = history.Changes.Take(CheckedChangesMax).Select(static change => change.Key.Memory);
+        return FolderPrefix.CheckSelection(
+            keys.Key.Memory, [.. sample, .. await changed.ToListAsync(cancellationToken)]);
     }
 
     private static void Warn(ClientCall call, string what)

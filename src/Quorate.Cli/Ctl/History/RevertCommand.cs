@@ -66,11 +66,17 @@ internal sealed class RevertCommand(ConfirmationPrompt prompt)
         await report.PrintResultAsync(isDryRun);
         return ExitCodes.Ok;
 
-        Task<EditAnswer> RevertAsync(EditOptions options) => call.EditAsync(
-            history => parsed.GetValue(_to) is { } point
-                ? history.RevertAsync(keys ?? KeyRange.All, point, options, cancellationToken)
-                : history.RevertRevisionAsync(parsed.GetValue(_revision), keys, options, cancellationToken),
-            cancellationToken);
+        async Task<EditAnswer> RevertAsync(EditOptions options)
+        {
+            var scope = keys ?? KeyRange.All;
+            var plan = await call.EditAsync(
+                history => parsed.GetValue(_to) is { } point
+                    ? history.RevertAsync(scope, point, options, cancellationToken)
+                    : history.RevertRevisionAsync(parsed.GetValue(_revision), keys, options, cancellationToken),
+                cancellationToken);
+            var edit = new Mvcc.KeyEdit.Revert(new(scope.Key.Memory, scope.End.Memory), To: default);
+            return plan with { Warnings = [.. PrefixCheck.OfPlan(edit, plan).Union(plan.Warnings)] };
+        }
     }
 
     private string? FaultIn(ParseResult parsed, KeyRange? keys) =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
 
 namespace Quorate.Cli.Ctl.Keys;
 
@@ -12,11 +13,15 @@ internal static class DelCommand
     {
         var (deletes, options) = (new DeletionOptions(), new ClientOptions(context));
         var command = new Command(Name, "Delete a key or a range of keys, and print the number deleted.");
+        var yes = ConfirmationPrompt.Yes();
         deletes.AddTo(command);
+        command.Options.Add(yes);
         options.AddTo(command, printsKeys: true);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
             var delete = deletes.Read(parsed);
+            await ConfirmationPrompt.At(context)
+                .ConfirmRangeAsync(call, delete.Keys, parsed.GetValue(yes), cancellationToken);
             call.NewPrinter().Print(await call.AskAsync(
                 client => client.Kv.DeleteAsync(delete.Keys, delete.Options, cancellationToken), cancellationToken));
             return ExitCodes.Ok;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
 
 namespace Quorate.Cli.Ctl.Keys;
 
@@ -24,6 +25,7 @@ internal static class TxnCommand
             var input = new LineReader(context.RawIn);
             var reader = new TxnReader(input, context, parsed.GetValue(asks) || context.IsInteractive);
             var txn = await reader.ReadAsync(cancellationToken);
+            await ConfirmationPrompt.At(context).ConfirmDeletesAsync(call, txn, cancellationToken);
             call.NewPrinter().Print(await call.AskAsync(
                 client => client.Kv.TxnAsync(txn, cancellationToken), cancellationToken));
             return ExitCodes.Ok;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Client;
 
@@ -57,6 +58,8 @@ internal sealed class MirrorCommand(CliContext context)
             "Let --standby overwrite a rejected or halted destination, or --promote accept an incomplete one.",
     };
 
+    private readonly Option<bool> _yes = ConfirmationPrompt.Yes();
+
     private readonly Option<string> _metrics = new("--listen-metrics")
     {
         Description = "Serve the lag and other Prometheus metrics at http://IP:PORT/metrics.",
@@ -70,7 +73,7 @@ internal sealed class MirrorCommand(CliContext context)
         var command = new Command("make-mirror", "Mirror keys to another cluster until Ctrl-C.")
         {
             own._destination, own._prefix, own._newPrefix, own._noPrefix, own._revision, own._operations,
-            own._standby, own._verify, own._promote, own._force, own._metrics,
+            own._standby, own._verify, own._promote, own._force, own._yes, own._metrics,
         };
         own._destinationSecurity.AddTo(command);
         options.AddConnectionTo(command);
@@ -136,6 +139,9 @@ internal sealed class MirrorCommand(CliContext context)
     private async Task MirrorAsync(
         ParseResult parsed, MirrorPair pair, MirrorStatus status, CancellationToken cancellationToken)
     {
+        var warnings = await pair.CheckPrefixesAsync(parsed.GetValue(_standby), cancellationToken);
+        await ConfirmationPrompt.At(context)
+            .WarnAsync(pair.Source.Call, warnings, parsed.GetValue(_yes), cancellationToken);
         using var listener = parsed.GetValue(_metrics) is { } address
             ? await new MetricsListener(status).StartAsync(address, cancellationToken)
             : null;

@@ -1,5 +1,7 @@
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
 using Quorate.Client;
+using Quorate.Server.Services;
 
 namespace Quorate.Cli.Ctl.Mirroring;
 
@@ -74,6 +76,29 @@ internal sealed record MirrorPair(MirrorSide Source, MirrorSide Destination)
         {
             return null;
         }
+    }
+
+    /// <summary>Returns warnings if a missing slash changes which keys are written, or deleted by a standby.</summary>
+    public async Task<List<string>> CheckPrefixesAsync(bool isStandby, CancellationToken stop)
+    {
+        var (from, to) = (Source.Prefix.Memory, Destination.Prefix.Memory);
+        try
+        {
+            return !FolderPrefix.EndsInName(from.Span) && !FolderPrefix.EndsInName(to.Span) ? [] :
+            [
+                .. FolderPrefix.CheckCopy(from, to, await SampleAsync(Source)),
+                .. isStandby ? FolderPrefix.CheckSelection(to, await SampleAsync(Destination)) : [],
+            ];
+        }
+        catch (QuorateException) when (isStandby)
+        {
+            // A standby must start during an outage.
+            return [];
+        }
+
+        async Task<List<ReadOnlyMemory<byte>>> SampleAsync(MirrorSide side) =>
+            (await PrefixCheck.SampleAsync(side.Call, side.Prefix, stop))
+            .FindAll(static key => !StandbyPosition.IsKey(key));
     }
 
     /// <summary>Rejects a mirror within one cluster that would write to, or delete, the keys that it reads.</summary>

@@ -23,6 +23,8 @@ internal static class PolicyCommand
         command.Add(ConfirmationPrompt.Yes());
         return Define(command, context, async (subject, parsed, call, cancellationToken) =>
         {
+            await ConfirmationPrompt.At(context).ConfirmRangeAsync(
+                call, KeyRange.Prefix(subject.Prefix), parsed.GetValue<bool>("--yes"), cancellationToken);
             if (subject.User is null && settings.ForPrefix(parsed).KeepHistory is { } retention)
             {
                 await ConfirmShorterAsync(subject, retention, parsed, call, cancellationToken);

@@ -24,6 +24,8 @@ internal sealed class AuthCall(ParseResult parsed, ClientCall call, Cancellation
 
     public ParseResult Parsed => parsed;
 
+    public ClientCall Call => call;
+
     public CliContext Context => call.Context;
 
     public CancellationToken CancellationToken => cancellationToken;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Client;
 
@@ -15,10 +16,11 @@ internal static class RoleCommand
         ["readwrite"] = KeyAccess.ReadWrite,
     };
 
-    public static Command Create(CliContext context) => new("role", "Manage roles and their permissions on keys.")
-    {
-        Add(context), Delete(context), Get(context), List(context), Grant(context), Revoke(context),
-    };
+    public static Command Create(CliContext context, ConfirmationPrompt prompt) =>
+        new("role", "Manage roles and their permissions on keys.")
+        {
+            Add(context), Delete(context), Get(context), List(context), Grant(context, prompt), Revoke(context),
+        };
 
     private static Command Add(CliContext context)
     {
@@ -57,9 +59,9 @@ internal static class RoleCommand
             call.Printer.PrintList(list, "Roles", list.Roles);
         });
 
-    private static Command Grant(CliContext context)
+    private static Command Grant(CliContext context, ConfirmationPrompt prompt)
     {
-        var (role, keys) = (AuthCall.Role(), KeyOptions.ToRead());
+        var (role, keys, yes) = (AuthCall.Role(), KeyOptions.ToRead(), ConfirmationPrompt.Yes());
         var access = new Argument<string>("TYPE") { Description = "What the role may do with the keys." };
         access.CompletionSources.Add([.. Accesses.Keys]);
         access.Validators.Add(result =>
@@ -74,10 +76,15 @@ internal static class RoleCommand
             role, access,
         };
         keys.AddTo(command);
-        return AuthCall.Define(command, context, call => call.ChangeAsync(
-            (auth, token) => auth.GrantPermissionAsync(
-                call[role], keys.Read(call.Parsed), Accesses[call[access]], token),
-            $"Role {call[role]} updated"));
+        command.Options.Add(yes);
+        return AuthCall.Define(command, context, async call =>
+        {
+            var range = keys.Read(call.Parsed);
+            await prompt.ConfirmRangeAsync(call.Call, range, call.Parsed.GetValue(yes), call.CancellationToken);
+            await call.ChangeAsync(
+                (auth, token) => auth.GrantPermissionAsync(call[role], range, Accesses[call[access]], token),
+                $"Role {call[role]} updated");
+        });
     }
 
     private static Command Revoke(CliContext context)

@@ -35,7 +35,7 @@ internal sealed class KeyArguments(ByteNotation notation)
 
     /// <summary>Whether tab completion should offer stored keys for an argument.</summary>
     public static bool IsKey(Symbol? argument) =>
-        argument is Argument { Name: "KEY" or "MINKEY" or "MAXKEY" or "PREFIX" or "NEW_KEY" };
+        argument is Argument { Name: "KEY" or "MINKEY" or "MAXKEY" or "PREFIX" or "OTHER_PREFIX" or "NEW_KEY" };
 
     /// <summary>The range between two keys. An empty key means no bound.</summary>
     /// <exception cref="CommandException">

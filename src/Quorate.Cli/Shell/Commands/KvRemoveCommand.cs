@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Quorate.Cli.Ctl.History;
 
 namespace Quorate.Cli.Shell.Commands;
 
@@ -35,6 +36,8 @@ internal sealed class KvRemoveCommand(KeyArguments keys) : ReplCommand
     public override async Task RunAsync(ParseResult parsed, ReplSession session, CancellationToken cancellationToken)
     {
         var removed = _keys.Read(parsed);
+        await SharedKeyCommand.PromptOf(session)
+            .ConfirmRangeAsync(session.Call, removed, isConfirmed: false, cancellationToken);
         if (session.Transactions.FindOpen() is { } open)
         {
             open.Remove(removed);

@@ -47,8 +47,9 @@ internal sealed class SharedCommand(Command syntax, string examples, params stri
         "get",
         "list");
 
-    public static SharedCommand Role(CliContext context) => new(
-        WithoutConnection(RoleCommand.Create(context), context),
+    public static SharedCommand Role(ReplSession session) => new(
+        WithoutConnection(
+            RoleCommand.Create(session.Call.Context, SharedKeyCommand.PromptOf(session)), session.Call.Context),
         "role add reader\nrole grant-permission reader read app/ --prefix",
         "get",
         "list");

@@ -21,18 +21,20 @@ internal class SharedKeyCommand(ReplSession shell, Command syntax, string exampl
     /// <inheritdoc/>
     public override bool TakesBytes => true;
 
+    /// <summary>A prompt that asks only if the current command was typed.</summary>
+    public static ConfirmationPrompt PromptOf(ReplSession session) =>
+        new(() => session.Lines.IsTyped, (text, token) => session.Lines.ReadMoreAsync(text, token));
+
     public static IReadOnlyList<ReplCommand> HistoryGroup(ReplSession session)
     {
-        var context = session.Call.Context;
-        var prompt = new ConfirmationPrompt(
-            () => session.Lines.IsTyped, (text, token) => session.Lines.ReadMoreAsync(text, token));
+        var (context, prompt) = (session.Call.Context, PromptOf(session));
         return
         [
             new HistoryCommand(session),
             new SharedKeyCommand(session, DiffCommand.Create(context), "diff \"app/\" --from 2h", writes: false),
             Writing(new RevertCommand(prompt).Create(context), "revert --revision 42\nrevert \"app/\" --to 10m"),
-            Writing(CopyCommand.Create(context, isMove: false), "cp \"app/\" \"staging/\" --prefix"),
-            Writing(CopyCommand.Create(context, isMove: true), "mv \"app/colour\" \"app/color\""),
+            Writing(CopyCommand.Create(context, prompt, isMove: false), "cp \"app/\" \"staging/\" --prefix"),
+            Writing(CopyCommand.Create(context, prompt, isMove: true), "mv \"app/colour\" \"app/color\""),
             Writing(PurgeHistoryCommand.Create(context, prompt), "purge-history \"app/token\""),
         ];
 

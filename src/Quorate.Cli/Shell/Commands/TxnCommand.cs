@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Client;
 
@@ -58,6 +59,7 @@ internal sealed class TxnCommand : ReplCommand
             session.RequireWritable("a txn that writes");
         }
 
+        await SharedKeyCommand.PromptOf(session).ConfirmDeletesAsync(session.Call, txn, cancellationToken);
         session.Call.NewPrinter().Print(
             await session.Call.AskAsync(client => client.Kv.TxnAsync(txn, cancellationToken), cancellationToken));
     }

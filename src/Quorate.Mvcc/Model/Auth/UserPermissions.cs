@@ -28,9 +28,10 @@ internal sealed class UserPermissions
     public bool IsKnown => this != None;
 
     /// <summary>The keys that may be read.</summary>
-    public SpanSet Readable => new(IsRoot
-        ? [new KeySpan(default, KeyRange.FromKey)]
-        : _roles.SelectMany(static role => role.CoverageOf(KeyAccess.Read).Spans));
+    public SpanSet Readable => SpansOf(KeyAccess.Read);
+
+    /// <summary>The keys that may be written.</summary>
+    public SpanSet Writable => SpansOf(KeyAccess.Write);
 
     /// <summary>The permissions of a user with these roles.</summary>
     public static UserPermissions Of(AuthRole[] roles) => new(roles);
@@ -62,6 +63,10 @@ internal sealed class UserPermissions
 
         return true;
     }
+
+    private SpanSet SpansOf(KeyAccess access) => new(IsRoot
+        ? [new KeySpan(default, KeyRange.FromKey)]
+        : _roles.SelectMany(role => role.CoverageOf(access).Spans));
 
     private bool Covers(KeyAccess access, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {

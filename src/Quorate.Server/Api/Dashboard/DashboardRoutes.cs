@@ -45,6 +45,8 @@ internal static class DashboardRoutes
             Row("ui_search", "/ui/api/keys/search", "GET", Op.Browse, browse.SearchAsync),
             Row("ui_history", "/ui/api/keys/history", "GET", Op.History, browse.HistoryAsync, HttpAudit.Keys),
             Row("ui_value", "/ui/api/keys/value", "GET", Op.Range, browse.ValueAsync, HttpAudit.Keys),
+            Row("ui_compare", "/ui/api/compare", "GET", Op.History, api.History.Compare(), HttpAudit.Compared),
+            Row("ui_classify", "/ui/api/classify", "POST", Op.PostedHistory, api.History.Classify()),
             Row("ui_leases", "/ui/api/leases", "GET", Op.Browse, browse.LeasesAsync),
             Row("ui_locks", "/ui/api/locks", "GET", Op.Browse, browse.LocksAsync),
 

@@ -105,6 +105,12 @@ internal sealed class HistoryService(ServiceLayer services, GrpcCalls calls) : H
         EditAsync(ToEdit(request), request.Options ?? new(), context);
 
     /// <inheritdoc/>
+    public override async Task<EditResponse> Classify(ClassifyRequest request, ServerCallContext context) =>
+        ResponseOf(calls.Settle(await services.Edits.ClassifyAsync(
+            [.. request.Keys.Select(static kv => new PlannedKey(kv.Key.Memory, kv.Lease))], request.IncludeLeased,
+            OptionsOf(context))));
+
+    /// <inheritdoc/>
     public override async Task<PurgeResponse> Purge(PurgeRequest request, ServerCallContext context)
     {
         var (at, compacted, matched) = calls.Settle(
@@ -123,6 +129,9 @@ internal sealed class HistoryService(ServiceLayer services, GrpcCalls calls) : H
     };
 
     private static Protocol.KeyValue? KvOf(KeyValue? version) => version is { } kv ? KvResponses.Of(kv) : null;
+
+    private static Protocol.KeyValue KvOf(EditSkip skip) =>
+        KvOf(skip.Version) ?? new() { Key = UnsafeWrap(skip.Key), Lease = skip.Lease };
 
     private static KeyDiff DiffOf(KeyTransition item, bool valuesOmitted) =>
         new() { Before = KvOf(item.Before), After = KvOf(item.After), ValuesOmitted = valuesOmitted };
@@ -151,12 +160,16 @@ internal sealed class HistoryService(ServiceLayer services, GrpcCalls calls) : H
         var options = OptionsOf(context) with { RequestId = how.RequestId.Memory };
         KeySpan[] excluded = [.. how.Exclude.Select(static span => ToKeys(span.Key, span.RangeEnd))];
         edit = edit with { Rules = new(excluded, how.IncludeLeased) };
-        var result = calls.Settle(await services.Edits.RunAsync(edit, how.DryRun, how.Preview.Memory, options));
+        return ResponseOf(calls.Settle(await services.Edits.RunAsync(edit, how.DryRun, how.Preview.Memory, options)));
+    }
+
+    private EditResponse ResponseOf(EditResult result)
+    {
         return new EditResponse
         {
             Header = calls.HeaderAt(result.At),
             Diffs = { result.Changes.Select(static item => DiffOf(item, valuesOmitted: !item.HasValues)) },
-            Skipped = { result.Skipped.Select(static one => KvOf(one.Version) ?? new() { Key = UnsafeWrap(one.Key) }) },
+            Skipped = { result.Skipped.Select(KvOf) },
             Preview = UnsafeWrap(result.Preview),
             Revision = result.Revision,
             Summary = new()

@@ -68,6 +68,9 @@ internal static class HttpAudit
 
     public static UrlTarget Copied(bool isMove) => (rest, query) => AuditTargets.Of(Parse(rest, query).ToCopy(isMove));
 
+    public static string? Compared(string? rest, string query) => AuditKeys.Join(
+        (Parse(rest, query).ToCopy(isMove: false) with { IsPrefix = true }).Reads.Select(AuditTargets.Of));
+
     public static string? NamedMember(string? rest, string query) =>
         AuditTargets.OfMember(Uri.UnescapeDataString(rest!));
 

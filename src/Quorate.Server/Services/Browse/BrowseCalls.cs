@@ -15,7 +15,10 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
     public ValueTask<Outcome<KeyPage>> ListAsync(PageQuery query, CallOptions options) =>
         ReadAsync(Privilege.AnyUser, options, (view, user) =>
         {
-            var page = FolderListing.Read(view, user.Readable, query);
+            var page = FolderListing.Read(view, user.Readable, query) with
+            {
+                WriteAccess = AccessTo(query.Prefix, user),
+            };
             return !query.IsFlat ? page : page with
             {
                 Keys = [.. page.Keys.Select(key => key with { IsWritable = user.CanWrite(key.Key.Bytes, []) })],
@@ -76,6 +79,12 @@ internal sealed class BrowseCalls(IHostedMember member, KvCalls kv)
     /// <summary>A page of locks and elections, with their holders and waiters.</summary>
     public ValueTask<Outcome<LockPage>> LocksAsync(byte[] cursor, int limit, CallOptions options) =>
         ReadAsync(Privilege.AnyUser, options, (view, user) => LockListing.Read(view, user, TimeOf, cursor, limit));
+
+    private static WriteAccess AccessTo(byte[] prefix, UserPermissions user) =>
+        user.CanWrite(prefix, KeyRange.PrefixEnd(prefix)) ? WriteAccess.All
+        : user.Writable.Overlaps(new(prefix, KeyRange.PrefixEnd(prefix))) ? WriteAccess.Some
+        : user.Writable.Ranges.Count > 0 ? WriteAccess.Elsewhere
+        : WriteAccess.None;
 
     private static KeptVersion? FindBefore(KeptVersion? version, long revision)
     {

@@ -62,6 +62,15 @@ internal sealed record KeySummary(
 /// <summary>The keys that share a prefix up to and including a slash.</summary>
 internal sealed record KeyFolder(Excerpt Prefix, KeyCount Count);
 
+/// <summary>Which keys the caller may write, relative to a prefix.</summary>
+internal enum WriteAccess
+{
+    None,
+    Elsewhere,
+    Some,
+    All,
+}
+
 /// <summary>A page of a folder or of a search. The cursor is null on the last page.</summary>
 internal sealed record KeyPage(
     Revision At, IReadOnlyList<KeyFolder> Folders, IReadOnlyList<KeySummary> Keys, byte[]? Cursor)
@@ -71,6 +80,9 @@ internal sealed record KeyPage(
     /// page.
     /// </summary>
     public required KeyCount Count { get; init; }
+
+    /// <summary>It is set only in folder listings.</summary>
+    public WriteAccess? WriteAccess { get; init; }
 }
 
 /// <summary>

@@ -100,6 +100,52 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
         }
     }
 
+    /// <summary>Plans an edit like a dry run, but needs only read permission and returns no token.</summary>
+    public async ValueTask<Outcome<EditResult>> CompareAsync(KeyEdit.Copy edit, CallOptions options) =>
+        HistoryFailures.Validate(edit) ?? await HistoryRead.RunAsync<EditResult>(
+            kv.Reads, Privilege.Read(edit.Reads), options with { Level = ReadLevel.Default }, context =>
+            {
+                var plan = CreatePlan(context.View, edit, preview: default, attempts: null);
+                return plan.Fault is { } fault
+                    ? HistoryFailures.Of(fault, context.View.Revision)
+                    : new PendingCopy<EditResult>(
+                        ShownBytes(plan), () => ResultOf(context.View, edit, plan) with { Preview = [] });
+            });
+
+    /// <summary>Returns the keys that a plan would skip, for a client that writes the others itself.</summary>
+    public async ValueTask<Outcome<EditResult>> ClassifyAsync(
+        IReadOnlyList<PlannedKey> keys, bool includesLeased, CallOptions options) =>
+        HistoryFailures.Validate(keys) ?? await HistoryRead.RunAsync<EditResult>(
+            kv.Reads, Privilege.Read([.. keys.Select(static one => new KeySpan(one.Key))]), options, context =>
+            {
+                var skipped = KeyClassifier.FindSkipped(keys, includesLeased, context.View);
+                return new PendingCopy<EditResult>(
+                    HistoryCalls.Copies * skipped.Sum(static skip => skip.Bytes),
+                    () => new(context.View.Revision, Revision: 0, [], skipped, []) { SkippedCount = skipped.Count });
+            });
+
+    private static long ShownBytes(EditPlan plan) => HistoryCalls.Copies * (plan.Changes.Bytes + plan.SkippedBytes);
+
+    private static EditResult ResultOf(ReadView view, KeyEdit edit, EditPlan plan)
+    {
+        var changes = plan.Changes.Copy();
+        var keys = changes.ToLookup(static change => change.After is not null, static change => change.Key);
+        return new(view.Revision, Revision: 0, changes, plan.Skipped, plan.Preview)
+        {
+            SkippedCount = plan.SkippedCount,
+            Warnings =
+            [
+                .. FolderPrefix.Check(edit, puts: keys[true], deletes: keys[false])
+                    .Select(static message => (FolderPrefix.WarningCode, message)),
+                .. plan.Warnings.Select(HistoryFailures.Describe),
+            ],
+            Resolved = (plan.Resolved, plan.ResolvedMs),
+        };
+    }
+
+    private EditPlan CreatePlan(ReadView view, KeyEdit edit, ReadOnlyMemory<byte> preview, EditAttempts? attempts) =>
+        EditPlan.Create(view, edit, history.NowMs, preview, attempts, key => OrleansKeys.IsMembership(key, view));
+
     private Outcome<PendingCopy<Planned>> Plan(
         ReadContext context, KeyEdit edit, bool isDryRun, ReadOnlyMemory<byte> preview, EditAttempts attempts)
     {
@@ -110,7 +156,7 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             return Failures.Of(earlier) is { } failure ? failure : Replay(view, earlier.Revision.Value);
         }
 
-        var plan = EditPlan.Create(view, edit, history.NowMs, preview, attempts);
+        var plan = CreatePlan(view, edit, preview, attempts);
         if (plan.Fault is { } fault)
         {
             return HistoryFailures.Of(fault, view.Revision);
@@ -125,17 +171,10 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
         }
 
         // Estimate the memory needed. The commit counts twice, because it exists both as objects and as bytes.
-        var shown = plan.Changes.Bytes + plan.SkippedBytes;
         return new PendingCopy<Planned>(
-            (HistoryCalls.Copies * shown) + (isDryRun ? 0 : 2 * plan.Bytes),
+            ShownBytes(plan) + (isDryRun ? 0 : 2 * plan.Bytes),
             () => new(
-                new EditResult(view.Revision, Revision: 0, plan.Changes.Copy(), plan.Skipped, plan.Preview)
-                {
-                    IsNarrowed = attempts.IsNarrowed,
-                    SkippedCount = plan.SkippedCount,
-                    Warnings = plan.Warnings.ConvertAll(HistoryFailures.Describe),
-                    Resolved = (plan.Resolved, plan.ResolvedMs),
-                },
+                ResultOf(view, edit, plan) with { IsNarrowed = attempts.IsNarrowed },
                 isDryRun ? null : plan.ToCommit(), id));
     }
 

@@ -49,6 +49,11 @@ internal static class HistoryFailures
             ?? Validate(edit.Rules, edit.Reads is [] ? [KeyEdit.AllKeys] : edit.Reads),
     };
 
+    public static Failure? Validate(IReadOnlyList<PlannedKey> keys) =>
+        keys.Count > EditPlan.KeysMax ? Failure.Invalid($"at most {EditPlan.KeysMax} keys can be classified at once")
+        : keys.Any(static one => one.Key.IsEmpty) ? Failure.Invalid("the key must not be empty")
+        : null;
+
     public static (string Code, string Message) Describe(EditWarning warning) => warning.Kind switch
     {
         EditWarningKind.PartialRevision => (
@@ -63,6 +68,8 @@ internal static class HistoryFailures
             "ambiguous_time",
             $"the cluster's clock was set back, so check that revision {warning.Revision} is the one that you mean"),
     };
+
+    public static string Quote(ReadOnlySpan<byte> key) => $"\"{Show(key)}\"";
 
     /// <summary>Formats a time so that it can be passed back as a point.</summary>
     public static string FormatTime(long unixMs) =>
@@ -146,8 +153,6 @@ internal static class HistoryFailures
 
     private static Failure Conflict(string cause, string next, string reason = KeysChanged) =>
         new(FailureCode.Conflict, $"{cause}; nothing was written; {next}") { Reason = reason };
-
-    private static string Quote(ReadOnlySpan<byte> key) => $"\"{Show(key)}\"";
 
     // Formats a key for an error message. Another user may have chosen the key, so its control characters must not
     // reach a terminal.

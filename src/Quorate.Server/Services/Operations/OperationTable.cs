@@ -82,5 +82,8 @@ internal static class OperationTable
         Top = new(Admin, Read, Ignore, Uncounted, Denials, AnyMember),
         Browse = new(User, Read, Reject, Timed, Denials, AnyMember),
         BrowseStream = Browse with { Accounting = Waits },
-        StaticContent = new(Anyone, Read, Ignore, Timed, Denials, AnyMember);
+        StaticContent = new(Anyone, Read, Ignore, Timed, Denials, AnyMember),
+
+        // It only reads, but counts as a write so that pages of other origins cannot send this POST either.
+        PostedHistory = History with { Effect = Write };
 }

@@ -14,6 +14,11 @@ internal static class BrowseJson
     {
         Begin(json, page.At);
         WriteCount(json, page.Count);
+        if (page.WriteAccess is { } access)
+        {
+            json.WriteString("writeAccess", access.ToString().ToLowerInvariant());
+        }
+
         WriteArray(json, "folders", page.Folders, static (json, folder) =>
         {
             WriteExcerpt(json, "key", folder.Prefix);

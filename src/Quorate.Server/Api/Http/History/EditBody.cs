@@ -1,10 +1,12 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Quorate.Mvcc;
+using Quorate.Server.Services;
 
 namespace Quorate.Server.Api.Http;
 
-/// <summary>Parses the optional body of an edit, which selects keys.</summary>
+/// <summary>Parses the body of an edit, which lists keys.</summary>
 internal static class EditBody
 {
     public const int BytesMax = 4 << 20;
@@ -15,19 +17,29 @@ internal static class EditBody
     private static readonly string[] Fields = ["excludeKeys", "excludePrefixes", "only", "encoding"];
 
     /// <summary>Returns null if the body is invalid. Ignoring a field could cause an unintended write.</summary>
-    public static EditRules? Read(ReadOnlyMemory<byte> body, bool includesLeased)
-    {
-        if (body.IsEmpty)
-        {
-            return new([], includesLeased);
-        }
+    public static EditRules? Read(ReadOnlyMemory<byte> body, bool includesLeased) =>
+        body.IsEmpty ? new([], includesLeased) : Parse(body, root => Read(root, includesLeased));
 
+    /// <summary>Parses <c>[{"key":BASE64,"lease":HEX}]</c>. Returns null if the body is invalid.</summary>
+    public static PlannedKey[]? ReadPlanned(ReadOnlyMemory<byte> body) => Parse<PlannedKey[]>(body, static root =>
+    [
+        .. from item in root.EnumerateArray().Take(EditPlan.KeysMax + 1)
+           let lease = item.TryGetProperty("lease", out var id) ? id.GetString() : null
+           select new PlannedKey(
+               item.TryGetProperty("key", out var key) ? key.GetBytesFromBase64() : [],
+               long.Parse(lease ?? "0", NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)),
+    ]);
+
+    private static T? Parse<T>(ReadOnlyMemory<byte> body, Func<JsonElement, T?> read)
+        where T : class
+    {
         try
         {
             using var document = JsonDocument.Parse(body, new() { AllowDuplicateProperties = false });
-            return Read(document.RootElement, includesLeased);
+            return read(document.RootElement);
         }
-        catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException)
+        catch (Exception e) when (
+            e is JsonException or InvalidOperationException or FormatException or OverflowException)
         {
             return null;
         }

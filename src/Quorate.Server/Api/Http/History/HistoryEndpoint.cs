@@ -46,6 +46,28 @@ internal sealed class HistoryEndpoint(
     public RouteHandler BulkDelete() => Handle(
         keyInPath: false, [.. OfWrites, .. OfEdits], (http, asked) => EditAsync(http, asked, asked.ToBulkDelete()));
 
+    /// <summary>What it would take to make the prefix <c>destination</c> equal to <c>source</c>.</summary>
+    public RouteHandler Compare() => Handle(keyInPath: false, ["source", "destination"], (http, asked) =>
+    {
+        var copy = asked.ToCopy(isMove: false) with { IsPrefix = true, Overwrites = true, Prunes = true };
+        return RespondWithPlanAsync(http, asked, call => services.Edits.CompareAsync(copy, call));
+    });
+
+    /// <summary>The keys in the body that an import must skip.</summary>
+    public RouteHandler Classify() => Handle(keyInPath: false, [], async (http, asked) =>
+    {
+        PlannedKey[]? keys;
+        using (var body = await RequestBody.RequireAsync(http.Request, EditBody.BytesMax, http.RequestAborted))
+        {
+            keys = EditBody.ReadPlanned(body.Text);
+        }
+
+        asked.Require(keys is not null, "the body must be a JSON array of objects with a base64 key and a hex lease");
+        HttpAudit.SetTarget(http, keys is [var first, ..] ? AuditTargets.Of(new KeySpan(first.Key)) : null);
+        await RespondWithPlanAsync(
+            http, asked, call => services.Edits.ClassifyAsync(keys!, includesLeased: false, call));
+    });
+
     public RouteHandler Purge(bool keyInPath) => Handle(keyInPath, OfWrites, async (http, asked) =>
     {
         using (var body = await RequestBody.ReadAsync(http.Request, bytesMax: 0, http.RequestAborted))
@@ -81,7 +103,12 @@ internal sealed class HistoryEndpoint(
         }
 
         var (isDryRun, preview) = (asked.Flag("dry_run"), asked.ToPreview());
-        await RespondAsync(http, asked, call => services.Edits.RunAsync(edit, isDryRun, preview, call), (json, done) =>
+        await RespondWithPlanAsync(http, asked, call => services.Edits.RunAsync(edit, isDryRun, preview, call));
+    }
+
+    private Task RespondWithPlanAsync(
+        HttpContext http, RangeParameters asked, Func<CallOptions, ValueTask<Outcome<EditResult>>> run) =>
+        RespondAsync(http, asked, run, (json, done) =>
         {
             if (done.IsReplayed)
             {
@@ -91,7 +118,6 @@ internal sealed class HistoryEndpoint(
             responder.StampRevision(http.Response, done.At);
             new HistoryJson(json, asked.Common.Base64).WriteEdit(done);
         });
-    }
 
     private async Task RespondAsync<T>(
         HttpContext http, RangeParameters asked, Func<CallOptions, ValueTask<Outcome<T>>> run,

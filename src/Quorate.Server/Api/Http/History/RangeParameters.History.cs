@@ -75,8 +75,8 @@ internal sealed partial class RangeParameters
             : new KeyEdit.Undo(Number("revision"), namesKeys ? ToWrittenKeys("revert") : null);
     }
 
-    public KeyEdit ToCopy(bool isMove) =>
-        new KeyEdit.Copy(Bytes("source"), Bytes("destination"), Flag("prefix"), isMove, Flag("overwrite"))
+    public KeyEdit.Copy ToCopy(bool isMove) =>
+        new(Bytes("source"), Bytes("destination"), Flag("prefix"), isMove, Flag("overwrite"))
         {
             Prunes = Flag("prune"),
         };

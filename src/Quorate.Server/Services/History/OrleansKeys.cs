@@ -1,4 +1,6 @@
-namespace Quorate.Mvcc;
+using Quorate.Mvcc;
+
+namespace Quorate.Server.Services;
 
 /// <summary>
 /// Recognizes the keys of an Orleans membership table (docs/format/orleans.md). They have no lease, but rolling them
@@ -17,6 +19,10 @@ internal static class OrleansKeys
 
         return IsTable(folder) && (key.StartsWith("orleans/"u8) || HasRows(view, [.. folder, .. "/silos/"u8]));
     }
+
+    /// <summary>The version key of the table that has this row; null if the key is not a row.</summary>
+    public static KeySpan? FindVersionOf(ReadOnlySpan<byte> key) =>
+        IsRow(key) ? new KeySpan((byte[])[.. Split(Split(key, out _), out _), .. "/version"u8]) : null;
 
     private static bool HasRows(ReadView? view, byte[] prefix) => view is not null
         && view.History.Keys(new(prefix, KeyRange.PrefixEnd(prefix))).Take(1).Any(static row => IsRow(row.Key));

@@ -1,0 +1,22 @@
+using Quorate.Server.Services;
+
+namespace Quorate.Cli.Ctl.Dumps;
+
+/// <summary>Checks whether <c>--prefix</c> or <c>--strip-prefix</c> lacks a slash that changes the keys.</summary>
+internal static class ImportPrefixes
+{
+    /// <summary>Adds the warnings that a copy would get to the reader. Returns whether a slash is missing.</summary>
+    public static bool Check(DumpReader reader, ImportSource source, byte[] prefix, byte[]? stripped)
+    {
+        // ImportSource warns if the prefix and a key run together.
+        if (reader.Warnings.Any(static warning => warning.Contains("--prefix does not end", StringComparison.Ordinal)))
+        {
+            return true;
+        }
+
+        var warnings = stripped is null ? [] : FolderPrefix.CheckCopy(
+            stripped, prefix, source.Keys.Select(one => FolderPrefix.Rename(one.Key, prefix, stripped)));
+        warnings.ForEach(warning => reader.Warn(source.Keys[0].Line, Common.TerminalText.Escape(warning)));
+        return warnings.Count > 0;
+    }
+}

@@ -1,0 +1,71 @@
+using Quorate.Client;
+using Quorate.Server.Services;
+
+namespace Quorate.Cli.Ctl.History;
+
+/// <summary>
+/// Finds out whether a missing slash changes what a command does; see <see cref="FolderPrefix"/>. It needs nothing from
+/// the server that etcd or an older member lacks.
+/// </summary>
+internal static class PrefixCheck
+{
+    private const int SampleKeys = 100;
+
+    /// <summary>Whether a range is a prefix that may lack its slash.</summary>
+    public static bool Applies(KeyRange keys) =>
+        FolderPrefix.EndsInName(keys.Key.Span) && keys == KeyRange.Prefix(keys.Key);
+
+    /// <summary>The warnings for a plan. An older member does not send them.</summary>
+    public static List<string> OfPlan(Mvcc.KeyEdit edit, EditAnswer plan)
+    {
+        var keys = plan.Differences.ToLookup(static one => one.After is not null, static one => one.Key.Memory);
+        return FolderPrefix.Check(edit, puts: keys[true], deletes: keys[false]);
+    }
+
+    /// <summary>Warns if a range is a prefix with keys outside its folder. A terminal then asks.</summary>
+    public static async Task ConfirmRangeAsync(
+        this ConfirmationPrompt prompt, ClientCall call, KeyRange keys, bool isConfirmed,
+        CancellationToken cancellationToken)
+    {
+        var sample = Applies(keys) ? await SampleAsync(call, keys.Key, cancellationToken) : [];
+        await prompt.WarnAsync(
+            call, FolderPrefix.CheckSelection(keys.Key.Memory, sample), isConfirmed, cancellationToken);
+    }
+
+    /// <summary>Checks the deletes of a transaction in the same way.</summary>
+    public static async Task ConfirmDeletesAsync(
+        this ConfirmationPrompt prompt, ClientCall call, Txn txn, CancellationToken cancellationToken)
+    {
+        foreach (var keys in txn.Then.Concat(txn.Else).OfType<Op.Delete>().Select(static op => op.Keys).Distinct())
+        {
+            await prompt.ConfirmRangeAsync(call, keys, isConfirmed: false, cancellationToken);
+        }
+    }
+
+    /// <summary>Reads the first keys before, in and after the folders <c>PREFIX/</c> and <c>PREFIX:</c>.</summary>
+    public static async Task<List<ReadOnlyMemory<byte>>> SampleAsync(
+        ClientCall call, Bytes prefix, CancellationToken cancellationToken)
+    {
+        var (keys, rest) = (new List<ReadOnlyMemory<byte>>(), KeyRange.Prefix(prefix));
+        var options = new GetOptions { KeysOnly = true, Limit = SampleKeys };
+        Bytes[] bounds = [.. "/0:;".Select(next => (Bytes)(byte[])[.. prefix.Span, (byte)next])];
+        try
+        {
+            while (!rest.Key.IsEmpty)
+            {
+                var page = await call.AskAsync(
+                    client => client.Kv.GetAsync(rest, options, cancellationToken), cancellationToken);
+                keys.AddRange(page.KeyValues.Select(static kv => kv.Key.Memory));
+                var start = page.More ? Array.Find(bounds, key => key > page.KeyValues[^1].Key) : default;
+                rest = rest with { Key = start };
+            }
+        }
+        catch (QuorateException e) when (e.Reason is QuorateErrorReason.PermissionDenied
+            or QuorateErrorReason.TooManyRequests or QuorateErrorReason.LimitExceeded or QuorateErrorReason.TooLarge)
+        {
+            // The write may be allowed although this read is not.
+        }
+
+        return keys;
+    }
+}
