@@ -34,6 +34,13 @@ export default async function ({ page, cluster, capture }) {
   await click('Commit');
   await click('Import');
   await show('import', 'JSON file');
+  const buffer = Buffer.from(JSON.stringify(
+    { db: { host: 'db.test.internal ', pool: '{"min":2,}' }, 'log-level': 'warn\n', 'team/name': 'shop\u00a0eu' }));
+  await page.getByLabel('JSON file').setInputFiles({ name: 'a.json', mimeType: '', buffer });
+  await click('Preview');
+  await show('warnings', 'Select all');
+  await click('Cancel');
+  await page.getByText('Select all').waitFor({ state: 'detached' });
   await click('Cancel');
   await click('Compare');
   await fill('Compare with', 'shop/prod');

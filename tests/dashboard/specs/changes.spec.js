@@ -193,7 +193,7 @@ test('a reader sees only their own range and cannot undo, and markup stays text'
   await store.putAll({ 'team/hidden/a': 'classified', 'team/mine/a': 'visible' });
   await store.removeAll('team/');
   await storeOf(cluster, markup).putAll({ [key]: markup, 'team/hidden/b': 'classified' });
-  await store.put('team/hidden/c', 'classified');
+  const revision = await store.put('team/hidden/c', 'classified') - 1;
   await open(page, cluster.nodes[0], 'changes');
   await signIn(page, 'reader');
 
@@ -204,9 +204,9 @@ test('a reader sees only their own range and cannot undo, and markup stays text'
   await expect(page.getByRole('main').locator('img')).toHaveCount(0);
   await expectAccessible(page);
   await expectFitsPhone(page);
-  await click(page, 'Undo');
-  await expect(dialog(page)).toContainText(/permission denied/i);
-  await click(page, 'Close');
+  await expect(page.getByRole('button', { name: 'Undo', exact: true })).toBeDisabled();
+  await expect(cluster.http('POST', `/revert?revision=${revision}&dry_run`, undefined, undefined, 'reader'))
+    .rejects.toThrow(/permission denied/i);
 
   await page.getByRole('link', { name: key }).click();
   await expect(page.getByRole('list', { name: 'History' }).getByTitle(`User ${markup}`)).toHaveText(markup);

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { Cluster } from '../support/cluster.js';
 import { expect, expectAccessible, expectFitsPhone, expectNoDialog, open, signIn, test } from '../support/fixtures.js';
-import { storeOf } from '../support/store.js';
+import { hexOf, storeOf } from '../support/store.js';
 
 test.use({ timezoneId: 'America/St_Johns' });
 
@@ -140,6 +140,7 @@ test('a commit keeps bytes and leases, and holds back conflicts and broken JSON'
   await click(page, 'Preview again');
   await expect(dialog(page)).toContainText('this key was changed after you began to edit it');
   await expect(page.locator('main img, dialog img')).toHaveCount(0);
+  await click(page, 'Select all');
   await submit(page, 'Commit 5 changes');
 
   expect([...(await store.get('c/binary')).bytes]).toEqual([0x80, 0, 0xff]);
@@ -265,7 +266,8 @@ test('a folder is copied, renamed, deleted and restored without its locks', asyn
   await checkbox(page, 'Overwrite existing keys').check();
   await click(page, 'Preview');
   await submit(page, 'Apply 4 changes');
-  await expect(page.getByText('This folder is empty')).toBeVisible();
+  await expect(page.getByRole('region', { name: 'Folder' }).getByRole('heading')).toHaveText('All keysf-other/');
+  await expect(button(page, 'Undo')).toBeVisible();
   expect(await contents(cluster, 'f-other/')).toEqual({ a: '1', 'sub/b': '2' });
 });
 
@@ -293,19 +295,112 @@ test('import and export keep every byte, and share their formats with the comman
   const records = await exportFile(page, 'records');
   await writeFile(info.outputPath('i.json'), records);
   await cluster.cli('import', info.outputPath('i.json'), '--strip-prefix', 'i/', '--prefix', 'j/');
-  await store.put('j/lock', 'held', await store.grant());
+  const lease = await store.grant();
+  await store.put('j/lock', 'held', lease);
   await cluster.cli('export', info.outputPath('j.json'), '--prefix', 'j/');
   await goToFolder(page, 'k/');
   await click(page, 'Import');
   await input(page, 'Prefix to remove').fill('j/');
   await importFile(page, await readFile(info.outputPath('j.json')));
-  await expect(dialog(page)).toContainText('k/lock: it had a lease');
+  await expect(dialog(page)).toContainText(`k/lock: it belongs to lease ${hexOf(lease).padStart(16, '0')}`);
   await submit(page, 'Import 5 changes');
 
   await store.remove('i/lock');
   const dump = async (prefix) => (await cluster.http('GET', `/range?prefix=${prefix}&encoding=base64`)).kvs
     .map(({ key, value }) => [atob(key).slice(2), value]);
   expect(await dump('k/')).toEqual(await dump('i/'));
+});
+
+test('the server, the command line and the dashboard make the same plan', async ({ page, cluster, store }, info) => {
+  const [table, lease, file] = ['clusters/c/', await store.grant(), info.outputPath('test.json')];
+  await store.putAll({
+    'test/added': '1', 'test/changed': 'new', 'test/same': '1', 'test/taken': 'new', 'test-eu/a': 'neighbor',
+    [`test/${table}silos/10.0.0.1:1@2`]: 'up', [`test/${table}version`]: '2',
+    'prod/changed': 'old', 'prod/same': '1', 'prod/pruned': '1', 'prod-eu/a': 'neighbor',
+  });
+  for (const key of ['test/lock', 'prod/held', 'prod/taken']) await store.put(key, 'held', lease);
+  await cluster.cli('export', file, '--prefix', 'test/');
+
+  // A copy names a skipped key by its source.
+  const skip = (key, message) => `${key.replace('test/', 'prod/')}: ${message}`;
+  const server = await cluster.http('POST', '/copy?source=test/&destination=prod/&prefix&overwrite&prune&dry_run');
+  const expected = [
+    ...server.diffs.map(({ key, before, after }) => `${after ? before ? 'change' : 'add' : 'delete'} ${key}`),
+    ...server.skipped.map(({ key, message }) => skip(key, message))].sort();
+  expect(expected).toHaveLength(8);
+
+  const cli = JSON.parse(
+    await cluster.cli('import', file, '--strip-prefix=test/', '--prefix=prod/', '--prune', '--dry-run', '--json'));
+  expect([...cli.changes.map(({ op, key }) => `${op} ${atob(key)}`),
+    ...cli.skipped_keys.map(({ key, message }) => skip(atob(key), message))].sort()).toEqual(expected);
+
+  async function shown() {
+    await expect(dialog(page)).toContainText('will be skipped');
+    const steps = await dialog(page).locator('.change-summary').allTextContents();
+    const skipped = await dialog(page).locator('.notice .paged bdi').locator('..').allTextContents();
+    return [...steps.map((text) => text.replace(/^(Add|Update|Delete)/, (op) => `${op.toLowerCase()} `)
+      .replace('update', 'change')), ...skipped.map((text) => text.replace('test/', 'prod/'))].sort();
+  }
+
+  await open(page, cluster.nodes[0], 'keys?prefix=test/');
+  await click(page, 'Compare');
+  await input(page, 'Compare with').fill('prod');
+  await click(page, 'Compare');
+  expect(await shown()).toEqual(expected);
+  await click(page, 'Cancel');
+  await expect(page.locator('dialog')).toHaveCount(1);
+  await submit(page, 'Cancel');
+  await goToFolder(page, 'prod/');
+  await click(page, 'Import');
+  await input(page, 'Prefix to remove').fill('test/');
+  await checkbox(page, 'Delete keys that are not in the file').check();
+  await importFile(page, await readFile(file));
+  expect(await shown()).toEqual(expected);
+});
+
+test('a reader compares folders, and cannot start a change', async ({ page, cluster, store }) => {
+  await store.putAll({ 'r/test/color': 'green', 'r/prod/color': 'crimson' });
+  await cluster.enableAuth({ reader: { prefix: 'r/', access: 'READ' } });
+  await page.setViewportSize({ width: 900, height: 600 });
+  await open(page, cluster.nodes[0], 'keys?prefix=r/test/');
+  await signIn(page, 'reader');
+  await expect(rows(page)).toBeInViewport();
+  for (const name of ['New key', 'Add row', 'Restore', 'Import', 'Copy', 'Rename', 'Delete folder']) {
+    await expect(button(page, name)).toBeDisabled();
+  }
+
+  await click(page, 'Compare');
+  await input(page, 'Compare with').fill('r/prdo');
+  await click(page, 'Compare');
+  await expect(dialog(page)).toContainText('The folder r/prdo/ has no keys');
+  await input(page, 'Compare with').fill('r/prod');
+  await click(page, 'Compare');
+  await expect(dialog(page).locator('del, ins')).toHaveText(['crimson', 'green']);
+  await expect(dialog(page).locator('button, input')).toHaveText(['Close']);
+});
+
+test('a review shows what is easy to miss, and what an import leaves behind', async ({ page, cluster, store }) => {
+  await store.putAll({ 'v/admins/0': 'ada', 'v/admins/1': 'bob', 'v/hosts/0/name': 'a', 'v/other/0': 'stays' });
+  await store.putAll({ 'v/debug': 'true', 'v/host': 'db', 'v/name': 'a b', 'v/password': 'x', 'v/port': '25' });
+  await open(page, cluster.nodes[0], 'keys?prefix=v/');
+  await click(page, 'Import');
+  await importFile(page, JSON.stringify({
+    admins: ['ada'], hosts: [], debug: 'ture', host: ' db ', name: 'a\u00a0b', password: 'x ', port: '25\n', 'z/os': 1,
+  }));
+
+  await expect(dialog(page)).toContainText('Check 5 values');
+  await expect(dialog(page)).toContainText(/lack: v\/admins\/1, v\/hosts\/0\/name\..*such as "z\/os"/);
+  await expect(dialog(page).locator('ins')).toHaveText(['ture', '·db·', 'a\\xc2\\xa0b', '↵', '1']);
+  await expect(dialog(page).getByRole('listitem').filter({ hasText: 'v/password' })).toContainText('ends with white');
+  await expectAccessible(page);
+
+  // The command line's tests read the same file.
+  const cases = JSON.parse(await readFile(new URL('value-reviews.json', import.meta.url), 'utf8'));
+  expect(await page.evaluate(async (all) => {
+    const [{ reviewValue }, { fromText }] = await Promise.all(
+      ['value-review', 'bytes'].map((name) => import(`/ui/views/keys/${name}.js`)));
+    return all.map(([before, after]) => reviewValue(fromText(before), fromText(after)));
+  }, cases)).toEqual(cases.map((one) => one[2]?.replace('the ', '') ?? null));
 });
 
 test('a folder of 100,000 keys is paged, filtered and edited without loading it', async ({ page }) => {

@@ -1,4 +1,4 @@
-import { expect, expectAccessible, expectFitsPhone, open, signIn, test } from '../support/fixtures.js';
+import { expect, expectAccessible, expectFitsPhone, expectNoDialog, open, signIn, test } from '../support/fixtures.js';
 import { whileRepeating } from '../support/load.js';
 import { storeOf } from '../support/store.js';
 
@@ -71,9 +71,14 @@ test('an administrator adds, edits and deletes policies', async ({ page, cluster
   await open(page, cluster.nodes[0], 'usage');
   await save('Prefix policy', { Prefix: 'é~/', 'Keep history': '30', 'Max size': '1.5 MiB' });
   await expect(page.getByRole('dialog')).toContainText('Keep history must be a value such as');
-  await save(null, { 'Keep history': '30d' });
+  await save(null, { 'Keep history': '30 days' });
   await click(page, 'Edit the policy for é~/');
   await expect(page.getByLabel('Max size')).toHaveValue('1536KiB');
+  await save(null, { 'Max size': '10MB' });
+  await expectNoDialog(page);
+  expect((await cluster.http('GET', '/policies')).prefixes[0].maxBytes).toBe(10_000_000);
+  await click(page, 'Edit the policy for é~/');
+  await expect(page.getByLabel('Max size')).toHaveValue('10MB');
   await store.setPolicy({ prefix: 'é~/', maxKeys: 7 });
   await save(null, { 'Max size': '' });
   await save('User policy', { User: 'bob', 'Max leases': '1,000' });

@@ -7,9 +7,11 @@ import { formatDateTime, formatNumber, plural } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
 import { hrefOf } from '../../lib/route.js';
 import { toast } from '../../lib/toast.js';
+import { fromText, toBase64Url } from '../keys/bytes.js';
 import { changeBadge } from '../keys/feed.js';
 import { Resource, throttled } from '../keys/live.js';
 import { authorText, keyLink, nameText, pager, placeholder, staleNotice, timeText } from '../keys/parts.js';
+import { read } from '../keys/store.js';
 import { diffList, nameOf } from './diffs.js';
 import { readRevision, readRevisions } from './requests.js';
 import { confirmRevert } from './undo.js';
@@ -82,7 +84,7 @@ function createTimeline(filter, signal) {
 
   /** @type {{revision: number, cursors: string[], changes: Resource<ChangePage>} | null} */
   let opened = null;
-  let [isReverting, hasLeader] = [false, currentCluster()?.leader !== null];
+  let [isReverting, hasLeader, mayWrite] = [false, currentCluster()?.leader !== null, true];
 
   /** @param {number} revision */
   function toggle(revision) {
@@ -103,7 +105,7 @@ function createTimeline(filter, signal) {
   const revertButton = (label, target) => button(label, {
     icon: target.revision ? 'undo' : 'history',
     small: true,
-    disabled: !hasLeader,
+    disabled: !hasLeader || !mayWrite,
     async onclick({ currentTarget }) {
       if (isReverting) return;
       isReverting = true;
@@ -177,6 +179,10 @@ function createTimeline(filter, signal) {
   const requestLoad = throttled(() => revisions.load(), signal);
   render();
   requestLoad();
+  read('keys', { prefix: toBase64Url(fromText(prefix ?? '')), flat: true, limit: 1 }, signal).then((keys) => {
+    mayWrite = ['some', 'all'].includes(keys.writeAccess);
+    if (!mayWrite) render();
+  }, () => {});
   onCluster(({ self, leader }) => {
     if (hasLeader !== (leader !== null)) {
       hasLeader = !hasLeader;

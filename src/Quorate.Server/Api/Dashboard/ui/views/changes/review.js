@@ -6,6 +6,7 @@ import { h, loadStyles, patch } from '../../lib/dom.js';
 import { formatNumber, plural } from '../../lib/format.js';
 import { describe } from '../keys/bytes.js';
 import { nameText, pager, timeText } from '../keys/parts.js';
+import { exactText, reviewValue } from '../keys/value-review.js';
 import { diffList, nameOf } from './diffs.js';
 import { isConflict } from './plans.js';
 import { keysPerPage } from './requests.js';
@@ -25,6 +26,7 @@ await loadStyles(import.meta.resolve('./review.css'));
  * @property {Child} [intro]
  * @property {string} [unchanged] Explains an empty plan.
  * @property {'all' | 'none'} [selected] The initial selection. Without one, the plan can only be written whole.
+ * @property {boolean} [isReadOnly] Whether the plan is only shown.
  * @property {boolean} [restores] Whether the plan returns to an earlier state.
  */
 
@@ -32,6 +34,10 @@ const tones = /** @type {const} */ (['danger', 'info', 'ok']);
 
 /** @param {Step} step Deletes come first. */
 const rankOf = ({ before, after }) => (!after ? 0 : before ? 1 : 2);
+
+/** @param {Step} step */
+const warningOf = ({ before, after, valuesOmitted }) =>
+  after && !valuesOmitted && reviewValue(before?.value ?? '', after.value ?? '');
 
 /**
  * Throws if there is no plan to show.
@@ -83,11 +89,12 @@ export async function reviewPlan(review, choices = new Map()) {
     (count) => patch(label, `${verb} ${plural(count, 'change')}`));
   const isConfirmed = await openDialog({
     title,
-    confirm: label,
+    confirm: review.isReadOnly ? undefined : label,
     danger: selected !== 'none' && plan.diffs.some((step) => !step.after),
     wide: true,
     content: [summary,
-      h('p', {}, review.intro, ' This writes one new revision, unless the keys change before you confirm.'),
+      h('p', {}, review.intro,
+        !review.isReadOnly && ' This writes one new revision, unless the keys change before you confirm.'),
       notes, list],
     onConfirm,
   });
@@ -111,8 +118,9 @@ export const previewFailure = (error) =>
  */
 function createSteps({ diffs }, { selected, restores }, isChosen, choices, onCount) {
   const actions = ['Delete', 'Update', restores ? 'Restore' : 'Add'];
-  const steps = diffs.toSorted((one, other) =>
-    Number(!one.caution) - Number(!other.caution) || rankOf(one) - rankOf(other));
+  const warnings = new Map(diffs.map((step) => [step, warningOf(step)]));
+  const steps = diffs.toSorted((one, other) => Number(!one.caution) - Number(!other.caution)
+    || rankOf(one) - rankOf(other) || Number(!warnings.get(one)) - Number(!warnings.get(other)));
   const summary = h('div', { class: 'row plan-summary', role: 'status' });
 
   /** @param {Step[]} some @param {boolean} choice */
@@ -123,10 +131,12 @@ function createSteps({ diffs }, { selected, restores }, isChosen, choices, onCou
 
   function count() {
     const chosen = steps.filter(isChosen);
+    const warned = chosen.filter((step) => warnings.get(step)).length;
     patch(summary, actions.map((action, rank) => {
       const { length } = chosen.filter((step) => rankOf(step) === rank);
       return length > 0 && badge(`${action} ${plural(length, 'key')}`, tones[rank]);
-    }), chosen.length < steps.length && badge(`${formatNumber(steps.length - chosen.length)} not selected`));
+    }), warned > 0 && badge(`Check ${plural(warned, 'value')}`, 'warn'),
+    chosen.length < steps.length && badge(`${formatNumber(steps.length - chosen.length)} not selected`));
     onCount(chosen.length);
   }
 
@@ -140,13 +150,15 @@ function createSteps({ diffs }, { selected, restores }, isChosen, choices, onCou
         // Enter would submit the form, and write a key that the user meant to deselect.
         onkeydown: (event) => event.key === 'Enter' && event.preventDefault(),
       }),
-      badge(actions[rankOf(step)], tones[rankOf(step)]), nameText(nameOf(step.key).key)),
+      badge(actions[rankOf(step)], tones[rankOf(step)]),
+      h('bdi', { class: 'bytes' }, exactText(nameOf(step.key).key, true))),
+    warnings.get(step) && h('p', { class: 'value-warning' }, `The ${warnings.get(step)}.`),
     step.caution];
   const buttons = selected && [true, false].map((choice) => button(choice ? 'Select all' : 'Select none', {
     small: true,
     autofocus: choice,
     onclick() {
-      choose(steps, choice);
+      choose(choice ? steps.filter(({ caution }) => !caution) : steps, choice);
       list.render();
     },
   }));
@@ -156,9 +168,10 @@ function createSteps({ diffs }, { selected, restores }, isChosen, choices, onCou
 }
 
 /** @param {Plan} plan @param {Review} review */
-const skippedKeys = ({ skipped = [], summary }, { restores }) => skipped.length > 0
+const skippedKeys = ({ skipped = [], summary }, { restores, isReadOnly }) => skipped.length > 0
   && notice('warn',
-    `${plural(summary?.skipped ?? skipped.length, 'key')} will ${restores ? 'not be restored' : 'be skipped'}`,
+    `${plural(summary?.skipped ?? skipped.length, 'key')} `
+      + (isReadOnly ? 'cannot be compared' : restores ? 'will not be restored' : 'will be skipped'),
     paged('the skipped keys', null, skipped, (keys) => keys.map(({ key, message }) =>
       h('div', {}, nameText(nameOf(key).key), h('span', { class: 'muted' }, `: ${message}`)))).element);
 

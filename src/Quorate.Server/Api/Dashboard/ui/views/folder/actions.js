@@ -6,47 +6,67 @@ import { formatDateTime } from '../../lib/format.js';
 import { planEdit } from '../changes/plans.js';
 import { pointOf } from '../changes/requests.js';
 import { reviewPlan } from '../changes/review.js';
-import { describe, fromEscaped, toArray, toEscaped } from '../keys/bytes.js';
-import { nameText } from '../keys/parts.js';
+import { describe, fromEscaped, toArray, toBase64Url, toEscaped } from '../keys/bytes.js';
+import { linkTo, nameText } from '../keys/parts.js';
+import { read, readPath } from '../keys/store.js';
 
+/** @typedef {import('../changes/review.js').Review} Review */
 /** @typedef {import('../changes/review.js').Written} Written */
 /** @typedef {(prefix: string, signal: AbortSignal) => Promise<Written | null>} Action */
 
 /**
  * Asks for the options of a change, and previews it. Canceling the preview returns to the options.
  * @param {import('../../lib/dialog.js').DialogOptions} options
- * @param {(signal: AbortSignal) => import('../changes/review.js').Review} review
+ * @param {(signal: AbortSignal) => Review | Promise<Review>} review
  */
 export async function askAndReview(options, review) {
   let written = /** @type {Written | null} */ (null);
   await openDialog({
     confirm: 'Preview',
     ...options,
-    onConfirm: async (closed) => (written = await reviewPlan(review(closed))) !== null,
+    onConfirm: async (closed) => (written = await reviewPlan(await review(closed))) !== null,
   });
   return written;
 }
 
 /** @type {Action} */
 export function compareFolder(prefix) {
-  const other = folderField('Compare with', prefix, 'You can then promote the differences that you choose to it.');
+  const other = folderField('Compare with', prefix, 'If you may write to it, you can then promote differences to it.');
   const title = `Compare ${describe(prefix)}`;
-  return askAndReview({ title, confirm: 'Compare', content: other.element }, (signal) => ({
-    title: `Promote ${describe(prefix)} to ${describe(other.value())}`,
-    verb: 'Promote',
-    selected: 'none',
-    intro: ['Select the differences to apply to ', nameText(other.value()), '.'],
-    unchanged: 'The folders have the same keys and values.',
-    plan: () => planEdit('copy', { ...copyOf(prefix, other.value()), overwrite: true, prune: true }, signal),
-  }));
+  return askAndReview({ title, confirm: 'Compare', content: other.element }, async (signal) => {
+    const [to, unchanged] = [other.value(), 'The folders have the same keys and values.'];
+    const { count, writeAccess } = await read('keys', { prefix: toBase64Url(to), flat: true, limit: 1 }, signal);
+    if (count === 0) {
+      throw new Error(`The folder ${describe(to)} has no keys that you may read. Check its name, or use Copy to `
+        + 'create it.');
+    }
+
+    return writeAccess === 'all' ? {
+      title: `Promote ${describe(prefix)} to ${describe(to)}`,
+      verb: 'Promote',
+      selected: 'none',
+      intro: ['Select the differences to apply to ', nameText(to), '.'],
+      unchanged,
+      plan: () => planEdit('copy', { ...copyOf(prefix, to), overwrite: true, prune: true }, signal),
+    } : {
+      title: `${title} with ${describe(to)}`,
+      verb: 'Promote',
+      isReadOnly: true,
+      intro: ['These changes would make ', nameText(to), ' equal to this folder. You lack permission to apply them.'],
+      unchanged,
+      plan: () => readPath(
+        'ui/api/compare', { source: toArray(prefix), destination: toArray(to), encoding: 'base64' }, signal, false),
+    };
+  });
 }
 
 /** @param {'Copy' | 'Rename'} verb @param {string} path @returns {Action} */
-const transfer = (verb, path) => (prefix) => {
+const transfer = (verb, path) => async (prefix, view) => {
   const other = folderField('Destination', prefix, 'History stays under the old name.');
   const overwrite = h('input', { type: 'checkbox' });
   const title = `${verb} ${describe(prefix)}`;
-  return askAndReview({ title, content: [other.element, field('Overwrite existing keys', overwrite)] }, (signal) => ({
+  const content = [other.element, field('Overwrite existing keys', overwrite)];
+  const written = await askAndReview({ title, content }, (signal) => ({
     title: `${title} to ${describe(other.value())}`,
     verb: 'Apply',
 
@@ -55,6 +75,8 @@ const transfer = (verb, path) => (prefix) => {
     unchanged: 'The destination already has these keys and values.',
     plan: () => planEdit(path, { ...copyOf(prefix, other.value()), overwrite: overwrite.checked }, signal),
   }));
+  if (written && verb === 'Rename' && !view.aborted) location.hash = linkTo('prefix', other.value());
+  return written;
 };
 
 export const copyFolder = transfer('Copy', 'copy');

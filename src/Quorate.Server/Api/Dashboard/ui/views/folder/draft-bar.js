@@ -115,5 +115,5 @@ function cautionOf({ base, original, value }, history) {
   }
 
   return value !== null && isJson(original ?? '') && jsonError(toText(value) ?? '') !== null
-    && notice('warn', 'This value is no longer valid JSON', 'Select the key to write it anyway.');
+    && h('p', { class: 'muted' }, 'Select the key to write it anyway.');
 }

@@ -1,5 +1,5 @@
 // A folder: its actions, and one page of the keys in it and its subfolders.
-import { button, emptyState, textInput } from '../../lib/components.js';
+import { badge, button, emptyState, textInput } from '../../lib/components.js';
 import { h, loadStyles, patch } from '../../lib/dom.js';
 import { formatNumber } from '../../lib/format.js';
 import { hrefOf } from '../../lib/route.js';
@@ -16,8 +16,10 @@ import { exportFolder, importFolder } from './transfer.js';
 await loadStyles(import.meta.resolve('./folder.css'));
 
 /** @typedef {Omit<import('../keys/store.js').KeyPage, 'keys'> & {keys: import('./rows.js').Listed[]}} Page */
+/** @typedef {NonNullable<Page['writeAccess']>} Access */
 
 const keysPerPage = 25;
+const accessLevels = ['none', 'elsewhere', 'some', 'all'];
 
 /**
  * @param {string} prefix
@@ -34,9 +36,17 @@ export function createFolder(prefix, bar, signal) {
   /** @type {string[]} */
   const cursors = [];
 
+  /** @type {Access} That of the whole folder, which a filtered page does not report. */
+  let access = 'all';
+
   /** @type {Resource<Page>} */
-  const page = new Resource((own) => read('keys',
-    { prefix: toBase64Url(start()), flat: true, limit: keysPerPage, cursor: cursors.at(-1) }, own), render, signal);
+  const page = new Resource(async (own) => {
+    const from = start();
+    const found = await read(
+      'keys', { prefix: toBase64Url(from), flat: true, limit: keysPerPage, cursor: cursors.at(-1) }, own);
+    if (from === prefix) access = found.writeAccess;
+    return found;
+  }, render, signal);
 
   function oninput() {
     cursors.length = 0;
@@ -47,10 +57,17 @@ export function createFolder(prefix, bar, signal) {
    * @param {string} label
    * @param {import('../../lib/icons.js').IconName} icon
    * @param {import('./actions.js').Action} run
+   * @param {Access} [needed]
    */
-  const action = (label, icon, run) => button(label, {
-    icon, small: true, kind: 'ghost', disabled: page.data?.stale, onclick: () => bar.run(() => run(prefix, signal)),
+  const action = (label, icon, run, needed = 'none') => button(label, {
+    icon, small: true, kind: 'ghost', ...stateOf(needed), onclick: () => bar.run(() => run(prefix, signal)),
   });
+
+  /** @param {Access} needed */
+  function stateOf(needed) {
+    const isDenied = accessLevels.indexOf(access) < accessLevels.indexOf(needed);
+    return { disabled: isDenied || page.data?.stale === true, title: isDenied ? 'This needs write permission.' : '' };
+  }
 
   /** @param {Page} data */
   function rows({ keys, stale }) {
@@ -68,14 +85,15 @@ export function createFolder(prefix, bar, signal) {
     // A prefix without a separator also matches its neighbors, as `app` does `app-billing/`.
     const isFolder = /[/:]$/.test(prefix);
     patch(header, breadcrumbs(prefix),
+      ['none', 'elsewhere'].includes(access) && badge('Read-only', 'neutral', { icon: 'lock' }),
       text !== null && h('a', { class: 'button button-small', href: hrefOf('changes', { prefix: text }) }, 'Timeline'));
-    add.disabled = data?.stale === true;
+    Object.assign(add, stateOf('some'));
     patch(actions,
-      isFolder && [action('Compare', 'promote', compareFolder), action('Restore', 'history', restoreFolder)],
-      (isFolder || prefix === '') && action('Import', 'upload', importFolder),
+      isFolder && [action('Compare', 'promote', compareFolder), action('Restore', 'history', restoreFolder, 'all')],
+      (isFolder || prefix === '') && action('Import', 'upload', importFolder, 'some'),
       action('Export', 'download', exportFolder),
-      isFolder && [action('Copy', 'copy', copyFolder), action('Rename', 'edit', renameFolder),
-        action('Delete folder', 'trash', deleteFolder)]);
+      isFolder && [action('Copy', 'copy', copyFolder, 'elsewhere'), action('Rename', 'edit', renameFolder, 'all'),
+        action('Delete folder', 'trash', deleteFolder, 'all')]);
     patch(paging,
       h('span', { class: 'hint' },
         data && `${countText(data)} ${data.count === 1 ? 'key' : 'keys'} at revision ${formatNumber(data.revision)}`),

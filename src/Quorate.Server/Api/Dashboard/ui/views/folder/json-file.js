@@ -1,12 +1,14 @@
 // The two JSON formats that `quorate export` and `quorate import` also use: an array of records, and nested settings.
+import { formatNumber } from '../../lib/format.js';
 import { describe, fromText, isText, toText } from '../keys/bytes.js';
 import { TOKEN } from '../keys/json.js';
 
-/** @typedef {{key: string, value: string, hadLease?: boolean}} Pair */
+/** @typedef {{key: string, value: string, lease?: string}} Pair The lease is in hex. */
 
 const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/.source;
 const COMMENT = new RegExp(`(${STRING})|//.*|/\\*[^]*?\\*/`, 'g');
 const TRAILING_COMMA = new RegExp(`(${STRING})|,(?=\\s*[}\\]])`, 'g');
+const LEASE = new RegExp(`("lease"\\s*:\\s*)(-?\\d+)(?=\\s*[,}])|${STRING}`, 'g');
 
 /** @param {Pair[]} pairs */
 export const writeRecords = (pairs) => `[\n${pairs.map(({ key, value }) => JSON.stringify(isText(key) && isText(value)
@@ -57,28 +59,42 @@ const toStrictJson = (text) => [COMMENT, TRAILING_COMMA].reduce(
  * @param {string} text
  * @param {string} prefix
  * @param {string} stripped A prefix to remove from the keys in the file.
- * @returns {{values: Map<string, string>, leased: Set<string>, ignored: number}} `ignored` counts nulls and empty
- *   collections.
+ * @returns {{values: Map<string, string>, leases: Map<string, string>, lists: Set<string>, warnings: string[]}}
+ *   `lists` has the keys under which the file has an array.
  */
 export function readJson(text, prefix, stripped) {
   const json = toStrictJson(text);
   const parsed = JSON.parse(json);
   if (!(parsed instanceof Object)) throw new Error('Expected a JSON object of settings, or an array of records.');
-  const { pairs, ignored } = Array.isArray(parsed) ? { pairs: parsed.map(readRecord), ignored: 0 } : flatten(json);
+  const { pairs, lists, warnings } = Array.isArray(parsed) ? readRecords(json) : flatten(json);
   if (pairs.length === 0) throw new Error('The file has no keys.');
 
   // Records have whole keys, so those that come from this folder already have its prefix.
   const from = stripped || (Array.isArray(parsed) && pairs.some(({ key }) => key.startsWith(prefix)) ? prefix : '');
-  const [values, leased] = [new Map(), new Set()];
-  for (const { key, value, hadLease } of pairs) {
+  const [values, leases] = [new Map(), new Map()];
+  for (const { key, value, lease } of pairs) {
     if (!key.startsWith(from)) throw new Error(`The key "${describe(key)}" does not start with "${describe(from)}".`);
     const name = prefix + key.slice(from.length);
     if ((values.get(name) ?? value) !== value) throw new Error(`The key "${describe(key)}" has two different values.`);
     values.set(name, value);
-    if (hadLease) leased.add(name);
+    if (lease) leases.set(name, lease);
   }
 
-  return { values, leased, ignored };
+  if (/[a-z\d\x80-\xff]$/i.test(from) && pairs.some(({ key }) => /[/:]/.test(key.slice(from.length)))) {
+    const [{ key }] = pairs;
+    warnings.push(`The prefix to remove does not end with a slash, so "${describe(key)}" becomes `
+      + `"${describe(prefix + key.slice(from.length))}".`);
+  }
+
+  return { values, leases, lists: new Set(lists.map((key) => prefix + key.slice(from.length))), warnings };
+}
+
+/** @param {string} json A valid array. */
+function readRecords(json) {
+  // A lease id does not fit into a JavaScript number.
+  const exact = json.replace(LEASE, (found, name, id) => (name ? `${name}"${id}"` : found));
+  const pairs = /** @type {unknown[]} */ (JSON.parse(exact)).map(readRecord);
+  return { pairs, lists: [], warnings: /** @type {string[]} */ ([]) };
 }
 
 /** @param {string} text */
@@ -97,9 +113,10 @@ function readRecord(record, at) {
 
   const decode = encoding === 'text' ? bytesOf : atob;
   try {
-    return { key: decode(key), value: decode(value), hadLease: Number(lease ?? 0) !== 0 };
+    const id = BigInt.asUintN(64, BigInt(lease ?? 0));
+    return { key: decode(key), value: decode(value), lease: id ? id.toString(16) : undefined };
   } catch {
-    throw new Error(`Record ${at + 1} is not valid ${encoding}.`);
+    throw new Error(`Record ${at + 1} is not valid ${encoding}, or its lease is not a number.`);
   }
 }
 
@@ -113,10 +130,15 @@ function flatten(json) {
 
   /** @type {(string | number | null)[]} The current name or index at each level; null before a name. */
   const path = [];
-  let ignored = 0;
+
+  /** @type {string[]} */
+  const lists = [];
+  let [ignored, slashed] = [0, ''];
   for (const [token] of json.matchAll(TOKEN)) {
     const last = path.at(-1);
     const text = token[0] === '"' ? bytesOf(JSON.parse(token)) : token;
+    if (token[0] === '[') lists.push(path.join('/'));
+    if (last === null && text.includes('/')) slashed ||= text;
     if (token === '{' || token === '[') path.push(token === '[' ? 0 : null);
     else if (token === '}' || token === ']') path.pop();
     else if (token === ',') path[path.length - 1] = typeof last === 'number' ? last + 1 : null;
@@ -125,5 +147,8 @@ function flatten(json) {
     else if (token !== ':') pairs.push({ key: path.join('/'), value: text });
   }
 
-  return { pairs, ignored };
+  const warnings = [
+    ignored > 0 && `Nulls, empty objects and empty arrays are not stored. The file has ${formatNumber(ignored)}.`,
+    slashed && `A name with a slash, such as "${describe(slashed)}", is exported as nested names.`];
+  return { pairs, lists, warnings: warnings.flatMap((warning) => warning || []) };
 }

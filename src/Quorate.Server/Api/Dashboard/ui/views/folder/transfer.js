@@ -15,10 +15,8 @@ import { decodeFile, readJson, writeRecords, writeSettings } from './json-file.j
 /** The most that the page holds of a file or a folder. */
 const bytesMax = 64 << 20;
 const keysMax = 500_000;
-
-/** An import skips the same keys as the server's plans; see EditRules and OrleansKeys. */
-const MEMBERSHIP_ROW = /^(.*\/clusters\/[^/]*\/)(silos|heartbeats)\/(?=[^/]*:)[^/@]*@[^/]*$/s;
-const MEMBERSHIP_VERSION = /^orleans\/(.*\/)?clusters\/[^/]*\/version$/s;
+const keysPerRequest = 2000;
+const namesMax = 10;
 
 /** @type {import('./actions.js').Action} */
 export async function exportFolder(prefix) {
@@ -30,7 +28,8 @@ export async function exportFolder(prefix) {
     title: `Export ${describe(prefix) || 'all keys'}`,
     confirm: 'Download',
     content: [
-      field('Format', format),
+      field('Format', format, 'Records are exact. In settings, numbers and booleans become strings, every slash nests, '
+        + 'and names that count from 0 become a list.'),
       field('Include leased keys', withLeased, 'They belong to running programs. An import would make them permanent.'),
       notice('neutral', 'Secrets are not masked in the file.')],
     async onConfirm(signal) {
@@ -57,7 +56,7 @@ export function importFolder(prefix) {
     if (chosen.size > bytesMax) throw new Error(`The file exceeds ${formatBytes(bytesMax)}. Use \`quorate import\`.`);
     const text = decodeFile(new Uint8Array(await chosen.arrayBuffer()));
     const settings = readJson(text, prefix, fromText(stripped.value));
-    return planImport(settings, await readFolder(prefix, signal), prune.checked);
+    return planImport(settings, await readFolder(prefix, signal), prune.checked, signal);
   }
 
   const content = [
@@ -73,26 +72,47 @@ export function importFolder(prefix) {
  * @param {ReturnType<typeof readJson>} file
  * @param {Awaited<ReturnType<typeof readFolder>>} folder
  * @param {boolean} prunes
- * @returns {import('../changes/plans.js').Plan}
+ * @param {AbortSignal} signal
+ * @returns {Promise<import('../changes/plans.js').Plan>}
  */
-function planImport({ values, leased, ignored }, { revision, pairs }, prunes) {
+async function planImport({ values, leases, lists, warnings }, { revision, pairs }, prunes, signal) {
   const stored = new Map(pairs.map((pair) => [pair.key, pair]));
-  const keys = [...new Set([...values.keys(), ...stored.keys()])].sort();
-  const versions = new Set(keys.map((key) => MEMBERSHIP_ROW.exec(key)?.[1].concat('version')));
-  const steps = [];
-  const skipped = [];
-  for (const key of keys) {
-    const [old, value] = [stored.get(key), values.get(key) ?? null];
-    if (old?.value === value || (value === null && !prunes)) continue;
-    const isMembership = MEMBERSHIP_ROW.test(key) || MEMBERSHIP_VERSION.test(key) || versions.has(key);
-    if (old?.lease) skipped.push({ key, message: `it belongs to lease ${old.lease.padStart(16, '0')}` });
-    else if (leased.has(key)) skipped.push({ key, message: 'it had a lease when it was exported' });
-    else if (isMembership) skipped.push({ key, message: 'it belongs to an Orleans membership table' });
-    else steps.push(stepOf(key, old?.value ?? null, value));
+
+  // A key with a lease differs even if its value is equal, because an import stores keys without a lease.
+  const keys = [...new Set([...values.keys(), ...prunes ? stored.keys() : []])].sort()
+    .filter((key) => stored.get(key)?.lease || stored.get(key)?.value !== values.get(key));
+  const skipped = await classify(keys, (key) => stored.get(key)?.lease ?? leases.get(key), signal);
+  const steps = keys.filter((key) => !skipped.has(key))
+    .map((key) => stepOf(key, stored.get(key)?.value ?? null, values.get(key) ?? null));
+  const left = prunes ? [] : [...stored.keys()].filter((key) =>
+    !values.has(key) && [...key.matchAll(/\/(?=\d+(\/|$))/g)].some(({ index }) => lists.has(key.slice(0, index))));
+  const leftOver = `The stored lists keep ${plural(left.length, 'key')} that the file's lists lack: `
+    + `${left.slice(0, namesMax).map(describe).join(', ')}${left.length > namesMax ? ' and more' : ''}.`;
+  return {
+    ...planWrites(steps, revision),
+    skipped: [...skipped.values()],
+    warnings: [...left.length > 0 ? [leftOver] : [], ...warnings].map((message) => ({ message })),
+  };
+}
+
+/**
+ * Asks the server which keys an import must skip.
+ * @param {string[]} keys In key order.
+ * @param {(key: string) => string | undefined} leaseOf
+ * @param {AbortSignal} signal
+ */
+async function classify(keys, leaseOf, signal) {
+  /** @type {Map<string, {key: string, message: string}>} */
+  const skipped = new Map();
+  for (let at = 0; at < keys.length; at += keysPerRequest) {
+    // One key is sent again, because the version key of a membership table is recognized by the row before it.
+    const json = keys.slice(Math.max(0, at - 1), at + keysPerRequest)
+      .map((key) => ({ key: btoa(key), lease: leaseOf(key) }));
+    const found = decode(await api('ui/api/classify', { query: { encoding: 'base64' }, json, signal }));
+    for (const skip of found.skipped) skipped.set(skip.key, skip);
   }
 
-  const message = `Nulls, empty objects and empty arrays are not stored. The file has ${formatNumber(ignored)}.`;
-  return { ...planWrites(steps, revision), skipped, warnings: ignored > 0 ? [{ message }] : [] };
+  return skipped;
 }
 
 /**

@@ -22,8 +22,8 @@ export function jsonError(text) {
  * Whether the bytes are a JSON object or array that is small enough to format.
  * @param {string} bytes
  */
-export const isJson = (bytes) =>
-  bytes.length <= BYTES_MAX && /^(\xef\xbb\xbf)?\s*[{[]/.test(bytes) && jsonError(toText(bytes) ?? '') === null;
+export const isJson = (bytes, bytesMax = BYTES_MAX) =>
+  bytes.length <= bytesMax && /^(\xef\xbb\xbf)?\s*[{[]/.test(bytes) && jsonError(toText(bytes) ?? '') === null;
 
 /** @param {string} text It may be incomplete. */
 export const startsLikeJson = (text) => /^\s*(\{\s*"|\[\s*["{])/.test(text);

@@ -50,7 +50,7 @@ export function mount({ root, params, signal, onParams }) {
 
   function render() {
     const all = tree.pageOf('')?.data;
-    create.disabled = all?.stale === true;
+    create.disabled = all?.stale === true || all?.writeAccess === 'none';
     warning.hidden = !all?.stale;
     patch(warning, staleNotice(all));
   }

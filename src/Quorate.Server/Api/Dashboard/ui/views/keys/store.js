@@ -19,7 +19,10 @@ import { fromArray, toArray, toBase64Url } from './bytes.js';
  *   lease: string | null, deleted: boolean}} Version A version of a key, with the start of its value.
  */
 
-/** @typedef {Reading & Count & {folders: (Name & Count)[], keys: Version[], cursor: string | null}} KeyPage */
+/**
+ * @typedef {Reading & Count & {folders: (Name & Count)[], keys: Version[], cursor: string | null,
+ *   writeAccess?: 'none' | 'elsewhere' | 'some' | 'all'}} KeyPage A listing says which of its keys the user may write.
+ */
 
 /**
  * @typedef {object} Stamp When and by whom a revision was written.

@@ -7,6 +7,7 @@ import { diffLines } from './diff.js';
 import { formatJson, isJson } from './json.js';
 import { bytesText, download } from './parts.js';
 import { masked } from './secrets.js';
+import { exactText } from './value-review.js';
 
 /** @typedef {'Text' | 'JSON' | 'Hex'} Format */
 
@@ -117,7 +118,12 @@ function difference(before, after) {
   const [old, changed] = linesOf([before, after]);
   const lines = diffLines(old, changed);
   const tags = /** @type {const} */ ({ same: 'div', skipped: 'div', removed: 'del', added: 'ins' });
+  const isOneLine = old.length <= 1 && changed.length <= 1;
+
+  /** @param {import('./diff.js').DiffLine} line */
+  const content = ({ kind, text }) => (kind === 'same' || kind === 'skipped' ? bytesText(text, '\t')
+    : text === '' ? h('span', { class: 'escape', title: 'Line break' }, '↵') : exactText(text, isOneLine));
   return h('div', { class: 'code diff', tabindex: 0, role: 'group', 'aria-label': 'Difference' },
-    lines.slice(0, diffLinesMax).map(({ kind, text }) => h(tags[kind], { class: kind }, bytesText(text, '\t'))),
+    lines.slice(0, diffLinesMax).map((line) => h(tags[line.kind], { class: line.kind }, content(line))),
     lines.length > diffLinesMax && h('div', { class: 'skipped' }, plural(lines.length - diffLinesMax, 'more line')));
 }

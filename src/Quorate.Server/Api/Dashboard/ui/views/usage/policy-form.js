@@ -10,13 +10,18 @@ import { describe, fromText } from '../keys/bytes.js';
 /** @typedef {{name: string, label: string, example: string, units?: Record<string, number>}} Setting */
 
 const seconds = { d: 86_400, h: 3600, m: 60, s: 1 };
-const bytes = { TiB: 2 ** 40, GiB: 2 ** 30, MiB: 2 ** 20, KiB: 2 ** 10, B: 1 };
+const bytes = { TiB: 2 ** 40, TB: 1e12, GiB: 2 ** 30, GB: 1e9, MiB: 2 ** 20, MB: 1e6, KiB: 2 ** 10, kB: 1e3, B: 1 };
+
+/** @type {[RegExp, number][]} A capital M is rejected, because it could mean months. */
+const timeUnits = [
+  [/^(w|weeks?)$/i, 7 * seconds.d], [/^(d|days?)$/i, seconds.d], [/^(h|hrs?|hours?)$/i, seconds.h],
+  [/^m$/, seconds.m], [/^min(ute)?s?$/i, seconds.m], [/^(s|secs?|seconds?)$/i, 1]];
 
 /** @type {Record<'Prefix' | 'User', Setting[]>} */
 const settings = {
   Prefix: [
-    { name: 'keepHistorySeconds', label: 'Keep history', example: '12h or 30d', units: seconds },
-    { name: 'maxBytes', label: 'Max size', example: '500MiB or 2GiB', units: bytes },
+    { name: 'keepHistorySeconds', label: 'Keep history', example: '12h or 30 days', units: seconds },
+    { name: 'maxBytes', label: 'Max size', example: '500MB or 2GiB', units: bytes },
     { name: 'maxKeys', label: 'Max keys', example: '10000' }],
   User: [
     { name: 'maxRequestsPerSecond', label: 'Max requests per second', example: '500' },
@@ -41,7 +46,8 @@ export function editPolicy(kind, policy) {
   return openDialog({
     title: policy ? `Policy for ${subjectOf(policy)}` : `New ${kind.toLowerCase()} policy`,
     confirm: 'Save',
-    content: [!policy && field(kind, name),
+    content: [
+      !policy && field(kind, name, kind === 'Prefix' && 'End a folder with a slash: app also covers app-billing/.'),
       rows.map(({ setting, input }) => field(setting.label, input, `For example, ${setting.example}.`))],
     isDirty: () => name.value !== '' || changed().length > 0,
     async onConfirm() {
@@ -79,8 +85,15 @@ function format(value, { units = {} }) {
 /** @param {string} text @param {Setting} setting */
 function parse(text, { label, example, units = { '': 1 } }) {
   if (/^\s*0?\s*$/.test(text)) return 0;
-  const [, number, unit] = /^\s*([\d.]+)\s*([a-z]*)\s*$/i.exec(text.replace(/,(?=\d{3})/g, '')) ?? [];
-  const value = Math.ceil(Number(number) * units[unit]);
+  const [, number, unit = ''] = /^\s*([\d.]+)\s*([a-z]*)\s*$/i.exec(text.replace(/,(?=\d{3})/g, '')) ?? [];
+  const value = Math.ceil(Number(number) * sizeOf(unit, units));
   if (!Number.isSafeInteger(value)) throw new Error(`${label} must be a value such as ${example}, or empty.`);
   return value;
+}
+
+/** @param {string} unit As it was typed. @param {Record<string, number>} units */
+function sizeOf(unit, units) {
+  if (units === seconds) return timeUnits.find(([pattern]) => pattern.test(unit))?.[1] ?? NaN;
+  const name = units === bytes ? unit.toLowerCase().replace(/(b|bytes?)?$/, 'b') : unit;
+  return Object.entries(units).find(([known]) => known.toLowerCase() === name)?.[1] ?? NaN;
 }
