@@ -42,6 +42,15 @@ public sealed class ExportTests(RealNode node) : InputFixture(node)
         }
     }
 
+    [Fact]
+    public async Task Export_warns_if_its_prefix_selects_a_neighboring_folder()
+    {
+        await ShellAsync("put app/a 1; put app-billing/b 2");
+
+        Assert.Contains("also selects \"app-billing/b\"", (await RunAsync([], "export", "--prefix=app")).Error);
+        Assert.Equal("", (await RunAsync([], "export", "--prefix=app/")).Error);
+    }
+
     [Theory]
     [InlineData("a.txt")]
     [InlineData("a.json.new")]

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quorate.Cli.Common;
+using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Cli.Ctl.Printing;
 using Quorate.Client;
@@ -82,6 +83,11 @@ internal sealed class ExportCommand
             && ExportTarget.HasComments(name, call.Context))
         {
             notes.Warn("the comments of the replaced file are not kept", name: null);
+        }
+
+        foreach (var warning in await PrefixCheck.OfRangeAsync(call, KeyRange.Prefix(prefix), cancellationToken))
+        {
+            notes.Warn(TerminalText.Escape(warning), name: null);
         }
 
         await using var transaction = await call.OpenAsync(

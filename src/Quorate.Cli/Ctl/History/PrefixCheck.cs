@@ -22,15 +22,17 @@ internal static class PrefixCheck
         return FolderPrefix.Check(edit, puts: keys[true], deletes: keys[false]);
     }
 
-    /// <summary>Warns if a range is a prefix with keys outside its folder. A terminal then asks.</summary>
+    /// <summary>Returns a warning if a range is a prefix with keys outside its folder.</summary>
+    public static async Task<List<string>> OfRangeAsync(
+        ClientCall call, KeyRange keys, CancellationToken cancellationToken) => Applies(keys)
+        ? FolderPrefix.CheckSelection(keys.Key.Memory, await SampleAsync(call, keys.Key, cancellationToken))
+        : [];
+
+    /// <summary>Prints that warning. A terminal then asks.</summary>
     public static async Task ConfirmRangeAsync(
         this ConfirmationPrompt prompt, ClientCall call, KeyRange keys, bool isConfirmed,
-        CancellationToken cancellationToken)
-    {
-        var sample = Applies(keys) ? await SampleAsync(call, keys.Key, cancellationToken) : [];
-        await prompt.WarnAsync(
-            call, FolderPrefix.CheckSelection(keys.Key.Memory, sample), isConfirmed, cancellationToken);
-    }
+        CancellationToken cancellationToken) =>
+        await prompt.WarnAsync(call, await OfRangeAsync(call, keys, cancellationToken), isConfirmed, cancellationToken);
 
     /// <summary>Checks the deletes of a transaction in the same way.</summary>
     public static async Task ConfirmDeletesAsync(
