@@ -16,6 +16,7 @@ internal sealed class ClientRequests(Scenario scenario, Action<LabEvent> report)
     private readonly List<Request> _waiting = [];
     private readonly Dictionary<ProposalId, Request> _writes = [];
     private readonly Dictionary<ReadId, Request> _reads = [];
+    private readonly Dictionary<EntryId, string> _configLabels = [];
 
     // For each entry that was applied anywhere, the write that gave x its value at that point.
     private readonly Dictionary<EntryId, Request?> _writeAt = [];
@@ -27,9 +28,11 @@ internal sealed class ClientRequests(Scenario scenario, Action<LabEvent> report)
     public string LabelOf(EntryHeader entry) => entry.Kind switch
     {
         EntryKind.Noop => "no-op",
-        EntryKind.ConfigChange => "config",
+        EntryKind.ConfigChange => _configLabels.GetValueOrDefault(entry.Id, "config"),
         _ => _writes.GetValueOrDefault(entry.Proposal)?.Value ?? "",
     };
+
+    public bool WasApplied(EntryHeader entry) => _writeAt.ContainsKey(entry.Id);
 
     public string? ValueAt(RaftCore core) => WriteAt(core, core.AppliedIndex)?.Value;
 
@@ -62,6 +65,11 @@ internal sealed class ClientRequests(Scenario scenario, Action<LabEvent> report)
                 break;
             case ScenarioEvent.Applied(var entry):
                 OnApplied(member, entry);
+                break;
+            case ScenarioEvent.Reported(RaftFact.ConfigInForce)
+                when member.Running is { Role: RoleState.Leader, Log.Configs: [.., var old, var next] } leader:
+                _configLabels[leader.Log.IdAt(next.Index)] = next.Config.IsJoint ? "joint"
+                    : next.Config.Learners.Length > old.Config.Learners.Length ? "learner" : "config";
                 break;
             case ScenarioEvent.Reported(RaftFact.SnapshotInstalled):
                 // The snapshot may contain a waiting write, so this node can no longer tell that it failed.

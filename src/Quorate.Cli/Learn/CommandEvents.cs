@@ -1,3 +1,4 @@
+using Quorate.Raft;
 using Shared;
 
 namespace Quorate.Cli.Learn;
@@ -44,8 +45,12 @@ internal static class CommandEvents
                 "ReviveIfStalled", "probing"),
             "drop" => Messages("dropped", "Raft retries: heartbeats reveal lost appends, and timeouts lost votes."),
             "delay" => Messages(
-                $"delayed by {Scenario.DelayTicks} ticks", "A late message from an old term has no effect."),
-            "duplicate" => Messages("duplicated", "Handling a message twice has the same effect as handling it once."),
+                $"delayed by {Scenario.DelayTicks} ticks", "A delay can slow Raft down, but it cannot break safety."),
+            "duplicate" when scenario.Network.Select(words, scenario.Members.Count)
+                .Any(packet => packet.Message is Message.ForwardedProposals) => throw new ScenarioException(
+                    "a forwarded write cannot be duplicated, because a real node sends it only once; see "
+                    + "docs/raft/forwarding.md"),
+            "duplicate" => Messages("duplicated", "A second copy cannot add an entry or count as another vote."),
             _ => null,
         };
 

@@ -80,8 +80,8 @@ internal sealed class LabNarrator(Scenario scenario, ClientRequests clients)
                 ? "Until the change is finished, each decision needs a majority of the old and of the new voters."
                 : "A configuration takes effect as soon as it is in the log, even before it is committed."),
         RaftFact.ProposalsDropped dropped => new(
-            "log", $"{core.Self} ignores a repeated write from {dropped.From}.",
-            "It remembers which forwarded writes it has seen, so that none is applied twice."),
+            "log", $"{core.Self} ignores a late write from {dropped.From}.",
+            "It has already seen a newer write from that node, so it treats this one as a repeat."),
         RaftFact.ReadRoundConfirmed round => new(
             "leader", $"A majority confirms that {core.Self} is still the leader.",
             $"No newer leader existed when the read began, so its commit index, {round.Index}, was current."),

@@ -24,8 +24,9 @@ internal sealed class LearnRoutes(CatalogEntry[] catalog)
         return (request.Path.Value ?? "").Split('/') switch
         {
             ["", "" or "ui"] or ["", "ui", "" or "learn" or "index.html"] when isRead => RedirectAsync(http),
-            ["", "ui", "learn", ""] when isRead => DashboardFiles.ServeAsync(http, "learn/index.html"),
-            ["", "ui", not "api", ..] when isRead => DashboardFiles.ServeAsync(http, request.Path.Value![4..]),
+            ["", "ui", "learn", ""] when isRead => DashboardFiles.ServeAsync(http, "learn/index.html", hasLab: true),
+            ["", "ui", not "api", ..] when isRead =>
+                DashboardFiles.ServeAsync(http, request.Path.Value![4..], hasLab: true),
             _ when IsCrossSite(request) => RejectCrossSiteAsync(http),
             ["", "ui", "api", "learn", "catalog"] => isRead
                 ? SendAsync(http, Json, JsonSerializer.Serialize(catalog, LabJson.Default.CatalogEntryArray))

@@ -140,8 +140,10 @@ internal sealed class Recorder
             $"{disk.Mode}".ToLowerInvariant());
         if (member.Core is not { } core)
         {
-            var stored = ViewsOf(disk.Entries.TakeLast(EntriesShown));
-            return view with { Trimmed = disk.Before.Index.Value, Entries = stored };
+            // The commit index is not on disk, so this shows which of its entries any node has applied.
+            var stored = disk.Entries.TakeLast(EntriesShown).ToArray();
+            var commit = stored.Where(_clients.WasApplied).Select(entry => entry.Id.Index).LastOrDefault();
+            return view with { Commit = commit.Value, Trimmed = disk.Before.Index.Value, Entries = ViewsOf(stored) };
         }
 
         var status = core.Status();

@@ -5,7 +5,7 @@ using Shared;
 namespace Quorate.Cli.Learn;
 
 /// <summary>The commands of a scenario file, and the lesson in its comments. The file is untrusted.</summary>
-internal sealed partial record ScenarioFile((int Line, string Text)[] Commands, Lesson Lesson)
+internal sealed partial record ScenarioFile((int Line, string Text)[] Commands, Lesson Lesson, string[] Lines)
 {
     /// <summary>The size limit. It leaves space for the recorded output of a long run.</summary>
     public const int BytesMax = 4 * 1024 * 1024;
@@ -37,7 +37,7 @@ internal sealed partial record ScenarioFile((int Line, string Text)[] Commands, 
     public static ScenarioFile Parse(string text)
     {
         var commands = new List<(int Line, string Text)>();
-        var fields = new List<Field>();
+        var (fields, kept) = (new List<Field>(), new List<string>());
         var (lastFieldLine, lessonLines) = (-1, 0);
         foreach (var (number, line) in GoldenFile.Read(text))
         {
@@ -61,6 +61,7 @@ internal sealed partial record ScenarioFile((int Line, string Text)[] Commands, 
                 (lastFieldLine, lessonLines) = (number, lessonLines + 1);
             }
 
+            kept.AddRange(GoldenFile.IsCommand(line) || lastFieldLine == number ? [line] : []);
             if (commands.Count > CommandsMax || lessonLines > LessonLinesMax)
             {
                 throw new ScenarioException(
@@ -70,13 +71,14 @@ internal sealed partial record ScenarioFile((int Line, string Text)[] Commands, 
         }
 
         return commands.Count > 0
-            ? new([.. commands], new Lesson(TextOf(fields, "title"), [.. StepsOf(fields)], TextOf(fields, "summary")))
+            ? new(
+                [.. commands], new(TextOf(fields, "title"), [.. StepsOf(fields)], TextOf(fields, "summary")), [.. kept])
             : throw new ScenarioException("the scenario has no commands; it must start with 'cluster'");
     }
 
-    /// <summary>The commands with their output, as a golden test.</summary>
+    /// <summary>The lesson and the commands with their output, as a golden test.</summary>
     public string ToGolden() => GoldenFile.Run(
-        $"{string.Join('\n', Commands.Select(command => command.Text))}\n{GoldenFile.Separator}\n\n"
+        $"{string.Join('\n', Lines)}\n{GoldenFile.Separator}\n\n"
         + $"# More commands can follow here. End them with a line {GoldenFile.Separator}.\n",
         new Scenario().Execute);
 

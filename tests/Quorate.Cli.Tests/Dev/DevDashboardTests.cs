@@ -80,9 +80,11 @@ public sealed class DevDashboardTests : IDisposable
     {
         using var root = await SendAsync("GET", "/");
         using var page = await SendAsync("GET", "/ui/", ("Sec-Fetch-Site", "same-site"));
+        using var lab = await SendAsync("GET", "/ui/learn/index.html");
         using var key = await SendAsync("GET", "/key/a", ("Quorate-Dashboard", "1"));
 
         Assert.Equal("/ui/#/raft", root.Headers.Location?.OriginalString);
+        Assert.Equal(HttpStatusCode.NotFound, lab.StatusCode);
         Assert.Equal(HttpStatusCode.OK, page.StatusCode);
         Assert.Contains("frame-ancestors 'none'", page.Headers.GetValues("Content-Security-Policy").Single());
         Assert.Equal(HttpStatusCode.ServiceUnavailable, key.StatusCode);

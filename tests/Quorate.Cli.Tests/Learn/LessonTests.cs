@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Quorate.Cli.Learn;
 
@@ -56,8 +57,11 @@ public sealed class LessonTests
         ],
         ["joining"] =
         [
-            ["n1 commits entry 4.*disks of n1 and n2,", "n4 learner t2 commit=4 x=A .*1@1.*4@2:config"],
-            [@"joint configuration", @"appends entry 5", @"voters \{n1, n2, n3, n4\}", "n1 commits entry 6"],
+            ["n1 commits entry 4.*disks of n1 and n2,", "n4 learner t2 commit=4 x=A .*1@1.*4@2:learner"],
+            [
+                "joint configuration", @"appends entry 5 \(joint", @"voters \{n1, n2, n3, n4\}", "n1 commits entry 6",
+                "4@2:learner 5@2:joint 6@2:config",
+            ],
             ["n1 leader t2 commit=6 .*7@2:B n2=7", "x=B at n1: waiting", "!commits"],
         ],
         ["snapshot"] =
@@ -68,7 +72,10 @@ public sealed class LessonTests
         ["lying-disk"] =
         [
             ["x=B succeeded", @"n1 .*4@2:B n2=4", @"n2 .*4@2:B\(not on disk", "!broken"],
-            ["n2 votes for n3", "n3 .*4@3:no-op", "broken: LeaderCompleteness", "broken: StateMachineSafety"],
+            [
+                "n2 votes for n3", "n1 down t2 commit=4 .*4@2:B", "n3 .*4@3:no-op", "broken: LeaderCompleteness",
+                "broken: StateMachineSafety",
+            ],
             ["n3 returns x=A, which is stale", "broken: LinearizableReads"],
         ],
     };
@@ -109,7 +116,11 @@ public sealed class LessonTests
         var goldens = Directory.GetFiles(
             Path.Combine(Checkout.Root, "tests/Quorate.Raft.Tests/scenarios"), "*.golden", SearchOption.AllDirectories);
 
-        var events = Catalog.BuiltIn().Select(one => one.Text!).Concat(goldens.Select(File.ReadAllText))
+        // These duplicate a forwarded write, which the lab rejects.
+        string[] rejected = ["duplicated_forward.golden", "forward_without_room_is_refused_once.golden"];
+
+        var events = Catalog.BuiltIn().Select(one => one.Text!)
+            .Concat(goldens.Where(path => !rejected.Contains(Path.GetFileName(path))).Select(File.ReadAllText))
             .SelectMany(text => Recorder.Record(ScenarioFile.Parse(text)).Frames)
             .SelectMany(frame => frame.Events)
             .ToArray();
@@ -121,6 +132,18 @@ public sealed class LessonTests
         Assert.All(
             events.Select(one => one.Note).Distinct(),
             note => Assert.True(File.Exists(Path.Combine(Checkout.Root, $"docs/raft/{note}.md")), note));
+    }
+
+    [Theory]
+    [MemberData(nameof(Lessons))]
+    public void Saved_lesson_keeps_its_text_and_its_commands(string id)
+    {
+        var saved = ScenarioFile.Parse(Catalog.BuiltIn().Single(one => one.Id == id).Text!).ToGolden();
+
+        Assert.Equal(
+            JsonSerializer.Serialize(Record(id), LabJson.Default.Recording),
+            JsonSerializer.Serialize(Recorder.Record(ScenarioFile.Parse(saved)), LabJson.Default.Recording));
+        Assert.Equal(saved, ScenarioFile.Parse(saved).ToGolden());
     }
 
     private static Recording Record(string id) =>

@@ -68,7 +68,7 @@ public sealed class RewindTests
             5 => $"disk {name} {Pick(["ok", "ok", mayLie ? "lying" : "stalled"])}",
             6 => $"snapshot {name}",
             7 or 8 when frame.Messages.Length > 0 =>
-                $"{Pick(["drop", "delay", "duplicate", "deliver"])} m{Pick(frame.Messages).Id}",
+                Move(Pick(["drop", "delay", "duplicate", "deliver"]), Pick(frame.Messages)),
             9 when leader is not null => $"config {leader.Name} " + (leader.Learners.Contains(name)
                 ? Members(leader.Voters.Append(name).Distinct(), leader.Learners.Except([name]))
                 : Members(leader.Voters.Except([name]), leader.Voters.Contains(name) ? [] : [name])),
@@ -76,6 +76,10 @@ public sealed class RewindTests
         };
 
         T Pick<T>(T[] choices) => choices[random.Below(choices.Length)];
+
+        // The page offers no Duplicate for a forwarded write.
+        static string Move(string verb, MessageView message) =>
+            $"{((verb, message.Type) is ("duplicate", "ForwardedProposals") ? "delay" : verb)} m{message.Id}";
 
         static string Members(IEnumerable<string> voters, IEnumerable<string> learners) =>
             $"voters={string.Join(',', voters)} learners={string.Join(',', learners)}";

@@ -26,6 +26,8 @@ public sealed class ScenarioTests
     [InlineData(Started + "log 1 2", "n1 must be stopped")]
     [InlineData(Started + "config 1 voters=1 learners=1", "a node is listed twice")]
     [InlineData("cluster learners=1;start *;elect 4", "n4 has no election timer")]
+    [InlineData(Started + "elect 1;propose 2;duplicate 2->1", "line 5: a forwarded write cannot be duplicated")]
+    [InlineData(Started + "elect 1;propose 1;propose 2;-duplicate", "line 6: a forwarded write cannot be duplicated")]
     [InlineData("cluster;run 3000;run 1", "line 3: a scenario can run for at most 3000 ticks")]
     [InlineData(Started + "elect 1;propose 1 100000", "more than 200000 steps")]
     [InlineData("cluster learners=1;start *;tick 4 100000;tick 4 100000", "more than 200000 steps")]

@@ -35,6 +35,7 @@ public sealed class DashboardRoutesTests
     [InlineData(true, "/", "*/*", 404)]
     [InlineData(true, "/ui", "*/*", 302)]
     [InlineData(true, "/ui/../status", "*/*", 404)]
+    [InlineData(true, "/ui/learn/index.html", "*/*", 404)]
     [InlineData(true, "/ui/api/events?what=1", "*/*", 400)]
     [InlineData(false, "/", "text/html", 404)]
     [InlineData(false, "/ui/", "text/html", 404)]

@@ -148,6 +148,47 @@ test('acting after a rewind continues from there, and the run can be shared', as
   await expect(button(page, 'Crash')).toHaveCount(0);
 });
 
+test('an unchanged lesson is saved and exported with its questions', async ({ page, learn }, info) => {
+  await page.goto(`${learn.url}#commit`);
+  const scenario = await download(page, 'Save', info.outputPath('run.golden'));
+  await page.locator('input[type=file]').setInputFiles(scenario);
+  await expect(page).toHaveURL(/#file$/);
+  const html = await download(page, 'Export HTML', info.outputPath('run.html'));
+
+  await page.goto(pathToFileURL(html).href);
+  await expect(page.locator('.lab-lesson h2')).toHaveText('Committing a write');
+  await expect(button(page, 'No, the client keeps waiting')).toBeVisible();
+});
+
+test('a phone shows the logs while a lesson plays, and Safety before the controls', async ({ page, learn }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.clock.install({ time: 0 });
+  await page.clock.pauseAt(3_600_000);
+  await page.goto(`${learn.url}#commit`);
+  await button(page, 'No, the client keeps waiting').click();
+
+  await expect(row(page, 'n3')).toBeInViewport();
+  await expect(page.locator('.raft-stage')).toBeInViewport({ ratio: 0.9 });
+  expect((await list(page, 'Safety').boundingBox()).y).toBeLessThan((await row(page, 'Act on').boundingBox()).y);
+});
+
+test('the lab explains why it cannot duplicate a forwarded write or run longer', async ({ page, learn }) => {
+  const load = (text) => page.locator('input[type=file]')
+    .setInputFiles({ name: 'a.golden', mimeType: 'text/plain', buffer: Buffer.from(text) });
+  await page.goto(learn.url);
+
+  await load('-cluster\n-start *\n-elect 1\n-propose 2');
+  await button(page, 'ForwardedProposals n2→n1').click();
+  await expect(page.getByRole('dialog')).toContainText('a real node forwards a write only once');
+  await expect(button(page, 'Duplicate')).toHaveCount(0);
+  await button(page, 'Drop').click();
+
+  await load('# title: At the limit\n-cluster\n-run 3000\n-start *');
+  await expect(page.locator('.lab-lesson h2')).toHaveText('At the limit');
+  await button(page, 'Play').click();
+  await expect(page.locator('.toast')).toContainText('A scenario can run for at most 3000 ticks. Rewind, or reload');
+});
+
 test('the text of a loaded file stays text, and a bad file gets an error', async ({ page, learn }) => {
   const title = '</script><img src=x onerror=alert(1)>';
   const load = (text) => page.locator('input[type=file]')

@@ -21,7 +21,7 @@ internal static class DashboardFiles
     private static readonly Lazy<FrozenDictionary<string, StaticFile>> Files = new(Load);
 
     /// <summary>Whether the dashboard has a file with this name. An empty name means the main page.</summary>
-    public static bool Contains(string name) => Find(name) is not null;
+    public static bool Contains(string name) => Find(name, hasLab: false) is not null;
 
     /// <summary>The text of a file that is known to exist.</summary>
     public static string ReadText(string name) => Encoding.UTF8.GetString(Files.Value[name].Bytes);
@@ -29,10 +29,11 @@ internal static class DashboardFiles
     /// <summary>Sends a file, or 304 if the browser has it, or 404.</summary>
     /// <param name="http">A GET or HEAD request.</param>
     /// <param name="name">The path under <c>/ui/</c>.</param>
-    public static async Task ServeAsync(HttpContext http, string name)
+    /// <param name="hasLab">Whether this server has the API that the files under <c>learn/</c> need.</param>
+    public static async Task ServeAsync(HttpContext http, string name, bool hasLab = false)
     {
         var (response, headers) = (http.Response, http.Response.Headers);
-        if (Find(name) is not { } file)
+        if (Find(name, hasLab) is not { } file)
         {
             response.StatusCode = StatusCodes.Status404NotFound;
             return;
@@ -62,7 +63,9 @@ internal static class DashboardFiles
         }
     }
 
-    private static StaticFile? Find(string name) => Files.Value.GetValueOrDefault(name is "" ? "index.html" : name);
+    private static StaticFile? Find(string name, bool hasLab) =>
+        !hasLab && name.StartsWith("learn/", StringComparison.Ordinal) ? null
+        : Files.Value.GetValueOrDefault(name is "" ? "index.html" : name);
 
     private static FrozenDictionary<string, StaticFile> Load()
     {

@@ -19,7 +19,8 @@ await start().catch((error) => document.body.append(h('main', { class: 'lab-fail
 async function start() {
   let catalog = await readCatalog();
   const wanted = () => catalog.find(({ id }) => `#${id}` === location.hash) ?? catalog[0];
-  const runOf = async (/** @type {CatalogEntry} */ one) => new Run(one.recording ?? await record(one.text ?? ''));
+  const runOf = async (/** @type {CatalogEntry} */ { recording, text = '' }) =>
+    new Run(recording ?? await record(text), text);
   let entry = wanted();
   const lab = new Lab(await runOf(entry), render);
   const page = createPage(lab);
@@ -47,10 +48,10 @@ async function start() {
 
   /** @param {File} file */
   async function load(file) {
-    const recording = await record(file);
-    entry = { id: 'file', title: recording.lesson.title || file.name, isLesson: false, recording };
+    const [recording, text] = [await record(file), new Blob([await file.arrayBuffer()])];
+    entry = { id: 'file', title: recording.lesson.title || file.name, isLesson: false, recording, text };
     catalog = [...catalog.filter(({ id }) => id !== 'file'), entry];
-    lab.run = new Run(recording);
+    lab.run = new Run(recording, text);
     history.pushState(null, '', '#file');
   }
 
@@ -76,7 +77,7 @@ function fileButtons(lab, load) {
     },
   });
   const save = (/** @type {'save' | 'export'} */ verb, /** @type {string} */ name) =>
-    () => lab.pause(() => download(verb, lab.run.commandsUpTo(lab.run.end), name));
+    () => lab.pause(() => download(verb, lab.run.scenario, name));
   const small = true;
   return [
     input,
@@ -100,7 +101,7 @@ function createPage(lab) {
   const safety = h('ul', { class: 'lab-safety', 'aria-label': 'Safety properties' });
   const events = h('ol', { class: 'raft-timeline', 'aria-label': 'Events', tabindex: 0 });
   const cluster = card({ flush: true, class: 'lab-cluster' }, stage.element, caption, playback.element, requests);
-  const lesson = createLessonCard(lab, cluster);
+  const lesson = createLessonCard(lab, [logs, cluster]);
   const hint = (/** @type {string} */ text) => h('span', { class: 'hint' }, text);
   return {
     focus: lesson.focus,

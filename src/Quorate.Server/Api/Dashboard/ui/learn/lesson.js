@@ -13,9 +13,9 @@ import { isOffline } from './server.js';
 
 /**
  * @param {import('./lab.js').Lab} lab
- * @param {Element} stage It is scrolled into view when a step starts to play.
+ * @param {Element[]} watched They are scrolled into view when a step starts to play. The last has priority.
  */
-export function createLessonCard(lab, stage) {
+export function createLessonCard(lab, watched) {
   const element = h('section', { class: 'card lab-lesson', 'aria-label': 'Lesson' });
   const find = (/** @type {string} */ selector) => /** @type {HTMLElement | null} */ (element.querySelector(selector));
   const focus = () => find('h2')?.focus();
@@ -30,7 +30,7 @@ export function createLessonCard(lab, stage) {
     });
     await lab.play();
     find('.lab-next button')?.focus({ preventScroll: true });
-    if (lab.isPlaying) stage.scrollIntoView({ block: 'nearest' });
+    if (lab.isPlaying) watched.forEach((part) => part.scrollIntoView({ block: 'nearest' }));
   }
 
   /** @param {Place} place */

@@ -10,7 +10,7 @@ const cellsMin = 8;
 const cellsMax = 12;
 
 /** @type {Record<string, string>} The labels of Raft's own entries, in narrow cells. */
-const shortLabels = { config: 'cfg', 'no-op': 'nop' };
+const shortLabels = { config: 'cfg', learner: 'lrn', joint: 'jnt', 'no-op': 'nop' };
 
 export function logLegend() {
   return h('span', { class: 'hint raft-log-legend' },
@@ -51,7 +51,7 @@ function lastOf({ entries, trimmed }) {
 /** @param {LabNode} node */
 function facts({ term, vote, isVoteUnsynced, timer, disk }) {
   return [
-    h('span', { class: isVoteUnsynced ? 'is-unsynced' : null, title: isVoteUnsynced && 'Not on disk' },
+    h('span', { class: isVoteUnsynced ? 'lab-unsynced' : null, title: isVoteUnsynced && 'Not on disk' },
       `term ${term}, ${vote ? `voted ${vote}` : 'no vote'}`),
     timer !== undefined && h('span', {}, `timer ${timer}`),
     disk !== 'ok' && badge(`Disk ${disk}`, 'danger'),
@@ -80,8 +80,7 @@ function cell(node, index, isNarrow) {
 
   if (!entry) return h('span', { class: 'raft-entry' });
 
-  // The commit index is not on disk, so a node that is down does not know it.
-  const status = node.role === 'down' ? 'stored' : index <= node.commit ? 'committed' : 'uncommitted';
+  const status = index <= node.commit ? 'committed' : 'uncommitted';
   const short = shortLabels[entry.label];
   return h('span', {
     class: `raft-entry is-${status}${entry.isDurable ? '' : ' is-unsynced'}`,

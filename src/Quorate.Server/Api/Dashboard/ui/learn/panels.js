@@ -14,7 +14,7 @@ const properties = [
   ['LogMatching', 'Log Matching', 'If two logs have an entry with the same index and term, they are equal up to it.'],
   ['LeaderCompleteness', 'Leader Completeness', 'A leader has every entry that was committed in an earlier term.'],
   ['StateMachineSafety', 'State Machine Safety', 'No two nodes apply different entries at the same index.'],
-  ['LinearizableReads', 'Linearizable reads', 'A consistent read sees every write that finished before it began.'],
+  ['LinearizableReads', 'Consistent reads', 'A read with level=consistent sees all writes that finished earlier.'],
 ];
 
 /** @type {Record<string, import('../lib/components.js').Tone>} */

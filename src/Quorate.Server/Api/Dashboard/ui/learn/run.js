@@ -18,8 +18,12 @@ export class Run {
   /** Whether the reader has changed the run before the end of its lesson. */
   hasLeftLesson = false;
 
-  /** @param {Recording} recording */
-  constructor(recording) {
+  /**
+   * @param {Recording} recording
+   * @param {string | Blob} text The scenario that was recorded.
+   */
+  constructor(recording, text) {
+    this.text = text;
     this.original = this.recording = recording;
 
     /** The last frame that belongs to the run. Those after it were only recorded ahead. */
@@ -36,6 +40,11 @@ export class Run {
 
   get frame() {
     return this.recording.frames[this.at];
+  }
+
+  /** The run as a scenario file. While the run is unchanged, that includes its lesson. */
+  get scenario() {
+    return this.recording === this.original ? this.text : this.commandsUpTo(this.end).join('\n');
   }
 
   get isAtExplanation() {
@@ -86,7 +95,10 @@ export class Run {
   /** @param {string[]} commands */
   async #continueWith(commands) {
     const known = this.recording.frames.slice(0, this.at + 1);
-    const next = await record([...this.commandsUpTo(this.at), ...commands].join('\n'), known.length);
+    const next = await record([...this.commandsUpTo(this.at), ...commands].join('\n'), known.length).catch((error) => {
+      const limit = /^line \d+: (.* scenario .* (at most|more than) .*)/.exec(error.message)?.[1];
+      throw limit ? new Error(`${limit}. Rewind, or reload the page to start again.`) : error;
+    });
     this.recording = { ...next, frames: [...known, ...next.frames] };
   }
 }

@@ -17,7 +17,8 @@ import { ApiError, request } from '../lib/api.js';
  *   from: number, to: number}} Step
  * @typedef {{commands: string[], frames: Frame[], lesson: {title: string, steps: Step[], summary: string},
  *   nodes: string[], timerMax: number, stopped?: string}} Recording
- * @typedef {{id: string, title: string, isLesson: boolean, text?: string, recording?: Recording}} CatalogEntry
+ * @typedef {{id: string, title: string, isLesson: boolean, text?: string | Blob,
+ *   recording?: Recording}} CatalogEntry
  */
 
 const embedded = document.getElementById('catalog')?.textContent;
@@ -41,12 +42,12 @@ export async function record(scenario, from = 0) {
 
 /**
  * @param {'save' | 'export'} verb
- * @param {string[]} commands
+ * @param {string | Blob} scenario
  * @param {string} name
  */
-export async function download(verb, commands, name) {
+export async function download(verb, scenario, name) {
   const link = document.createElement('a');
-  link.href = URL.createObjectURL(await (await call(verb, commands.join('\n'))).blob());
+  link.href = URL.createObjectURL(await (await call(verb, scenario)).blob());
   link.download = name;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
