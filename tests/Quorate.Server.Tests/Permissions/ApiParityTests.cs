@@ -128,6 +128,21 @@ public sealed class ApiParityTests(SecuredNode node) : IClassFixture<SecuredNode
         Assert.Equal((OperationEffect.Edit, Auditing.AllCalls), (operation.Effect, operation.Auditing));
     }
 
+    [Fact]
+    public async Task Classify_is_only_delayed_above_a_rate_limit_and_reads_only_what_the_caller_may()
+    {
+        var (user, key) = (await node.AddUserAsync("importer", access: null), Bytes("x/clusters/c/version"));
+        await node.Auth.RoleGrantPermissionAsync(new() { Name = "importer", Perm = new() { Key = key } }, node.Root);
+        await new PoliciesClient(node.Channel).SetAsync(
+            new() { User = new() { User = "importer", MaxRequestsPerSecond = 1 } }, node.Root);
+        var history = new Protocol.V1.History.HistoryClient(node.Channel);
+
+        var responses = await Task.WhenAll(Enumerable.Range(0, 8).Select(
+            _ => history.ClassifyAsync(new() { Keys = { new Protocol.KeyValue { Key = key } } }, user).ResponseAsync));
+
+        Assert.All(responses, static response => Assert.Empty(response.Skipped));
+    }
+
     private static string Json(string fields) => Regex.Replace(
         $"{{{fields}}}", @"<(\w+)>", static text => $"'{Bytes(text.Groups[1].Value).ToBase64()}'").Replace('\'', '"');
 

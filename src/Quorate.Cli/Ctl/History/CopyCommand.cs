@@ -39,16 +39,21 @@ internal static class CopyCommand
                 IncludeLeased = rules.IncludeLeased,
             };
             var edit = new Mvcc.KeyEdit.Copy(from, to, copy.IsPrefix, isMove, copy.Overwrite);
-            List<string> shown = [];
+            var (shown, busyWait) = (new List<string>(), TimeSpan.Zero);
             if (copy is { IsPrefix: true, DryRun: false } && !call.WantsJson
                 && (FolderPrefix.EndsInName(from) || FolderPrefix.EndsInName(to)))
             {
                 var plan = await SendAsync(call, edit, copy with { DryRun = true }, cancellationToken);
                 shown = PrefixCheck.OfPlan(edit, plan);
                 await prompt.WarnAsync(call, shown, parsed.GetValue(yes), cancellationToken);
+
+                // The preview may have used up the user's rate limit.
+                busyWait = TimeSpan.FromSeconds(3);
             }
 
-            var done = await SendAsync(call, edit, copy, cancellationToken);
+            var done = await Retry.RunAsync(
+                () => SendAsync(call, edit, copy, cancellationToken), e => e.IsBusy ? busyWait : TimeSpan.Zero,
+                cancellationToken);
             var report = new EditReport(
                 call, done with { Warnings = [.. PrefixCheck.OfPlan(edit, done).Union(done.Warnings).Except(shown)] });
             if (copy.DryRun)

@@ -45,7 +45,8 @@ internal static class PrefixComparison
                 client => client.Kv.GetAsync(keys, new() { KeysOnly = true, Limit = 1 }, cancellationToken),
                 cancellationToken);
             return found.First is not null ? found.Header : throw new CommandException(
-                $"no key {(keys.IsOneKey ? "is named" : "starts with")} {DiffPrinter.Quote(keys.Key)}; check the name")
+                $"no key {(keys.IsOneKey ? "is named" : "starts with")} {DiffPrinter.Quote(keys.Key)}; check the name"
+                + (keys.IsOneKey ? "" : " and its separator"))
             {
                 Code = "not_found",
             };

@@ -46,7 +46,7 @@ internal static class DashboardRoutes
             Row("ui_history", "/ui/api/keys/history", "GET", Op.History, browse.HistoryAsync, HttpAudit.Keys),
             Row("ui_value", "/ui/api/keys/value", "GET", Op.Range, browse.ValueAsync, HttpAudit.Keys),
             Row("ui_compare", "/ui/api/compare", "GET", Op.History, api.History.Compare(), HttpAudit.Compared),
-            Row("ui_classify", "/ui/api/classify", "POST", Op.PostedHistory, api.History.Classify()),
+            Row("ui_classify", "/ui/api/classify", "POST", Op.PostedClassify, api.History.Classify()),
             Row("ui_leases", "/ui/api/leases", "GET", Op.Browse, browse.LeasesAsync),
             Row("ui_locks", "/ui/api/locks", "GET", Op.Browse, browse.LocksAsync),
 

@@ -104,7 +104,7 @@ internal static class RpcTable
             Rpc<V1.RevertRequest>("Revert", Op.Revert, null,
                 static r => HistoryService.ToEdit(r) is { } edit ? AuditTargets.Of(edit) : null),
             Rpc<V1.CopyRequest>("Copy", Op.Copy, null, static r => AuditTargets.Of(HistoryService.ToEdit(r))),
-            Rpc<V1.ClassifyRequest>("Classify", Op.History, null,
+            Rpc<V1.ClassifyRequest>("Classify", Op.Classify, null,
                 static r => r.Keys is [var first, ..] ? Keys(first.Key) : null),
             Rpc<V1.PurgeRequest>("Purge", Op.Purge, null, static r => Keys(r.Key, r.RangeEnd))),
         .. Service("quorate.v1.Transactions", "",

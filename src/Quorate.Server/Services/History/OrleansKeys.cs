@@ -8,7 +8,7 @@ namespace Quorate.Server.Services;
 /// </summary>
 internal static class OrleansKeys
 {
-    /// <summary>Under a custom prefix, the version key is recognized by the rows beside it in the view.</summary>
+    /// <summary>Under a custom prefix, the version key is recognized by the readable rows beside it.</summary>
     public static bool IsMembership(ReadOnlySpan<byte> key, ReadView? view)
     {
         var folder = Split(key, out var name);
@@ -25,6 +25,7 @@ internal static class OrleansKeys
         IsRow(key) ? new KeySpan((byte[])[.. Split(Split(key, out _), out _), .. "/version"u8]) : null;
 
     private static bool HasRows(ReadView? view, byte[] prefix) => view is not null
+        && view.Scope?.CanRead(prefix, KeyRange.PrefixEnd(prefix)) != false
         && view.History.Keys(new(prefix, KeyRange.PrefixEnd(prefix))).Take(1).Any(static row => IsRow(row.Key));
 
     // A row is named IP:PORT@GENERATION.

@@ -84,6 +84,9 @@ internal static class OperationTable
         BrowseStream = Browse with { Accounting = Waits },
         StaticContent = new(Anyone, Read, Ignore, Timed, Denials, AnyMember),
 
+        // A large import sends many of these before its first write.
+        Classify = History with { OverRate = Delay },
+
         // It only reads, but counts as a write so that pages of other origins cannot send this POST either.
-        PostedHistory = History with { Effect = Write };
+        PostedClassify = Classify with { Effect = Write };
 }

@@ -36,10 +36,8 @@ export function compareFolder(prefix) {
   return askAndReview({ title, confirm: 'Compare', content: other.element }, async (signal) => {
     const [to, unchanged] = [other.value(), 'The folders have the same keys and values.'];
     const { count, writeAccess } = await read('keys', { prefix: toBase64Url(to), flat: true, limit: 1 }, signal);
-    if (count === 0) {
-      throw new Error(`The folder ${describe(to)} has no keys that you may read. Check its name, or use Copy to `
-        + 'create it.');
-    }
+    const message = `The folder ${describe(to)} has no keys that you may read. Check its name.`;
+    if (count === 0 && writeAccess !== 'all') throw new Error(message);
 
     return writeAccess === 'all' ? {
       title: `Promote ${describe(prefix)} to ${describe(to)}`,
@@ -47,7 +45,10 @@ export function compareFolder(prefix) {
       selected: 'none',
       intro: ['Select the differences to apply to ', nameText(to), '.'],
       unchanged,
-      plan: () => planEdit('copy', { ...copyOf(prefix, to), overwrite: true, prune: true }, signal),
+      async plan() {
+        const plan = await planEdit('copy', { ...copyOf(prefix, to), overwrite: true, prune: true }, signal);
+        return count === 0 ? { ...plan, warnings: [{ message }, ...plan.warnings ?? []] } : plan;
+      },
     } : {
       title: `${title} with ${describe(to)}`,
       verb: 'Promote',
