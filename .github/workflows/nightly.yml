@@ -13,4 +13,4 @@ jobs:
   nightly:
     uses: ./.github/workflows/stages.yml
     with:
-      stages: '["archives", "seeds", "mutants", "fuzz", "timing", "long-faults", "clients", "bench"]'
+      stages: '["archives", "seeds", "mutants", "fuzz", "timing", "long-faults", "clients", "bench", "instructions"]'
