@@ -8,8 +8,7 @@ internal static class ImportPrefixes
     /// <summary>Adds the warnings that a copy would get to the reader. Returns whether a slash is missing.</summary>
     public static bool Check(DumpReader reader, ImportSource source, byte[] prefix, byte[]? stripped)
     {
-        // ImportSource warns if the prefix and a key run together.
-        if (reader.Warnings.Any(static warning => warning.Contains("--prefix does not end", StringComparison.Ordinal)))
+        if (source.JoinsPrefix)
         {
             return true;
         }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Quorate.Cli.Common;
 using Quorate.Client;
+using Quorate.Server.Services;
 
 namespace Quorate.Cli.Ctl.Dumps;
 
@@ -27,6 +28,9 @@ internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? str
 
     /// <summary>Distinct, and in key order.</summary>
     public IReadOnlyList<ImportKey> Keys => _keys;
+
+    /// <summary>Whether the prefix and a key run together without a separator, which gets a warning.</summary>
+    public bool JoinsPrefix { get; private set; }
 
     public int PrefixLength => prefix.Length;
 
@@ -64,8 +68,9 @@ internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? str
 
         var first = _keys.FirstOrDefault() ?? throw reader.Fault("it has no key/value pairs");
         if (EndsInName(prefix) && !EndsInName(_stripped)
-            && PruneScope.IsInName(first.Key.ElementAtOrDefault(prefix.Length)))
+            && FolderPrefix.IsInName(first.Key.ElementAtOrDefault(prefix.Length)))
         {
+            JoinsPrefix = true;
             reader.Warn(first.Line, $"--prefix does not end with a separator, so the key becomes {Quote(first.Key)}");
         }
 
@@ -99,7 +104,7 @@ internal sealed class ImportSource(DumpReader reader, byte[] prefix, byte[]? str
         }
     }
 
-    private static bool EndsInName(byte[] text) => text is [.., var last] && PruneScope.IsInName(last);
+    private static bool EndsInName(byte[] text) => text is [.., var last] && FolderPrefix.IsInName(last);
 
     private void RemoveDuplicates()
     {

@@ -11,9 +11,6 @@ internal sealed record PruneScope(byte[] Prefix, bool IsAmbiguous)
 {
     public KeyRange Keys => KeyRange.Prefix(Prefix);
 
-    /// <summary>Whether a byte continues a name, rather than separating two names.</summary>
-    public static bool IsInName(byte character) => FolderPrefix.IsInName(character);
-
     /// <summary>A prefix that ends in a name means that folder, if all keys of the file are in it.</summary>
     public static PruneScope Of(byte[] prefix, IReadOnlyList<ImportKey> keys, bool isConfirmed)
     {
@@ -25,7 +22,7 @@ internal sealed record PruneScope(byte[] Prefix, bool IsAmbiguous)
         byte[][] folders = [[.. prefix, (byte)'/'], [.. prefix, (byte)':']];
         return Array.Find(folders, folder => keys.All(one => one.Key.AsSpan().StartsWith(folder))) is { } found
             ? new(found, IsAmbiguous: false)
-            : new(prefix, IsAmbiguous: IsInName(prefix[^1]) && !isConfirmed);
+            : new(prefix, IsAmbiguous: FolderPrefix.IsInName(prefix[^1]) && !isConfirmed);
     }
 
     /// <exception cref="CommandException">The plan deletes a key that may belong to a neighbor.</exception>
