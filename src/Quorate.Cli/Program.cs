@@ -1,5 +1,7 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Serve;
+using Quorate.Cli.Terminal;
 using Quorate.Storage;
 
 namespace Quorate.Cli;

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Architecture.Tests;
 
-/// <summary>The executable has nine folders, and dependencies between them point one way.</summary>
+/// <summary>The folders of the executable are layers, so dependencies between them point one way.</summary>
 public sealed partial class CliLayersTests
 {
     private const string Project = "src/Quorate.Cli";
@@ -10,15 +10,21 @@ public sealed partial class CliLayersTests
     // A folder may use only folders of a lower layer, so there can be no cycle.
     private static readonly Dictionary<string, int> Layers = new()
     {
-        ["Common"] = 0,
-        ["Serve"] = 1,
-        ["Ctl"] = 1,
-        ["Certs"] = 1,
-        ["Dev"] = 2,
-        ["Learn"] = 2,
-        ["Offline"] = 2,
-        ["Shell"] = 2,
-        ["Help"] = 3,
+        ["Text"] = 0,
+        ["Platform"] = 1,
+        ["Errors"] = 2,
+        ["Terminal"] = 3,
+        ["Network"] = 3,
+        ["Parsing"] = 4,
+        ["S3"] = 5,
+        ["Serve"] = 6,
+        ["Ctl"] = 6,
+        ["Certs"] = 6,
+        ["Dev"] = 7,
+        ["Learn"] = 7,
+        ["Offline"] = 7,
+        ["Shell"] = 7,
+        ["Help"] = 8,
     };
 
     private static readonly string[] CompositionRoot = ["Program.cs", "QuorateCommand.cs"];
@@ -58,8 +64,8 @@ public sealed partial class CliLayersTests
     // Matches a folder's namespace in a using directive or a qualified name. Also matches the class QuorateCommand by
     // name, because any folder can use it without a using directive.
     [GeneratedRegex(
-        @"(\bCli\.|(?<![\w.]))(?<name>Common|Serve|Ctl|Certs|Dev|Learn|Offline|Shell|Help|QuorateCommand)"
-        + @"(\.[A-Z]|;$)")]
+        @"(\bCli\.|(?<![\w.]))(?<name>Text|Platform|Errors|Terminal|Network|Parsing|S3"
+        + @"|Serve|Ctl|Certs|Dev|Learn|Offline|Shell|Help|QuorateCommand)(\.[A-Z]|;$)")]
     private static partial Regex Reference();
 
     [GeneratedRegex(@"new (HttpClient|\w*Http\w*Handler|TcpClient)\b|Http(Client|Handler) .*new\(|\.ForAddress")]

@@ -8,8 +8,13 @@ namespace Quorate.Architecture.Tests;
 /// </summary>
 public sealed class IoThreadRulesTests
 {
+    // Serve, and the folders that it may use.
+    private static readonly string[] CliFolders =
+        ["Serve", "S3", "Parsing", "Terminal", "Network", "Errors", "Platform", "Text"];
+
     private static IEnumerable<string> NodeFiles => Repository.FilesUnder(
-        ".cs", "src/Quorate.Node", "src/Quorate.Server", "src/Quorate.Cli/Serve", "src/Quorate.Cli/Common");
+        ".cs",
+        ["src/Quorate.Node", "src/Quorate.Server", .. CliFolders.Select(static name => $"src/Quorate.Cli/{name}")]);
 
     [Theory]
     [InlineData(@"new (HttpClient|HttpMessageInvoker|\w*Http\w*Handler)\b|HttpClient\?? \w+ = new\(", "OutgoingHttp")]
@@ -25,7 +30,7 @@ public sealed class IoThreadRulesTests
             .Select(static file => Path.GetFileNameWithoutExtension(file)).Order(StringComparer.Ordinal));
 
     [Theory]
-    [InlineData("src/Quorate.Cli/Common/S3/AwsHttp.cs", ": HttpClientFactory")]
+    [InlineData("src/Quorate.Cli/S3/AwsHttp.cs", ": HttpClientFactory")]
     [InlineData("src/Quorate.Cli/Serve/TraceExport.cs", "HttpClientFactory = ")]
     [InlineData("src/Quorate.Server/Transport/Outgoing/NodeConnection.cs", "HttpClient = ")]
     public void Libraries_are_given_our_http_client(string file, string setting)

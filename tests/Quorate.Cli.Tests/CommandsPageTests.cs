@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
 using Quorate.Cli.Help;
+using Quorate.Cli.Platform;
 using static Quorate.TestKit.GeneratedPage;
 
 namespace Quorate.Cli.Tests;

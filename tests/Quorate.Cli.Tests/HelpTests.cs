@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Common;
 using Quorate.Cli.Help;
+using Quorate.Cli.Parsing;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests;

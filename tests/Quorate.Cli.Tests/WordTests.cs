@@ -1,4 +1,6 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Tests;
 

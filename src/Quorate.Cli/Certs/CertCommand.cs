@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Security.Cryptography;
-using Quorate.Cli.Common;
-using Quorate.Server;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
 using Shared;
 
 namespace Quorate.Cli.Certs;

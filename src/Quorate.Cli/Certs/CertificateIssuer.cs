@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 
 namespace Quorate.Cli.Certs;
 

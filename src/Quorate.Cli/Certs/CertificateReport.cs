@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Net;
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Certs;
 

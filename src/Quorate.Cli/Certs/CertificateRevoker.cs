@@ -1,7 +1,7 @@
 using System.Numerics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 using Quorate.Server;
 using Shared;
 

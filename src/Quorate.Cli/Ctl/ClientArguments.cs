@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Keys;
 using Quorate.Server;
 

@@ -1,8 +1,12 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Cluster;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Network;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Client;
 using Quorate.Client.Admin;
 

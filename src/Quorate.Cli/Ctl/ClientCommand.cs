@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Network;
+using Quorate.Cli.Platform;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl;

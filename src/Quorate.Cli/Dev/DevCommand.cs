@@ -2,9 +2,13 @@ using System.CommandLine;
 using System.Globalization;
 using System.Net;
 using Quorate.Cli.Certs;
-using Quorate.Cli.Common;
 using Quorate.Cli.Dev.Dashboard;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Network;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Serve.Supervised;
+using Quorate.Cli.Terminal;
 
 namespace Quorate.Cli.Dev;
 

@@ -1,7 +1,8 @@
 using System.Diagnostics;
-using Quorate.Cli.Common;
 using Quorate.Cli.Dev.Dashboard;
+using Quorate.Cli.Errors;
 using Quorate.Cli.Serve.Supervised;
+using Quorate.Cli.Terminal;
 
 namespace Quorate.Cli.Dev;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Quorate.Cli.Common;
 using Quorate.Cli.Dev.Dashboard;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Serve.Supervised;
 
 namespace Quorate.Cli.Dev;

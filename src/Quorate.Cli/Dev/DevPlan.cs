@@ -1,5 +1,6 @@
 using Quorate.Cli.Certs;
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Dev;

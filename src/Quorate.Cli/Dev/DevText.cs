@@ -1,4 +1,5 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Dev;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Dev;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Quorate.Cli.Common;
 using Quorate.Cli.Dev.Dashboard;
 using Quorate.Cli.Serve.Supervised;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Dev;
 

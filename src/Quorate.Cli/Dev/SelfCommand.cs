@@ -1,4 +1,4 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Dev;
 

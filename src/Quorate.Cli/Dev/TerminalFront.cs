@@ -1,5 +1,5 @@
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.Typing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 
 namespace Quorate.Cli.Dev;
 

@@ -1,9 +1,12 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Serve;
 using Quorate.Cli.Shell;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Help;
 

@@ -1,7 +1,11 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Network;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Text;
 using Shared;
 
 namespace Quorate.Cli.Learn;

@@ -4,7 +4,7 @@ using Quorate.Raft;
 using Quorate.Server.Api.Dashboard;
 using Quorate.Server.Api.Http;
 using Shared;
-using static Quorate.Cli.Common.LoopbackServer;
+using static Quorate.Cli.Network.LoopbackServer;
 
 namespace Quorate.Cli.Learn;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Quorate.Cli.Common;
+using Quorate.Cli.Text;
 using Shared;
 
 namespace Quorate.Cli.Learn;

@@ -1,4 +1,6 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 
 namespace Quorate.Cli.Offline;
 

@@ -1,4 +1,4 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 using Quorate.Node;
 using Quorate.Storage;
 

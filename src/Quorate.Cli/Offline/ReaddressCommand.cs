@@ -1,5 +1,7 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 using Quorate.Node;
 using Quorate.Server;
 using Quorate.Storage;

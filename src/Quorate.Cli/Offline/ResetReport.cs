@@ -1,6 +1,5 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Terminal;
 using Quorate.Node;
-using Quorate.Raft;
 using Quorate.Storage;
 
 namespace Quorate.Cli.Offline;

@@ -1,4 +1,4 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Storage;
 

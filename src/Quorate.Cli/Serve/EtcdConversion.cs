@@ -1,5 +1,5 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
+using Quorate.Cli.Text;
 using Quorate.Node;
 using Quorate.Server;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Quorate.Cli.Common;
+using Quorate.Cli.Network;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Server;
 using Quorate.Storage;

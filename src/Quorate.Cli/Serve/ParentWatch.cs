@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Serve;
 

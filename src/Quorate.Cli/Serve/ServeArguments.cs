@@ -1,4 +1,3 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Serve.Spellings;
 using Quorate.Server;

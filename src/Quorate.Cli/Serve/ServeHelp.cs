@@ -1,6 +1,6 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Serve.Spellings;
+using Quorate.Cli.Terminal;
 using Quorate.Server;
 
 namespace Quorate.Cli.Serve;

@@ -1,8 +1,10 @@
 using Microsoft.Extensions.Logging;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Serve.Logging;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Serve.Supervised;
+using Quorate.Cli.Text;
 using Quorate.Node;
 using Quorate.Raft;
 using Quorate.Server;

@@ -1,5 +1,6 @@
 using System.Net;
-using Quorate.Cli.Common;
+using Quorate.Cli.Network;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Server;
 using Quorate.Storage;

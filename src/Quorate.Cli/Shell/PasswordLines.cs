@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Users;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Shell;
 

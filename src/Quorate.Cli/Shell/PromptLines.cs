@@ -1,6 +1,6 @@
 using System.Threading.Channels;
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.Typing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 
 namespace Quorate.Cli.Shell;
 

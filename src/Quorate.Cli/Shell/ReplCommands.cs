@@ -1,6 +1,8 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Cluster;
+using Quorate.Cli.Errors;
 using Quorate.Cli.Shell.Commands;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Shell;
 

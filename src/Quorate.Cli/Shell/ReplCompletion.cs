@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Users;
+using Quorate.Cli.Parsing;
 using Quorate.Cli.Shell.Commands;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Shell;

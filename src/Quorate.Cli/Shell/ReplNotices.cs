@@ -1,4 +1,6 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Shell;
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 
 namespace Quorate.Cli.Shell;
 

@@ -1,5 +1,9 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Network;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Shell;

@@ -1,5 +1,7 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Terminal;
 
 namespace Quorate.Cli.Shell;
 

@@ -1,5 +1,6 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Terminal;
 using Quorate.Client;
 
 namespace Quorate.Cli.Shell;

@@ -1,4 +1,5 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
 
 namespace Quorate.Cli.Shell;
 

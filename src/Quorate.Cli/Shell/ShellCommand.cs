@@ -1,6 +1,8 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Network;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Serve;
 using Quorate.Cli.Serve.Spellings;
 using Quorate.Node;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.Http;
-using Quorate.Cli.Common.S3;
+using Quorate.Cli.S3;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Backups;

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using System.Web;
 using Microsoft.AspNetCore.Http;
-using Quorate.Cli.Common.S3;
+using Quorate.Cli.S3;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Cli.Tests.Processes;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Amazon.S3;
-using Quorate.Cli.Common.S3;
+using Quorate.Cli.S3;
 using Quorate.Cli.Tests.Fakes;
 using Xunit.Abstractions;
 

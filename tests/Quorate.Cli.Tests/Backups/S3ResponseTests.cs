@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
-using Quorate.Cli.Common.S3;
+using Quorate.Cli.S3;
 
 namespace Quorate.Cli.Tests.Backups;
 

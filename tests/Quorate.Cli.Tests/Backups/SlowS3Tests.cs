@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using Quorate.Cli.Common.S3;
+using Quorate.Cli.S3;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Cli.Tests.Processes;
 

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
-using Quorate.Cli.Common;
 using Quorate.Cli.Tests.Fakes;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Tests.Cluster;
 

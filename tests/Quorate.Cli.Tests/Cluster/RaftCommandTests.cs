@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Cluster;
 using Quorate.Cli.Tests.Fakes;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Tests.Cluster;
 

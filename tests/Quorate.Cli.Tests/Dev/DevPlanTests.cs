@@ -1,5 +1,5 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Dev;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Tests.Dev;
 

@@ -1,5 +1,6 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Dev;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 
 namespace Quorate.Cli.Tests.Dev;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Tests.Fakes;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.History;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Input;

@@ -1,5 +1,6 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Dumps;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Input;

@@ -1,7 +1,8 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.History;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Keys;

@@ -1,5 +1,5 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Errors;
 
 namespace Quorate.Cli.Tests.Keys;
 

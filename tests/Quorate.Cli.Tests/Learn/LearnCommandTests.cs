@@ -1,6 +1,6 @@
 using System.Net;
-using Quorate.Cli.Common;
 using Quorate.Cli.Learn;
+using Quorate.Cli.Network;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Learn;

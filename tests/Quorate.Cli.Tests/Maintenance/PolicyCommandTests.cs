@@ -1,4 +1,5 @@
 using System.Text;
+using Quorate.Cli.Errors;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Maintenance;
@@ -99,7 +100,7 @@ public sealed class PolicyCommandTests(RealNode node) : IClassFixture<RealNode>
     {
         var run = await RunAsync($"policy {line}");
 
-        Assert.Equal(Common.ExitCodes.Usage, run.ExitCode);
+        Assert.Equal(ExitCodes.Usage, run.ExitCode);
         Assert.Contains(expected, run.Error);
     }
 

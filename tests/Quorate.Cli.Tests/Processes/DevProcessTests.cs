@@ -2,9 +2,10 @@ using System.Diagnostics;
 using System.Net;
 using System.Runtime.Versioning;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Common;
 using Quorate.Cli.Dev;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Tests.Fakes;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Tests.Processes;
 

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Tests.Processes;
 

@@ -1,5 +1,5 @@
 using System.Runtime.Versioning;
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Tests.Processes;
 

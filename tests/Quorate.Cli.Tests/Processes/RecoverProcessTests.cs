@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
 using System.Text.Json;
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Processes;

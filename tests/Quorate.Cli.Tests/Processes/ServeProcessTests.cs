@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.Versioning;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Processes;

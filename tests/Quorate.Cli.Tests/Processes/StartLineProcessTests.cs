@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Runtime.Versioning;
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Tests.Processes;
 

@@ -1,4 +1,4 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 using Quorate.Cli.Shell;
 
 namespace Quorate.Cli.Tests.Repl;

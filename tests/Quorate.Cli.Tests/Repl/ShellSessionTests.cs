@@ -1,6 +1,7 @@
 using System.Text.Json;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
+using Quorate.Cli.Network;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Shell;
 using Quorate.Cli.Tests.Fakes;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Quorate.Cli.Certs;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 using Quorate.Cli.Tests.Fakes;
 
 namespace Quorate.Cli.Tests.Security;

@@ -1,5 +1,5 @@
 using System.Text;
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Client;
 using Quorate.Server;

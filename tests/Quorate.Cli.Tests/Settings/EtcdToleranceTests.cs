@@ -1,6 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 using Quorate.Cli.Serve;
 using Quorate.Cli.Tests.Fakes;
 using Quorate.Node;

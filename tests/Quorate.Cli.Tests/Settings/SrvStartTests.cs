@@ -1,4 +1,5 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Network;
 using Quorate.Cli.Serve;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Tests.Fakes;

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Quorate.Cli;
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
 using Quorate.Client;
 using Shared;
 

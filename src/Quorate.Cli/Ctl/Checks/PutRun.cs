@@ -1,5 +1,5 @@
 using System.Text;
-using Quorate.Cli.Common.Progress;
+using Quorate.Cli.Terminal;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Checks;

@@ -1,5 +1,6 @@
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.Progress;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Client;
 using Quorate.Client.Admin;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
 
 namespace Quorate.Cli.Ctl.Cluster;
 

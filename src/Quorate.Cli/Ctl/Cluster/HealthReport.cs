@@ -1,5 +1,6 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Text;
 using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;

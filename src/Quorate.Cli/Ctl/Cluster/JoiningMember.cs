@@ -1,4 +1,3 @@
-using Quorate.Cli.Common;
 using Quorate.Client;
 using Quorate.Client.Admin;
 

@@ -1,4 +1,4 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Text;
 using Quorate.Client.Admin;
 using Quorate.Raft;
 

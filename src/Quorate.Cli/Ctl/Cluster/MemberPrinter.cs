@@ -1,6 +1,6 @@
-using System.Globalization;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;

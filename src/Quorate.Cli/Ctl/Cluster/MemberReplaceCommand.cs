@@ -1,5 +1,7 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Text;
 using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;

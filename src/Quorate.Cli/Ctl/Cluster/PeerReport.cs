@@ -1,5 +1,5 @@
 using System.Globalization;
-using Quorate.Cli.Common;
+using Quorate.Cli.Terminal;
 using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Cluster;

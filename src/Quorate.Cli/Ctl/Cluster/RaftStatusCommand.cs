@@ -3,7 +3,7 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 using Quorate.Client;
 using Quorate.Client.Admin;
 

@@ -1,5 +1,7 @@
 using System.Globalization;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Client;
 using Quorate.Client.Admin;
 

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using System.Text;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Users;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Ctl.Completion;
 

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Unicode;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Users;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Completion;

@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Common;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;

@@ -1,5 +1,5 @@
 using System.Text;
-using Quorate.Cli.Common;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Ctl.Dumps;
 

@@ -1,4 +1,4 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Ctl.Dumps;
 

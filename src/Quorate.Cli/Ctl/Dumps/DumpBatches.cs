@@ -1,4 +1,4 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;

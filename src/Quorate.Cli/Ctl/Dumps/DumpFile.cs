@@ -1,4 +1,7 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 using Shared;
 
 namespace Quorate.Cli.Ctl.Dumps;

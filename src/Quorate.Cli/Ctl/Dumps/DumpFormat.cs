@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Common;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Ctl.Dumps;
 

@@ -1,7 +1,9 @@
 using System.Text;
 using System.Text.Unicode;
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.Progress;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 
 namespace Quorate.Cli.Ctl.Dumps;
 

@@ -1,6 +1,10 @@
 using System.Text.RegularExpressions;
 using System.Xml;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Ctl.Dumps;
 

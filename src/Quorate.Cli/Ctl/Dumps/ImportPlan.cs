@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.Progress;
 using Quorate.Cli.Ctl.History;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;

@@ -1,3 +1,4 @@
+using Quorate.Cli.Text;
 using Quorate.Server.Services;
 
 namespace Quorate.Cli.Ctl.Dumps;
@@ -15,7 +16,7 @@ internal static class ImportPrefixes
 
         var warnings = stripped is null ? [] : FolderPrefix.CheckCopy(
             stripped, prefix, source.Keys.Select(one => FolderPrefix.Rename(one.Key, prefix, stripped)));
-        warnings.ForEach(warning => reader.Warn(source.Keys[0].Line, Common.TerminalText.Escape(warning)));
+        warnings.ForEach(warning => reader.Warn(source.Keys[0].Line, TerminalText.Escape(warning)));
         return warnings.Count > 0;
     }
 }

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Terminal;
 
 namespace Quorate.Cli.Ctl.Dumps;
 

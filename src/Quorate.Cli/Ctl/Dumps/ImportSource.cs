@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Security.Cryptography;
 using System.Text;
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
 using Quorate.Client;
 using Quorate.Server.Services;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Quorate.Cli.Common;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Ctl.Dumps;
 

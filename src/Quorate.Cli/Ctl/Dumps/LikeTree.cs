@@ -1,4 +1,4 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
 using Entry = (Quorate.Cli.Ctl.Dumps.SettingNode.Value Name, Quorate.Cli.Ctl.Dumps.SettingNode Node);
 
 namespace Quorate.Cli.Ctl.Dumps;

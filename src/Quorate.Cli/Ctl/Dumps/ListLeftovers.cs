@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Quorate.Cli.Common;
+using Quorate.Cli.Terminal;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Dumps;

@@ -1,4 +1,4 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 using Quorate.Client;
 using Quorate.Server.Services;
 

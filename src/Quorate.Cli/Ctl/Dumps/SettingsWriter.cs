@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 
 namespace Quorate.Cli.Ctl.Dumps;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
 using Quorate.Client;
 using Quorate.Server.Services;
 

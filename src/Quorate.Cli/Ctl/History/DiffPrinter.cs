@@ -1,4 +1,6 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.History;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.History;

@@ -1,5 +1,5 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Terminal;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.History;

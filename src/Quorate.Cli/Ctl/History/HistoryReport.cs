@@ -1,4 +1,5 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.History;

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Mirroring;
+using Quorate.Cli.Errors;
 using Quorate.Client;
 using Quorate.Server.Services;
 

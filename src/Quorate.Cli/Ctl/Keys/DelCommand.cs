@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.History;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Ctl.Keys;
 

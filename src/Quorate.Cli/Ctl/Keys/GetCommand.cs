@@ -1,6 +1,8 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;

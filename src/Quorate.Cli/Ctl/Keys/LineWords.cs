@@ -1,4 +1,6 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Ctl.Keys;
 

@@ -1,4 +1,5 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;

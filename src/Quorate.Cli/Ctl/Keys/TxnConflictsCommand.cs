@@ -1,7 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Leases;
+using Quorate.Cli.Errors;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Keys;

@@ -1,6 +1,8 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Cluster;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 using Quorate.Client.Admin;
 
 namespace Quorate.Cli.Ctl.Maintenance;

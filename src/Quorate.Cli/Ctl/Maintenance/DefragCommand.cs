@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Ctl.Maintenance;
 

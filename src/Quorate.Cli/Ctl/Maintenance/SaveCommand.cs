@@ -1,7 +1,9 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.Progress;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Maintenance;

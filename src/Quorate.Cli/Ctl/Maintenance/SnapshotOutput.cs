@@ -1,5 +1,7 @@
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.S3;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.S3;
 using Quorate.Server;
 
 namespace Quorate.Cli.Ctl.Maintenance;

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 
 namespace Quorate.Cli.Ctl.Mirroring;
 

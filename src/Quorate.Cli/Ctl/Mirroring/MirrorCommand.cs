@@ -1,7 +1,9 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Mirroring;

@@ -1,5 +1,6 @@
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.History;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Text;
 using Quorate.Client;
 using Quorate.Server.Services;
 

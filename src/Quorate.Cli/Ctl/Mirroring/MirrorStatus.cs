@@ -1,6 +1,7 @@
 using System.Globalization;
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.Progress;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Mirroring;

@@ -1,6 +1,8 @@
 using System.Diagnostics;
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.Progress;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Mirroring;

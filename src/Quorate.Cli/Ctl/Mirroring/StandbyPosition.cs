@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Mirroring;

@@ -1,5 +1,5 @@
 using System.Text;
-using Quorate.Cli.Common;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Printing;

@@ -1,5 +1,7 @@
 using System.Text.Json;
-using Quorate.Cli.Common;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Ctl.Printing;
 

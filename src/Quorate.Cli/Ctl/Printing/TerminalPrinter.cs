@@ -1,4 +1,4 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Terminal;
 using Quorate.Client;
 
 namespace Quorate.Cli.Ctl.Printing;

@@ -1,4 +1,5 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Ctl.Users;
 

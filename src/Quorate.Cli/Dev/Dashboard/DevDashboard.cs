@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Quorate.Cli.Common;
+using Quorate.Cli.Network;
 using Quorate.Cli.Serve.Supervised;
 
 namespace Quorate.Cli.Dev.Dashboard;

@@ -4,7 +4,7 @@ using Quorate.Cli.Serve.Supervised;
 using Quorate.Server;
 using Quorate.Server.Api.Dashboard;
 using Quorate.Server.Api.Http;
-using static Quorate.Cli.Common.LoopbackServer;
+using static Quorate.Cli.Network.LoopbackServer;
 
 namespace Quorate.Cli.Dev.Dashboard;
 

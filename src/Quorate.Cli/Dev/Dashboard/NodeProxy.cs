@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
-using Quorate.Cli.Common;
 using Quorate.Cli.Certs;
+using Quorate.Cli.Network;
 using Quorate.Cli.Serve.Supervised;
 using Quorate.Server;
 using Quorate.Server.Api.Http;

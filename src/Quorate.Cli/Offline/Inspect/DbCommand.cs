@@ -1,10 +1,14 @@
 using System.CommandLine;
 using System.Text;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Errors;
 using Quorate.Cli.Offline.Salvage;
 using Quorate.Cli.Offline.Snapshots;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Node;
 using Quorate.Storage;
 

@@ -1,5 +1,8 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Text;
 using Quorate.Node;
 using Quorate.Server;
 using Quorate.Storage;

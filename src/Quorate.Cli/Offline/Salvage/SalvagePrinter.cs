@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Quorate.Cli.Common;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Node;
 using Quorate.Storage;
 

@@ -1,8 +1,11 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.S3;
 using Quorate.Cli.Ctl;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.S3;
+using Quorate.Cli.Text;
 using Quorate.Server;
 
 namespace Quorate.Cli.Offline.Snapshots;

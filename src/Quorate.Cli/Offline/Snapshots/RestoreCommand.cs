@@ -1,8 +1,10 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.Progress;
 using Quorate.Cli.Ctl.Maintenance;
 using Quorate.Cli.Ctl.Printing;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Terminal;
 using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Server;

@@ -1,8 +1,10 @@
 using System.IO.Compression;
 using System.IO.Pipelines;
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.Progress;
-using Quorate.Cli.Common.S3;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
+using Quorate.Cli.S3;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Mvcc;
 using Quorate.Server;
 using Quorate.Storage;

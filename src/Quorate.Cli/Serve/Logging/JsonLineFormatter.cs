@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
 using Microsoft.Extensions.Options;
-using Quorate.Cli.Common;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Serve.Logging;
 

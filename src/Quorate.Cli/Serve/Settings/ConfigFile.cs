@@ -1,4 +1,5 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Text;
 using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Settings;

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Quorate.Cli.Common;
+using Quorate.Cli.Network;
 using Quorate.Node;
 using Quorate.Server;
 

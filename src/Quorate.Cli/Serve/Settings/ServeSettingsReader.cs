@@ -1,7 +1,9 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
-using Quorate.Cli.Common;
-using Quorate.Cli.Common.S3;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Network;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.S3;
 using Quorate.Node;
 using Quorate.Server;
 

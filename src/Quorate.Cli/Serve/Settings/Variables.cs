@@ -1,4 +1,6 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
+using Quorate.Cli.Text;
 using Quorate.Server;
 
 namespace Quorate.Cli.Serve.Settings;

@@ -1,4 +1,4 @@
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Server;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Shell.Commands;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.History;
+using Quorate.Cli.Errors;
 
 namespace Quorate.Cli.Shell.Commands;
 

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.IO.Enumeration;
 using System.Text;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Terminal;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;

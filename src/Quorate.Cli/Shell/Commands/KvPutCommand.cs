@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.Leases;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
 using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;

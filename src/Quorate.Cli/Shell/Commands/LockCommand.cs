@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
 using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
+using Quorate.Cli.Text;
 using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;

@@ -1,9 +1,10 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl;
 using Quorate.Cli.Ctl.Cluster;
 using Quorate.Cli.Ctl.Leases;
 using Quorate.Cli.Ctl.Users;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Platform;
 
 namespace Quorate.Cli.Shell.Commands;
 

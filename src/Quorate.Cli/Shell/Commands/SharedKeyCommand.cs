@@ -1,7 +1,8 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
 
 namespace Quorate.Cli.Shell.Commands;
 

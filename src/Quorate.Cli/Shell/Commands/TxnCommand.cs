@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Text;
-using Quorate.Cli.Common;
 using Quorate.Cli.Ctl.History;
 using Quorate.Cli.Ctl.Keys;
+using Quorate.Cli.Errors;
+using Quorate.Cli.Parsing;
+using Quorate.Cli.Platform;
 using Quorate.Client;
 
 namespace Quorate.Cli.Shell.Commands;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Quorate.Cli.Common;
+using Quorate.Cli.Parsing;
 
 namespace Quorate.Cli.Shell.Commands;
 
