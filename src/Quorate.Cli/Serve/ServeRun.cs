@@ -67,7 +67,6 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             var server = await StartAsync(loggers, stop.Token);
             using var collector = IdleCollector.Start(
                 server.Host, server.Services.Supervisor.TimersFor("idle garbage collection"));
-            using var pages = ExecutablePages.ReleaseSoon(server.Services.Supervisor.TimersFor("page release"));
             var guest = Guest?.Invoke(server, stop.Token);
             await Task.WhenAny(server.Stopped, guest ?? parentGone);
             if (guest is not null)
