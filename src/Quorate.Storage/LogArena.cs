@@ -185,13 +185,12 @@ public sealed class LogArena
     /// <summary>The chunks that hold records of a range, each once.</summary>
     private IEnumerable<ArenaChunk> ChunksOf(EntryRange range)
     {
-        ArenaChunk? previous = null;
         for (var index = range.First; index <= range.Last; index = index.Next)
         {
-            if (TryFind(index, out var place) && place.Chunk != previous)
+            if (TryFind(index, out var place))
             {
-                previous = place.Chunk;
                 yield return place.Chunk;
+                index = LogIndex.Max(index, place.Chunk.LastIndex);
             }
         }
     }

@@ -135,7 +135,7 @@ internal static class CommandPolicy
 
         private bool AllowsBranch(IReadOnlyList<TxnOperation> operations)
         {
-            foreach (var operation in operations)
+            foreach (var operation in operations.ToSpan())
             {
                 var isAllowed = operation switch
                 {
@@ -186,8 +186,18 @@ internal static class CommandPolicy
             return lease == 0 || lease == _writableLease;
         }
 
-        private readonly bool CanCompare(IReadOnlyList<TxnCompare> compares) =>
-            CanReadAll(compares.Select(static compare => new KeySpan(compare.Key, compare.RangeEnd)));
+        private readonly bool CanCompare(IReadOnlyList<TxnCompare> compares)
+        {
+            foreach (var compare in compares.ToSpan())
+            {
+                if (!user.CanRead(compare.Key.Span, compare.RangeEnd.Span))
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
 
         private readonly bool CanReadAll(IEnumerable<KeySpan> spans)
         {

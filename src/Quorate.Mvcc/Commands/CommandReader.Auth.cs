@@ -15,7 +15,7 @@ internal partial struct CommandReader
             AuthRowType.Token => new SimpleToken(ReadTokenHash(), Name(), Int64(), (ulong)Int64()),
             _ => null,
         };
-        return Error is null && _rest.IsEmpty ? row : null;
+        return Error is null && Remaining == 0 ? row : null;
     }
 
     private AuthCommand ReadAuth() => (AuthAction)Byte() switch

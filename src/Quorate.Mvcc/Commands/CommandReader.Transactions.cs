@@ -11,7 +11,7 @@ internal partial struct CommandReader
     public Command? ReadWhole(byte kind)
     {
         var command = ReadBody(kind);
-        return Error is null && _rest.IsEmpty ? command : null;
+        return Error is null && Remaining == 0 ? command : null;
     }
 
     private CommitCommand ReadCommit() => new()

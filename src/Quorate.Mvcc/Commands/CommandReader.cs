@@ -1,4 +1,5 @@
-using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Quorate.Mvcc;
@@ -13,24 +14,26 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
     private static readonly UTF8Encoding StrictUtf8 =
         new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    private ReadOnlyMemory<byte> _rest = source;
+    private int _at;
 
     public string? Error { get; private set; }
 
+    private readonly int Remaining => source.Length - _at;
+
     public Command? ReadCommand()
     {
-        var headBytes = CommandHead.TryRead(_rest.Span, out _, out var kind, out _);
+        var headBytes = CommandHead.TryRead(source.Span, out _, out var kind, out _);
         if (headBytes == 0)
         {
             Fail("the command header is truncated or malformed");
             return null;
         }
 
-        _rest = _rest[headBytes..];
+        _at = headBytes;
         var command = ReadBody(kind);
-        if (Error is null && _rest.Length > 0)
+        if (Error is null && Remaining > 0)
         {
-            Fail($"{_rest.Length} unexpected bytes after the command");
+            Fail($"{Remaining} unexpected bytes after the command");
         }
 
         return command;
@@ -40,7 +43,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
     public MemberPublishCommand? ReadMemberPublish() => ReadWhole(CommandFormat.MemberPublish) as MemberPublishCommand;
 
     /// <summary>Reads the entire input as the body of a range operation; null if it is malformed.</summary>
-    public RangeQuery? ReadWholeRange() => ReadRange() is var query && Error is null && _rest.IsEmpty ? query : null;
+    public RangeQuery? ReadWholeRange() => ReadRange() is var query && Error is null && Remaining == 0 ? query : null;
 
     private Command ReadBody(byte kind) => kind switch
     {
@@ -75,7 +78,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
     private LeaseRenewBatchCommand ReadRenewals()
     {
         var isAfterOutage = Choice(1, "cause of a renewal") == 1;
-        var ids = new long[Math.Max(1, _rest.Length / sizeof(long))];
+        var ids = new long[Math.Max(1, Remaining / sizeof(long))];
         for (var at = 0; at < ids.Length; at++)
         {
             ids[at] = Int64();
@@ -172,7 +175,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
     {
         var kind = Byte();
         var length = Length();
-        var end = _rest.Length - length;
+        var end = Remaining - length;
         if (end < 0)
         {
             Fail("an operation is truncated");
@@ -191,7 +194,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
             CommandFormat.Range => new TxnOperation.Range(ReadRange()),
             _ => throw UnknownCommandException.Operation(kind),
         };
-        if (_rest.Length != end)
+        if (Remaining != end)
         {
             Fail("an operation is shorter than its declared length");
         }
@@ -226,7 +229,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         var id = (ulong)Int64();
         var name = Text();
         var count = UInt16();
-        if (count * sizeof(ushort) > _rest.Length)
+        if (count * sizeof(ushort) > Remaining)
         {
             Fail("a list is truncated");
         }
@@ -268,7 +271,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         var flags = Byte();
         if ((flags & ~known) != 0)
         {
-            Fail($"unknown flags {flags}");
+            FailUnknown("flags", flags);
         }
 
         return flags;
@@ -279,7 +282,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         var choice = Byte();
         if (choice > max)
         {
-            Fail($"unknown {what} {choice}");
+            FailUnknown(what, choice);
             return 0;
         }
 
@@ -289,7 +292,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
     private int Count(int bytesEach)
     {
         var count = Length();
-        if ((long)count * bytesEach > _rest.Length)
+        if ((long)count * bytesEach > Remaining)
         {
             Fail("a list is truncated");
         }
@@ -299,8 +302,7 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
 
     private int Length()
     {
-        var bytes = Bytes(sizeof(uint)).Span;
-        var length = bytes.IsEmpty ? 0 : BinaryPrimitives.ReadUInt32LittleEndian(bytes);
+        var length = UInt32();
         if (length <= int.MaxValue)
         {
             return (int)length;
@@ -310,46 +312,36 @@ internal partial struct CommandReader(ReadOnlyMemory<byte> source)
         return 0;
     }
 
-    private byte Byte()
-    {
-        var bytes = Bytes(1).Span;
-        return bytes.IsEmpty ? (byte)0 : bytes[0];
-    }
+    private byte Byte() => Number<byte>();
 
-    private int UInt16()
-    {
-        var bytes = Bytes(sizeof(ushort)).Span;
-        return bytes.IsEmpty ? 0 : BinaryPrimitives.ReadUInt16LittleEndian(bytes);
-    }
+    private int UInt16() => Number<ushort>();
 
-    private long Int64()
-    {
-        var bytes = Bytes(sizeof(long)).Span;
-        return bytes.IsEmpty ? 0 : BinaryPrimitives.ReadInt64LittleEndian(bytes);
-    }
+    private long Int64() => Number<long>();
 
-    private uint UInt32()
-    {
-        var bytes = Bytes(sizeof(uint)).Span;
-        return bytes.IsEmpty ? 0 : BinaryPrimitives.ReadUInt32LittleEndian(bytes);
-    }
+    private uint UInt32() => Number<uint>();
 
-    private ReadOnlyMemory<byte> Bytes(int length)
+    // Numbers are little endian, like every system that Quorate runs on.
+    private T Number<T>()
+        where T : unmanaged =>
+        TrySkip(Unsafe.SizeOf<T>()) ? MemoryMarshal.Read<T>(source.Span[(_at - Unsafe.SizeOf<T>())..]) : default;
+
+    private ReadOnlyMemory<byte> Bytes(int length) => TrySkip(length) ? source.Slice(_at - length, length) : default;
+
+    private bool TrySkip(int length)
     {
-        if (Error is null && length > _rest.Length)
+        if (Error is not null || length > Remaining)
         {
-            Fail($"expected {length} bytes, but only {_rest.Length} remain");
+            FailTruncated(length);
+            return false;
         }
 
-        if (Error is not null)
-        {
-            return default;
-        }
-
-        var taken = _rest[..length];
-        _rest = _rest[length..];
-        return taken;
+        _at += length;
+        return true;
     }
+
+    private void FailTruncated(int length) => Error ??= $"expected {length} bytes, but only {Remaining} remain";
+
+    private void FailUnknown(string what, byte value) => Error ??= $"unknown {what} {value}";
 
     private void Fail(string because) => Error ??= because;
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
 
@@ -81,6 +82,7 @@ internal unsafe struct IndexNode
     }
 
     /// <summary>The first 8 bytes of a key suffix, zero-padded, as a number with the same sort order.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong HeadOf(ReadOnlySpan<byte> suffix)
     {
         if (suffix.Length >= sizeof(ulong))

@@ -20,7 +20,7 @@ public readonly struct ApplyResult
     public IReadOnlyList<KeyValue> PrevKvs { get => Rest.PrevKvs; init => _details = Rest with { PrevKvs = value }; }
 
     /// <summary>The lease that was granted or renewed.</summary>
-    public Lease Lease { get; init; }
+    public Lease Lease { get => Rest.Lease; init => _details = Rest with { Lease = value }; }
 
     /// <summary>The outcome of a transaction; null for any other command.</summary>
     public TxnResult? Txn { get => Rest.Txn; init => _details = value == Txn ? _details : Rest with { Txn = value }; }
@@ -80,6 +80,8 @@ public readonly struct ApplyResult
         public static readonly Details None = new();
 
         public IReadOnlyList<KeyValue> PrevKvs { get; init; } = [];
+
+        public Lease Lease { get; init; }
 
         public TxnResult? Txn { get; init; }
 

@@ -1,5 +1,5 @@
-using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.InteropServices;
 
 namespace Quorate.Mvcc;
 
@@ -18,18 +18,19 @@ internal struct StateHash(ulong value)
 
     public void Add(long number) => Add((ulong)number);
 
+    /// <summary>Words are read as little endian, like every system that Quorate runs on.</summary>
     public void Add(ReadOnlySpan<byte> bytes)
     {
         Add((ulong)bytes.Length);
         var hash = Value;
-        while (bytes.Length >= sizeof(ulong))
+        var words = MemoryMarshal.Cast<byte, ulong>(bytes);
+        foreach (var word in words)
         {
-            var word = BinaryPrimitives.ReadUInt64LittleEndian(bytes);
             hash = (BitOperations.RotateLeft(hash, 29) ^ word) * Multiplier;
-            bytes = bytes[sizeof(ulong)..];
         }
 
         Value = hash;
+        bytes = bytes[(words.Length * sizeof(ulong))..];
         ulong rest = 0;
         for (var i = 0; i < bytes.Length; i++)
         {

@@ -19,7 +19,10 @@ internal sealed class RootBoard(KvTable table)
     public RevisionLog Log => table.Log;
 
     /// <summary>The most recently published version of the store.</summary>
-    public StoreRoot Current => Volatile.Read(ref _current) ?? throw Disposed();
+    public StoreRoot Current => CurrentOrNull ?? throw Disposed();
+
+    /// <summary>Like <see cref="Current"/>, but null if the state machine is disposed.</summary>
+    public StoreRoot? CurrentOrNull => Volatile.Read(ref _current);
 
     /// <summary>Throws if the state machine is disposed.</summary>
     public void ThrowIfClosed() => _ = Current;

@@ -37,7 +37,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     /// The store's latest state that is visible to readers. Use it only to read the replicated tables. To read keys,
     /// open a read view, which keeps their memory from being freed.
     /// </summary>
-    public StoreRoot Root => Look(static store => store.Board.Current);
+    public StoreRoot Root => Machine.Board.CurrentOrNull ?? Look(static store => store.Board.Current);
 
     /// <summary>The replicated table of cluster members.</summary>
     public MemberTable Members => Look(static store => store.Members);
@@ -49,7 +49,7 @@ internal sealed class StateInUse(StateMachine machine) : IDisposable
     public ClaimTable Claims => Look(static store => store.Claims);
 
     /// <summary>The cluster's feature level, as applied on this member.</summary>
-    public uint FeatureLevel => Look(static store => store.FeatureLevel);
+    public uint FeatureLevel => Root.FeatureLevel;
 
     /// <summary>The store's revision, and that of its last compaction.</summary>
     public (Revision Current, Revision Compact) Revisions =>

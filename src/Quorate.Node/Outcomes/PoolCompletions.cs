@@ -18,6 +18,9 @@ public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
     // there are more, they go to the thread pool in groups of this size or larger.
     private const int BriefItemSize = 128;
 
+    // The time slice is checked after this many quick callbacks.
+    private const int BriefPerClockRead = 4;
+
     /// <inheritdoc/>
     public List<T> Tell<T>(List<T> completions)
         where T : struct, ICompletion
@@ -71,12 +74,12 @@ public sealed class PoolCompletions(int itemsMax) : ICompletionDispatcher
         public void Execute()
         {
             using var burst = completions[from].IsBrief ? Burst.Begin() : default;
-            var since = Stopwatch.GetTimestamp();
+            var (since, stride) = (Stopwatch.GetTimestamp(), completions[from].IsBrief ? BriefPerClockRead : 1);
             do
             {
                 completions[from++].Tell();
             }
-            while (from < to && !Burst.IsSliceOver(since));
+            while (from < to && (from % stride != 0 || !Burst.IsSliceOver(since)));
 
             if (from < to)
             {

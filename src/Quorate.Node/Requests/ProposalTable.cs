@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Quorate.Mvcc;
 using Quorate.Raft;
 
@@ -62,8 +63,8 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
             {
                 Unplace(pending);
                 pending.At = at;
-                pending.SamePlace = _byIndex.GetValueOrDefault(at.Index.Value);
-                _byIndex[at.Index.Value] = pending;
+                ref var head = ref CollectionsMarshal.GetValueRefOrAddDefault(_byIndex, at.Index.Value, out _);
+                (pending.SamePlace, head) = (head, pending);
             }
         }
     }
@@ -185,7 +186,7 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
 
     private void CompleteReplaced(EntryId applied, Completions completions)
     {
-        var placed = _byIndex.GetValueOrDefault(applied.Index.Value);
+        _byIndex.TryGetValue(applied.Index.Value, out var placed);
         while (placed is not null)
         {
             var next = placed.SamePlace;
@@ -239,21 +240,15 @@ internal sealed class ProposalTable(NodeId self, ulong bootNonce)
         }
 
         var index = pending.At.Index.Value;
-        var head = _byIndex.GetValueOrDefault(index);
-        if (!ReferenceEquals(head, pending))
+        _byIndex.Remove(index, out var head);
+        for (var other = head; other is not null && other != pending; other = other.SamePlace)
         {
-            for (var other = head; other is not null; other = other.SamePlace)
-            {
-                other.SamePlace = ReferenceEquals(other.SamePlace, pending) ? pending.SamePlace : other.SamePlace;
-            }
+            other.SamePlace = other.SamePlace == pending ? pending.SamePlace : other.SamePlace;
         }
-        else if (pending.SamePlace is { } next)
+
+        if ((head == pending ? pending.SamePlace : head) is { } rest)
         {
-            _byIndex[index] = next;
-        }
-        else
-        {
-            _byIndex.Remove(index);
+            _byIndex.Add(index, rest);
         }
 
         pending.At = EntryId.Zero;
