@@ -35,41 +35,43 @@ internal sealed class Authenticator(
     /// A certificate identifies its user even while auth is off, so that the user's streams stay open when auth is
     /// enabled.
     /// </remarks>
-    public ValueTask<Caller> AuthenticateAsync(Credentials credentials, CancellationToken cancellationToken)
-    {
-        if (credentials is { Forwarded: not null, Presented.PeerLookup: { } lookup })
-        {
-            return AuthenticateForwardedAsync(credentials, lookup.Value, cancellationToken);
-        }
+    public ValueTask<Caller> AuthenticateAsync(Credentials credentials, CancellationToken cancellationToken) =>
+        TryAuthenticate(credentials) is { } caller ? new(caller)
+        : credentials is { Forwarded: not null, Presented.PeerLookup: { } lookup }
+            ? AuthenticateForwardedAsync(credentials, lookup.Value, cancellationToken)
+            : CheckAsync(credentials, cancellationToken);
 
-        if (credentials is { Token: null, Basic: null })
+    /// <summary>Like <see cref="AuthenticateAsync"/>, but returns null instead of waiting.</summary>
+    public Caller? TryAuthenticate(Credentials credentials)
+    {
+        if (credentials is { Forwarded: not null, Presented.PeerLookup: not null })
         {
-            return new(OfCertificate(credentials));
+            return null;
         }
 
         try
         {
-            return FindKnown(credentials, member.Auth) is { } caller
-                ? new(caller)
-                : CheckAsync(credentials, cancellationToken);
+            return credentials is { Token: null, Basic: null }
+                ? OfCertificate(credentials)
+                : FindKnown(credentials, member.Auth);
         }
         catch (Exception gone) when (gone is MemberRestartingException or ObjectDisposedException)
         {
-            return new(Reject(credentials, Behind));
+            return Reject(credentials, Behind);
         }
     }
 
     // Identifies the caller by the certificate's common name. Credentials with an old auth revision are rejected as
     // outdated, so use the highest possible revision. The certificate then works even if its user is created later.
-    private static Caller OfCertificate(in Credentials credentials) =>
+    private static Caller OfCertificate(Credentials credentials) =>
         credentials.Certificate?.CommonName is { Length: > 0 } name && !AuthTable.IsReserved(name)
             ? Accept(credentials, name, ulong.MaxValue)
             : new Caller(credentials);
 
-    private static Caller Accept(in Credentials credentials, string user, ulong revision) =>
+    private static Caller Accept(Credentials credentials, string user, ulong revision) =>
         new(credentials) { User = user, AuthRevision = revision };
 
-    private static Caller Reject(in Credentials credentials, Failure error) => new(credentials) { Error = error };
+    private static Caller Reject(Credentials credentials, Failure error) => new(credentials) { Error = error };
 
     private async ValueTask<Caller> AuthenticateForwardedAsync(
         Credentials credentials, Task<VerifiedCertificate> sender, CancellationToken cancellationToken) =>
@@ -77,7 +79,7 @@ internal sealed class Authenticator(
 
     // The fast path: identifies the caller without waiting. Returns null if the member must first verify a JWT
     // signature, hash a password, or catch up with the log.
-    private Caller? FindKnown(in Credentials credentials, AuthTable table)
+    private Caller? FindKnown(Credentials credentials, AuthTable table)
     {
         if (!table.IsEnabled)
         {
@@ -104,9 +106,9 @@ internal sealed class Authenticator(
 
     // Whether this token or password has not been seen before while auth was disabled. If so, auth may just have been
     // enabled, and this member must catch up with the log to find out.
-    private bool IsNewWhileOff(in Credentials credentials) => _ignored[SlotOf(credentials, out var code)] != code;
+    private bool IsNewWhileOff(Credentials credentials) => _ignored[SlotOf(credentials, out var code)] != code;
 
-    private int SlotOf(in Credentials credentials, out int code)
+    private int SlotOf(Credentials credentials, out int code)
     {
         code = (int)Crc32C.Of(MemoryMarshal.AsBytes((credentials.Token ?? credentials.Basic!).AsSpan()));
         return code & (_ignored.Length - 1);
@@ -195,7 +197,7 @@ internal sealed class Authenticator(
         return OfClaims(credentials, claims, table);
     }
 
-    private Caller OfClaims(in Credentials credentials, JwtClaims claims, AuthTable table) =>
+    private Caller OfClaims(Credentials credentials, JwtClaims claims, AuthTable table) =>
         !jwt!.IsCurrent(claims) || AuthTable.IsReserved(claims.User) ? Reject(credentials, AuthFailures.InvalidToken)
         : claims.Revision < table.Revision ? Reject(credentials, AuthFailures.OldRevision)
         : Accept(credentials, claims.User, table.Revision);

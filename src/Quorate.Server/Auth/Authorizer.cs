@@ -60,6 +60,17 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
         }
     }
 
+    /// <summary>
+    /// Returns the caller of a key/value request if <see cref="AdmitAsync"/> would admit it without waiting, and
+    /// otherwise null. Nothing is remembered between requests, so each is checked against the latest users.
+    /// </summary>
+    public Caller? TryAdmit(Credentials credentials, Access access) =>
+        access == Access.Scoped && member.CatchUp == CatchUp.Done
+        && authenticator.TryAuthenticate(credentials) is { } caller
+        && Table is var table && (!table.IsEnabled || Check(caller, Privilege.AnyUser, table, view: null) is null)
+            ? caller
+            : null;
+
     /// <summary>Returns null if the caller has the required access, and otherwise the error.</summary>
     public ValueTask<Failure?> AuthorizeAsync(Caller caller, Access access, CancellationToken callerGone) =>
         Table is { IsEnabled: true } table
@@ -90,6 +101,10 @@ internal sealed class Authorizer(IHostedMember member, Authenticator authenticat
             ? CheckAgainAsync(caller, needed, table, denial)
             : default;
     }
+
+    /// <summary>Whether the caller may run a command, according to this member's applied state.</summary>
+    public bool Allows(Caller caller, Command command) =>
+        !Table.IsEnabled || Check(caller, Privilege.Run(command)) is null;
 
     /// <summary>
     /// Checks a permission against this member's applied state. Returns the error, or null if it is granted.

@@ -5,7 +5,7 @@ namespace Quorate.Server;
 
 /// <summary>What a request claims about its sender, and where it comes from. It is not checked yet.</summary>
 /// <param name="Address">The remote address; null for a caller in this process.</param>
-internal readonly record struct Credentials(IPAddress? Address)
+internal sealed record Credentials(IPAddress? Address)
 {
     /// <summary>
     /// The header that a member adds when it forwards a client's request. It identifies the client, either by the user

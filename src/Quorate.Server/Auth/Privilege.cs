@@ -91,7 +91,8 @@ internal readonly struct Privilege
         _ => user.IsRoot,
     };
 
-    private static KeySpan FirstKeysOf(object part) => part switch
+    /// <summary>The first key or range of a command, or of an operation in a transaction.</summary>
+    public static KeySpan FirstKeysOf(object part) => part switch
     {
         PutCommand put => new(put.Key),
         DeleteRangeCommand delete => new(delete.Key, delete.RangeEnd),

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Quorate.Mvcc;
+using Quorate.Storage;
 
 namespace Quorate.Server;
 
@@ -13,6 +14,9 @@ internal record struct RequestUsage
     /// <summary>The prefix of the first key that the request has read or written; empty if there is none.</summary>
     public KeyPrefix Prefix { get; private set; }
 
+    /// <summary>The length of the prefix's first path segment if it has two; otherwise 0.</summary>
+    public int ParentLength { get; private set; }
+
     /// <summary>How long a rate limit has delayed the request. This does not count as server latency.</summary>
     public TimeSpan Delay { get; set; }
 
@@ -23,7 +27,10 @@ internal record struct RequestUsage
     {
         if (Prefix.IsEmpty)
         {
-            Prefix = KeyPrefix.Of(keys.Key.Span is [] or [0] && !keys.RangeEnd.IsEmpty ? "*"u8 : keys.Key.Span);
+            var key = keys.Key.Span;
+            key = key is [] or [0] && !keys.RangeEnd.IsEmpty ? "*"u8 : key;
+            (var length, ParentLength) = KeyPrefix.Measure(key);
+            Prefix = new KeyPrefix(key[..length]);
         }
     }
 }
@@ -34,12 +41,13 @@ internal record struct RequestUsage
 /// </summary>
 internal readonly struct KeyPrefix : IEquatable<KeyPrefix>
 {
+    // With its length, a prefix takes 64 bytes. A larger struct would be copied by a call instead of inline.
     private const int BytesMax = 63;
 
     private readonly Buffer _bytes;
     private readonly byte _length;
 
-    private KeyPrefix(ReadOnlySpan<byte> bytes)
+    public KeyPrefix(ReadOnlySpan<byte> bytes)
     {
         bytes.CopyTo(_bytes);
         _length = (byte)bytes.Length;
@@ -47,27 +55,23 @@ internal readonly struct KeyPrefix : IEquatable<KeyPrefix>
 
     public bool IsEmpty => _length == 0;
 
-    /// <summary>The first path segment if the prefix has two; otherwise empty.</summary>
-    public KeyPrefix Parent =>
-        FolderLength(_bytes[.._length]) is var first && first < _length ? new(_bytes[..first]) : default;
-
-    public static KeyPrefix Of(ReadOnlySpan<byte> key)
+    /// <summary>The length of a key's prefix, and of the prefix's first segment if it has two.</summary>
+    public static (int Prefix, int Parent) Measure(ReadOnlySpan<byte> key)
     {
         key = key[..Math.Min(key.Length, BytesMax)];
         var first = FolderLength(key);
-        return new(first == 0 ? key : key[..(first + FolderLength(key[first..]))]);
+        return first == 0 ? (key.Length, 0)
+            : FolderLength(key[first..]) is var second and > 0 ? (first + second, first)
+            : (first, 0);
     }
+
+    public KeyPrefix Truncate(int length) => new(_bytes[..length]);
 
     public bool Equals(KeyPrefix other) => _bytes[.._length].SequenceEqual(other._bytes[..other._length]);
 
     public override bool Equals(object? obj) => obj is KeyPrefix other && Equals(other);
 
-    public override int GetHashCode()
-    {
-        var hash = new HashCode();
-        hash.AddBytes(_bytes[.._length]);
-        return hash.ToHashCode();
-    }
+    public override int GetHashCode() => (int)Crc32C.Of(_bytes[.._length]);
 
     public override string ToString() => Encoding.UTF8.GetString(_bytes[.._length]);
 

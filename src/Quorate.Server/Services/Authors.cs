@@ -25,13 +25,17 @@ internal sealed class Authors(AdminGuard guard)
     /// <summary>
     /// Returns the author: the caller's user if it has one, otherwise its address, otherwise the server itself.
     /// </summary>
-    public ValueTask<CallerAuthor> OfAsync(Caller caller, CancellationToken callerGone) => caller switch
+    public ValueTask<CallerAuthor> OfAsync(Caller caller, CancellationToken callerGone) => TryFind(caller) is { } author
+        ? new(author)
+        : OfForwardedAsync(caller, caller.Credentials.Address!, caller.Credentials.ForwardedFor!, callerGone);
+
+    /// <summary>Like <see cref="OfAsync"/>, but null for a forwarded request, whose sender must be checked.</summary>
+    public CallerAuthor? TryFind(Caller caller) => caller switch
     {
-        { User: { } user } => new(Find(user)),
-        { Credentials: { Address: { } sender, ForwardedFor: { } client } } =>
-            OfForwardedAsync(caller, sender, client, callerGone),
-        { Credentials.Address: { } address } => new(Find(address)),
-        _ => new(Server),
+        { User: { } user } => Find(user),
+        { Credentials: { Address: not null, Forwarded: not null, ForwardedFor: not null } } => null,
+        { Credentials.Address: { } address } => Find(address),
+        _ => Server,
     };
 
     private static CallerAuthor Encode(object source)

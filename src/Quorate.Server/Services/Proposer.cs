@@ -24,6 +24,10 @@ internal sealed class Proposer(
     /// <summary>Tracks how stale the local state may be. Each applied write proves that the state is current.</summary>
     public Freshness Freshness { get; } = new(member);
 
+    private bool LacksStamps => member.FeatureLevel is > 0 and < Stamp.FirstLevel;
+
+    private bool LacksLeader => member.Raft.Leader == NodeId.None;
+
     /// <summary>
     /// Proposes an auth command before the member serves. It is anonymous, so apply rejects it once authentication is
     /// enabled.
@@ -58,36 +62,38 @@ internal sealed class Proposer(
             return denial;
         }
 
-        if (backlog.IsTooLongFor(command))
-        {
-            return Backlog.Rejection;
-        }
-
-        if ((options.WriteId is { } id ? WriteIds.HeadOf(id) : RequestIds.HeadOf(options.RequestId.Span))
-            is not { } head)
-        {
-            return WriteIds.Invalid;
-        }
-
-        head = auth.Stamp(head, options.Caller, command);
-
         // These commands create no revision, so they need no author. Lease renewals must not have one: the author goes
         // in the command header, and only renewals with empty headers can be batched into one log entry.
         var author = command is LeaseRenewCommand or LeaseGrantCommand or AuthCommand or AlarmCommand
             ? null
             : await authors.OfAsync(options.Caller, options.CallerGone);
-        if (author is not null && member.FeatureLevel is > 0 and < Stamp.FirstLevel)
+        if (!Create(valid, options, author).TryGet(out var proposal, out var rejection))
+        {
+            return rejection;
+        }
+
+        if (author is not null && LacksStamps)
         {
             await WaitForStampsAsync(options);
         }
 
-        if (member.Raft.Leader == NodeId.None)
+        if (LacksLeader)
         {
             await attempts.WaitForLeaderAsync(options);
         }
 
-        return new Proposal(valid, options, head, author);
+        return proposal;
     }
+
+    /// <summary>
+    /// Like <see cref="PrepareAsync"/>, for a command that writes keys. Returns null instead of waiting or failing.
+    /// </summary>
+    public Proposal? TryPrepare(ValidCommand valid, CallOptions options) =>
+        (member.CheckServing() ?? member.CheckStall()) is null && auth.Allows(options.Caller, valid.Command)
+        && !LacksStamps && !LacksLeader && authors.TryFind(options.Caller) is { } author
+        && Create(valid, options, author).TryGet(out var proposal, out _)
+            ? proposal
+            : null;
 
     /// <summary>
     /// Submits the proposal once. Pass the outcome to <see cref="FinishAsync"/>, which retries if needed.
@@ -102,16 +108,34 @@ internal sealed class Proposer(
     {
         var options = proposal.Options;
         outcome = outcome.IsDone ? outcome : await attempts.SettleAsync(new Attempt(proposal), outcome, options);
-        proposal.Release();
-        if (outcome.IsDone)
-        {
-            Freshness.OnProved(options.Deadline);
-        }
-
-        monitor.Proposed(proposal.Valid.Command, outcome, options);
+        Record(proposal, outcome);
         return Failures.Of(outcome) is { } rejected
             ? causes.Note(rejected, options.Deadline.Elapsed)
             : outcome.Result;
+    }
+
+    /// <summary>Records the final outcome of a proposal, and releases its buffer.</summary>
+    public void Record(Proposal proposal, in ProposeOutcome outcome)
+    {
+        proposal.Release();
+        if (outcome.IsDone)
+        {
+            Freshness.OnProved(proposal.Options.Deadline);
+        }
+
+        monitor.Proposed(proposal.Valid.Command, outcome, proposal.Options);
+    }
+
+    private Outcome<Proposal> Create(ValidCommand valid, CallOptions options, CallerAuthor? author)
+    {
+        if (backlog.IsTooLongFor(valid.Command))
+        {
+            return Backlog.Rejection;
+        }
+
+        return (options.WriteId is { } id ? WriteIds.HeadOf(id) : RequestIds.HeadOf(options.RequestId.Span)) is { } head
+            ? new Proposal(valid, options, auth.Stamp(head, options.Caller, valid.Command), author)
+            : WriteIds.Invalid;
     }
 
     // Waits briefly until the cluster enables the recording of each write's time and author. A new cluster enables that

@@ -62,7 +62,7 @@ internal sealed class RequestMonitor(
     /// <summary>Records the outcome of a proposal.</summary>
     public void Proposed(Command command, in ProposeOutcome outcome, CallOptions options)
     {
-        var (deadline, caller, keys) = (options.Deadline, options.Caller, Privilege.Run(command).FirstKeys);
+        var (deadline, caller, keys) = (options.Deadline, options.Caller, Privilege.FirstKeysOf(command));
         OnKeys(caller, keys);
         if (outcome is { IsDone: true, Result.Error: ApplyError.LimitExceeded })
         {
@@ -117,10 +117,13 @@ internal sealed class RequestMonitor(
         }
     }
 
+    /// <summary>Whether a request that took this long counts as slow.</summary>
+    public bool IsSlow(TimeSpan elapsed) => elapsed > slow;
+
     /// <summary>Logs a completed range request if it was slow.</summary>
     public void Gathered(in KeySpan keys, Caller caller, long bytes, TimeSpan elapsed)
     {
-        if (elapsed > slow && MayLog(time.GetTimestamp()))
+        if (IsSlow(elapsed) && MayLog(time.GetTimestamp()))
         {
             logger.SlowRequest(
                 Describe("read", keys), (long)elapsed.TotalMilliseconds, $"response of {bytes} bytes", NameOf(caller));
@@ -163,7 +166,7 @@ internal sealed class RequestMonitor(
         return $"\"{text.Replace("%2F", "/", StringComparison.Ordinal)}{(key.Length > shown.Length ? "..." : "")}\"";
     }
 
-    private bool IsSlow(in Deadline deadline, long now) => time.GetElapsedTime(deadline.StartedAt, now) > slow;
+    private bool IsSlow(in Deadline deadline, long now) => IsSlow(time.GetElapsedTime(deadline.StartedAt, now));
 
     // Counts a slow request, and returns whether it should also be logged.
     private bool CountSlow(long now)

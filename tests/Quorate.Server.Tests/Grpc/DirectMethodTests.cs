@@ -45,6 +45,7 @@ public sealed class DirectMethodTests(GrpcNode node) : IClassFixture<GrpcNode>
         RangeRequest[] requests =
         [
             get, new(get) { Key = Bytes("missing") }, new(get) { Key = ByteString.Empty },
+            new(get) { Key = Bytes(new string('k', 127)) }, new(get) { Key = Bytes(new string('k', 128)) },
             new(get) { Serializable = true }, new(get) { Limit = 1 }, new(get) { KeysOnly = true },
             new(get) { CountOnly = true }, new(get) { MinModRevision = 1_000_000 },
             new(get) { SortOrder = RangeRequest.Types.SortOrder.Descend },
@@ -97,6 +98,35 @@ public sealed class DirectMethodTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         Assert.Equal(0, await wire.StatusOfAsync(1));
         Assert.Equal(put.Value, Assert.Single((await node.Kv.RangeAsync(new() { Key = put.Key })).Kvs).Value);
+    }
+
+    [Theory]
+    [InlineData(10, 1, 10)]
+    [InlineData(65_535, 20, 65_535)]
+    public async Task Small_responses_respect_the_stream_window_and_the_connection_window(
+        int streamWindow, int gets, int allowedBytes)
+    {
+        await node.PutAsync("windowed", new string('v', 5000));
+        var get = new RangeRequest { Key = Bytes("windowed") };
+        var responseBytes = 5 + (await node.Kv.RangeAsync(get)).CalculateSize();
+        using var wire = await Http2Wire.ConnectAsync(node.Node.ClientUrl, streamWindow, takesAll: false);
+
+        await wire.CallAsync("/etcdserverpb.KV/Range", get.ToByteArray(), gets);
+
+        await ReceiveAsync(allowedBytes);
+        Assert.DoesNotContain(Http2Wire.Data, await wire.SettleAsync());
+        await wire.SendAsync(Http2Wire.Frame(Http2Wire.WindowUpdate, 0, gets == 1 ? 1 : 0, [0, 1, 0, 0]));
+        await ReceiveAsync((gets * responseBytes) - allowedBytes);
+
+        async Task ReceiveAsync(int bytes)
+        {
+            while (bytes > 0)
+            {
+                bytes -= (await wire.NextAsync(Http2Wire.Data)).Payload.Length;
+            }
+
+            Assert.Equal(0, bytes);
+        }
     }
 
     private async Task<long[]> ReadCountersAsync()

@@ -43,6 +43,22 @@ public sealed class WriteCodecTests
         }
     }
 
+    [Fact]
+    public void Response_header_has_the_same_bytes_as_with_protobuf()
+    {
+        var output = new byte[ResponseHeaders.BytesMax];
+        for (var round = 0; round < Rounds; round++)
+        {
+            var (headers, revision, term) = (new ResponseHeaders(Any(), new Raft.NodeId(Any())), (long)Any(), Any());
+
+            var length = headers.WriteToEnd(revision, term, output);
+
+            Assert.Equal(headers.Create(revision, term).ToByteArray(), output[^length..]);
+        }
+
+        ulong Any() => (ulong)_random.NextInt64(long.MinValue, long.MaxValue) >> _random.Next(64);
+    }
+
     private static void AssertAgrees(IWriteCodec<object> codec, Func<byte[]> generate, Func<byte[], Command> parse)
     {
         var decoded = 0;

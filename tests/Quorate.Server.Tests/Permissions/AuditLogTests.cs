@@ -7,7 +7,7 @@ namespace Quorate.Server.Tests.Permissions;
 
 public sealed class AuditLogTests : IDisposable
 {
-    private static readonly AuditEvent Denial = new(default, User: null, "denial", IsDenied: true);
+    private static readonly AuditEvent Denial = new(new(Address: null), User: null, "denial", IsDenied: true);
     private readonly TempFolder _directory = new();
 
     private string LogFile => Path.Combine(_directory.Path, "audit.log");

@@ -52,7 +52,9 @@ internal sealed class SimServer : INodeControl
         var certificate = login is { User: { } user, Token: null } ? new VerifiedCertificate(user, false) : null;
         var credentials = Credentials.Of(source, certificate, login.Token);
         var scope = CallScope.Begin(Services, operation);
-        var (caller, error) = await scope.AdmitAsync(Services, credentials, bytes: 0, deadline: null, default);
+        var (caller, error) = scope.TryAdmit(Services, credentials) is { } admitted
+            ? (admitted, null)
+            : await scope.AdmitAsync(Services, credentials, bytes: 0, deadline: null, default);
         error ??= await serve(caller);
         scope.End(
             Services, caller, bytes: 0, error is null ? CallResult.Ok : CallResult.Failed, operation,

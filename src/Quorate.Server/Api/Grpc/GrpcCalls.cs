@@ -4,6 +4,7 @@ using Quorate.Mvcc;
 using Quorate.Node;
 using Quorate.Protocol;
 using Quorate.Raft;
+using Quorate.Server.Api.Grpc.Marshalling;
 using Quorate.Server.Services;
 using CallOptions = Quorate.Server.Services.CallOptions;
 
@@ -16,8 +17,8 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
     // because the gRPC library enforces the original deadline itself.
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(100);
 
-    // Caches the member id and cluster id for response headers. Both change when the node gets a new identity.
-    private volatile Identity _identity = new(NodeId.None, 0);
+    // Replaced when the node gets a new identity.
+    private volatile ResponseHeaders _headers = new(clusterId: 0, NodeId.None);
 
     /// <summary>Collects the statistics of requests and streams.</summary>
     public RequestMonitor Monitor => services.Monitor;
@@ -122,20 +123,14 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
     public ResponseHeader HeaderAt(Revision revision)
     {
         var raft = services.Cluster.Raft;
-        var identity = _identity;
-        if (identity.Member != raft.Self)
-        {
-            var status = services.Cluster.Status;
-            _identity = identity = new Identity(status.Raft.Self, (ulong)status.ClusterId);
-        }
+        return HeadersOf(raft.Self).Create(revision.Value, raft.HardState.Term.Value);
+    }
 
-        return new ResponseHeader
-        {
-            ClusterId = identity.Cluster,
-            MemberId = identity.Member.Value,
-            Revision = revision.Value,
-            RaftTerm = raft.HardState.Term.Value,
-        };
+    /// <summary>Writes the encoding of <see cref="HeaderAt"/> to the end of a buffer, and returns its length.</summary>
+    public int WriteHeader(Revision revision, Span<byte> output)
+    {
+        var raft = services.Cluster.Raft;
+        return HeadersOf(raft.Self).WriteToEnd(revision.Value, raft.HardState.Term.Value, output);
     }
 
     /// <summary>
@@ -159,5 +154,12 @@ internal sealed class GrpcCalls(ServiceLayer services, TimeProvider time)
         return left < services.UsualTimeout ? left : services.UsualTimeout;
     }
 
-    private sealed record Identity(NodeId Member, ulong Cluster);
+    private ResponseHeaders HeadersOf(NodeId self) =>
+        _headers is var known && known.Member == self ? known : Identify();
+
+    private ResponseHeaders Identify()
+    {
+        var status = services.Cluster.Status;
+        return _headers = new ResponseHeaders((ulong)status.ClusterId, status.Raft.Self);
+    }
 }

@@ -63,35 +63,29 @@ internal sealed class GrpcEdge(
         var span = ServerTraces.AreWanted
             ? ServerTraces.Begin(context.Method[1..], context.RequestHeaders.GetValue(HeaderNames.TraceParent))
             : null;
+        var bytes = request is null ? 0 : CountedMessages.SizeOf(request);
         rpc.Stats.Begin();
         if (request is not null)
         {
-            rpc.Stats.Receive(CountedMessages.SizeOf(request));
+            rpc.Stats.Receive(bytes);
         }
 
         var scope = CallScope.Begin(services, RpcTable.Refine(rpc.Operation, request));
-        return new Call(context, rpc.Stats, scope, request, span);
+        return new Call(context, rpc.Stats, scope, request, bytes, span);
     }
 
     /// <summary>Authenticates the caller, and throws unless this member may serve the call.</summary>
-    public async ValueTask AdmitAsync(Call call)
+    public Task AdmitAsync(Call call)
     {
-        var (context, operation) = (call.Context, call.Scope.Operation);
-        Validate(context, operation);
-        var (caller, denial) = await call.Scope.AdmitAsync(
-            services, GrpcCallers.CredentialsOf(context), call.Bytes, context.Deadline, context.CancellationToken);
-        GrpcCallers.SetCaller(context, caller);
-        if (operation.Effect == OperationEffect.Mixed && services.Limits.HasRate(caller))
+        Validate(call.Context, call.Scope.Operation);
+        var credentials = GrpcCallers.CredentialsOf(call.Context);
+        if (call.Scope.TryAdmit(services, credentials) is not { } caller)
         {
-            denial ??= await CallScope.AdmitTransactionAsync(
-                services.Limits, operation, caller, KvRequests.CommandOf(call.Request), call.Bytes,
-                context.Deadline - time.GetUtcNow().UtcDateTime);
+            return WaitAndAdmitAsync(call, credentials);
         }
 
-        if (denial is not null)
-        {
-            throw GrpcErrors.Of(denial);
-        }
+        GrpcCallers.SetCaller(call.Context, caller);
+        return Task.CompletedTask;
     }
 
     /// <summary>
@@ -139,11 +133,11 @@ internal sealed class GrpcEdge(
     }
 
     /// <summary>Records the end of a unary call with a response of the given size.</summary>
-    public void Succeed(in Call call, int bytes)
+    public void Succeed(Call call, int bytes)
     {
         call.Stats.Send(bytes);
         var elapsed = End(call, StatusCode.OK, sentBytes: bytes);
-        if (call.Request is RangeRequest range)
+        if (services.Monitor.IsSlow(elapsed) && call.Request is RangeRequest range)
         {
             services.Monitor.Gathered(
                 new(range.Key.Memory, range.RangeEnd.Memory), GrpcCallers.CallerOf(call.Context), bytes, elapsed);
@@ -151,7 +145,7 @@ internal sealed class GrpcEdge(
     }
 
     /// <summary>Records the end of a call that has thrown.</summary>
-    public void Fail(in Call call, Exception exception)
+    public void Fail(Call call, Exception exception)
     {
         if (exception is InvariantViolationException)
         {
@@ -164,12 +158,31 @@ internal sealed class GrpcEdge(
         End(call, code, exception as RpcException);
     }
 
-    private static bool MayWrite(in Call call) => call.Scope.Operation.Effect == OperationEffect.Mixed
+    private static bool MayWrite(Call call) => call.Scope.Operation.Effect == OperationEffect.Mixed
         ? KeyNeed.Of(KvRequests.CommandOf(call.Request)!).Any(static need => need.IsWrite)
         : call.Scope.Operation.Effect != OperationEffect.Read;
 
     // Our listener decodes invalid UTF-8 as U+FFFD, so that character indicates invalid input.
     private static bool IsUtf8(string? text) => text?.Contains('\uFFFD') != true;
+
+    private async Task WaitAndAdmitAsync(Call call, Credentials credentials)
+    {
+        var (context, operation) = (call.Context, call.Scope.Operation);
+        var (caller, denial) = await call.Scope.AdmitAsync(
+            services, credentials, call.Bytes, context.Deadline, context.CancellationToken);
+        GrpcCallers.SetCaller(context, caller);
+        if (operation.Effect == OperationEffect.Mixed && services.Limits.HasRate(caller))
+        {
+            denial ??= await CallScope.AdmitTransactionAsync(
+                services.Limits, operation, caller, KvRequests.CommandOf(call.Request), call.Bytes,
+                context.Deadline - time.GetUtcNow().UtcDateTime);
+        }
+
+        if (denial is not null)
+        {
+            throw GrpcErrors.Of(denial);
+        }
+    }
 
     private async Task StreamAsync(ServerCallContext context, Rpc rpc, object? request, Func<Action<Cost>, Task> serve)
     {
@@ -228,7 +241,7 @@ internal sealed class GrpcEdge(
         }
     }
 
-    private TimeSpan End(in Call call, StatusCode status, RpcException? error = null, int sentBytes = 0)
+    private TimeSpan End(Call call, StatusCode status, RpcException? error = null, int sentBytes = 0)
     {
         var (context, request) = (call.Context, call.Request ?? RpcAudit.RequestOf(error));
         var sent = error?.Status ?? new Status(status, "");
@@ -251,7 +264,7 @@ internal sealed class GrpcEdge(
 
     // An exception filter that records the failure and never catches. The gRPC library logs unexpected exceptions and
     // sends the error.
-    private bool IsOnlySeen(in Call call, Exception exception)
+    private bool IsOnlySeen(Call call, Exception exception)
     {
         Fail(call, exception);
         return false;
@@ -260,10 +273,7 @@ internal sealed class GrpcEdge(
     /// <summary>A gRPC method's metrics and its operation.</summary>
     public sealed record Rpc(MethodStats Stats, Operation Operation);
 
-    /// <summary>A call in progress.</summary>
-    public readonly record struct Call(
-        ServerCallContext Context, MethodStats Stats, CallScope Scope, object? Request, Activity? Span)
-    {
-        public long Bytes => Request is null ? 0 : CountedMessages.SizeOf(Request);
-    }
+    /// <summary>A call in progress. <c>Bytes</c> is the size of its request.</summary>
+    public sealed record Call(
+        ServerCallContext Context, MethodStats Stats, CallScope Scope, object? Request, long Bytes, Activity? Span);
 }

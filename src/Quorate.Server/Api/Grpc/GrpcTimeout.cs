@@ -11,8 +11,8 @@ internal static class GrpcTimeout
     /// <summary>The deadline of a call that starts now; null if it has none.</summary>
     public static DateTime? DeadlineOf(string? header) => Read(header) is { } limit ? DateTime.UtcNow + limit : null;
 
-    // The format is digits and a unit, as in 500m. Like Grpc.AspNetCore, this ignores malformed values.
-    private static TimeSpan? Read(ReadOnlySpan<char> text)
+    /// <summary>Reads digits and a unit, as in 500m. Like Grpc.AspNetCore, it ignores malformed values.</summary>
+    public static TimeSpan? Read(ReadOnlySpan<char> text)
     {
         if (text.IsEmpty || !uint.TryParse(text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var count))
         {

@@ -45,7 +45,9 @@ internal sealed class KvCalls(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<Outcome<ApplyResult>> WriteAsync(Command command, CallOptions options) =>
         (await AdmitAsync(command, options)).TryGet(out var write, out var failure)
-            ? await FinishAsync(write, await SubmitAsync(write))
+            ? await SubmitAsync(write) is var first && TryFinish(write, first)
+                ? first.Result
+                : await FinishAsync(write, first)
             : failure;
 
     /// <summary>
@@ -53,54 +55,19 @@ internal sealed class KvCalls(
     /// also call <c>SubmitAsync</c> and <c>FinishAsync</c>. Usually only <c>SubmitAsync</c> waits, so a frontend that
     /// calls the three steps itself avoids allocating an async state machine in this layer.
     /// </summary>
-    public async ValueTask<Outcome<AdmittedWrite>> AdmitAsync(Command command, CallOptions options)
+    public ValueTask<Outcome<AdmittedWrite>> AdmitAsync(Command command, CallOptions options)
     {
         if (!Validate(command, options).TryGet(out var valid, out var fault))
         {
-            return fault;
+            return new(fault);
         }
 
-        if (!options.RequestId.IsEmpty && command is DeleteRangeCommand { PrevKv: true })
-        {
-            return Failure.Invalid(
-                "a delete cannot use both a request id and prev_kv, because the deleted values are not kept for "
-                + "retries");
-        }
-
-        // These commands affect all clients, so they need admin access.
-        if (command is CompactCommand or AlarmCommand or PolicyCommand or PurgeCommand
-            && await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } forbidden)
-        {
-            return forbidden;
-        }
-
-        if (await attempts.WaitUntilServingAsync(options) is { } unavailable)
-        {
-            return unavailable;
-        }
-
-        if (command is ClaimCommand && !await _claims.TryWaitToClaimAsync(options))
-        {
-            return Failures.Of(RefusalReason.Overloaded);
-        }
-
-        if (!(await _quota.AdmitAsync(command, options)).TryGet(out var reserved, out var full))
-        {
-            return full;
-        }
-
-        Proposal? proposal = null;
-        try
-        {
-            var error = await ApplyPrefetch.RunAsync(reads, command, options);
-            return error is null && (await proposer.PrepareAsync(valid, options)).TryGet(out proposal, out error)
-                ? new AdmittedWrite(proposal, reserved)
-                : error;
-        }
-        finally
-        {
-            _quota.Release(proposal is null ? reserved : default);
-        }
+        // Most writes read no stored value, and pass every check at once. The quota comes last, because it reserves.
+        return command is PutCommand or TxnCommand && new ApplyInputs(command).IsEmpty
+            && proposer.TryPrepare(valid, options) is { } proposal
+            && _quota.TryAdmit(command, options, out var reserved)
+                ? new(new AdmittedWrite(proposal, reserved))
+                : WaitAndAdmitAsync(valid, options);
     }
 
     /// <summary>The second step of a write: proposes it, and completes with the outcome of that attempt.</summary>
@@ -115,6 +82,22 @@ internal sealed class KvCalls(
             _quota.Release(write.Reserved);
             throw;
         }
+    }
+
+    /// <summary>
+    /// Replaces <see cref="FinishAsync"/> if the first attempt has succeeded and its result is complete. Returns false,
+    /// and does nothing, in every other case.
+    /// </summary>
+    public bool TryFinish(in AdmittedWrite write, in ProposeOutcome first)
+    {
+        if (first is not { IsDone: true, Result: { Error: ApplyError.None, Pending: null } })
+        {
+            return false;
+        }
+
+        _quota.Release(write.Reserved);
+        proposer.Record(write.Proposal, first);
+        return true;
     }
 
     /// <summary>
@@ -224,6 +207,52 @@ internal sealed class KvCalls(
             }
 
             return new KvHashFound(scan.Result, view.Revision);
+        }
+    }
+
+    private async ValueTask<Outcome<AdmittedWrite>> WaitAndAdmitAsync(ValidCommand valid, CallOptions options)
+    {
+        var command = valid.Command;
+        if (!options.RequestId.IsEmpty && command is DeleteRangeCommand { PrevKv: true })
+        {
+            return Failure.Invalid(
+                "a delete cannot use both a request id and prev_kv, because the deleted values are not kept for "
+                + "retries");
+        }
+
+        // These commands affect all clients, so they need admin access.
+        if (command is CompactCommand or AlarmCommand or PolicyCommand or PurgeCommand
+            && await auth.AuthorizeAsync(options.Caller, Access.Admin, options.CallerGone) is { } forbidden)
+        {
+            return forbidden;
+        }
+
+        if (await attempts.WaitUntilServingAsync(options) is { } unavailable)
+        {
+            return unavailable;
+        }
+
+        if (command is ClaimCommand && !await _claims.TryWaitToClaimAsync(options))
+        {
+            return Failures.Of(RefusalReason.Overloaded);
+        }
+
+        if (!(await _quota.AdmitAsync(command, options)).TryGet(out var reserved, out var full))
+        {
+            return full;
+        }
+
+        Proposal? proposal = null;
+        try
+        {
+            var error = await ApplyPrefetch.RunAsync(reads, command, options);
+            return error is null && (await proposer.PrepareAsync(valid, options)).TryGet(out proposal, out error)
+                ? new AdmittedWrite(proposal, reserved)
+                : error;
+        }
+        finally
+        {
+            _quota.Release(proposal is null ? reserved : default);
         }
     }
 }

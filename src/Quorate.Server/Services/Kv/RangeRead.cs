@@ -5,9 +5,6 @@ namespace Quorate.Server.Services;
 /// <summary>A sink that builds one response.</summary>
 internal interface IResponseSink : IRangeSink
 {
-    /// <summary>Whether the sink rejects values that are larger than <see cref="SendBacklog.LargeBytes"/>.</summary>
-    bool IsSmall => false;
-
     /// <summary>Discards its contents, so that an interrupted read can start again.</summary>
     void Clear();
 }
@@ -17,8 +14,6 @@ internal interface IResponseSink : IRangeSink
 /// </summary>
 internal readonly struct RangeRead(RangeQuery query, IResponseSink sink) : IRead<RangeResult>
 {
-    private static readonly RangeResult Declined = new() { More = true };
-
     /// <inheritdoc/>
     public Privilege Needed => Privilege.Read(query);
 
@@ -37,15 +32,14 @@ internal readonly struct RangeRead(RangeQuery query, IResponseSink sink) : IRead
     }
 
     /// <inheritdoc/>
-    public ReadCost EstimateCost(ReadView view, CallOptions options) =>
-        sink.IsSmall ? ReadCost.Low : ReadCosts.Of(view, options, query);
+    public ReadCost EstimateCost(ReadView view, CallOptions options) => ReadCosts.Of(view, options, query);
 
     /// <inheritdoc/>
     public ValueTask<Outcome<RangeResult>> RunAsync(ReadContext context)
     {
         context.Options.CallerGone.ThrowIfCancellationRequested();
-        return ResidentGet.TryRead(context.View, query, sink, out var miss) is { } got ? new(got)
-            : miss == ResidentGet.Miss.Large && sink.IsSmall ? new(Declined)
+        return ResidentGet.TryRead(context.View, query, sink, out var miss) is { } got
+            ? new(got)
             : FillAsync(context, isKnownCold: miss == ResidentGet.Miss.Cold);
     }
 

@@ -39,40 +39,7 @@ internal sealed class ReadPipeline(
         where TRead : struct, IRead<T>
     {
         var readIndex = await RequestReadIndexAsync(options);
-        return await ContinueAsync<TRead, T>(read, readIndex, options);
-    }
-
-    /// <summary>Opens an authorized view at the requested consistency level. The caller must dispose it.</summary>
-    public ValueTask<Outcome<ReadView>> OpenAsync(Privilege needed, CallOptions options) =>
-        ReadAsync<ViewRead, ReadView>(new(needed), options);
-
-    /// <summary>
-    /// Requests a read index, unless the read needs none. This is the first half of <see cref="ReadAsync"/>, and
-    /// usually the only part that waits.
-    /// </summary>
-    public ValueTask<ReadOutcome> RequestReadIndexAsync(CallOptions options) =>
-        options.Level == ReadLevel.Stale || options.IsConfirmed ? new(Confirmed)
-        : member.CheckStall() is not null ? new(Skipped)
-        : attempts.FirstAsync<ReadIndexRequest, ReadOutcome>(default, options);
-
-    /// <summary>
-    /// The second half of a read, after the read index request. It completes synchronously for a small read of values
-    /// that are in memory.
-    /// </summary>
-    public async ValueTask<Outcome<T>> ContinueAsync<TRead, T>(TRead read, ReadOutcome readIndex, CallOptions options)
-        where TRead : struct, IRead<T>
-    {
-        if (!readIndex.Confirmed)
-        {
-            if (member.CheckStall() is { } stalled)
-            {
-                return stalled;
-            }
-
-            readIndex = await attempts.SettleAsync(default(ReadIndexRequest), readIndex, options);
-        }
-
-        var error = options.IsConfirmed ? null : RecordConfirmation(readIndex, read.Needed.FirstKeys, options);
+        var error = await ConfirmAsync(readIndex, read.Needed.FirstKeys, options);
         error ??= await attempts.WaitUntilServingAsync(options);
 
         // The read may have to wait for this member to catch up, or in the queue of expensive reads. No view stays open
@@ -100,6 +67,46 @@ internal sealed class ReadPipeline(
         }
 
         return error;
+    }
+
+    /// <summary>Opens an authorized view at the requested consistency level. The caller must dispose it.</summary>
+    public ValueTask<Outcome<ReadView>> OpenAsync(Privilege needed, CallOptions options) =>
+        ReadAsync<ViewRead, ReadView>(new(needed), options);
+
+    /// <summary>
+    /// Requests a read index, unless the read needs none. This is the first step of <see cref="ReadAsync"/>, and
+    /// usually the only one that waits.
+    /// </summary>
+    public ValueTask<ReadOutcome> RequestReadIndexAsync(CallOptions options) =>
+        options.Level == ReadLevel.Stale || options.IsConfirmed ? new(Confirmed)
+        : member.CheckStall() is not null ? new(Skipped)
+        : attempts.FirstAsync<ReadIndexRequest, ReadOutcome>(default, options);
+
+    /// <summary>
+    /// The second step: repeats a rejected read index request, and counts the read. Returns null if this member's state
+    /// is now recent enough, and otherwise the error.
+    /// </summary>
+    public ValueTask<Failure?> ConfirmAsync(in ReadOutcome readIndex, in KeySpan keys, CallOptions options) =>
+        options.IsConfirmed ? default
+        : readIndex.Confirmed ? new(RecordConfirmation(readIndex, keys, options))
+        : RetryReadIndexAsync(readIndex, keys, options);
+
+    /// <summary>
+    /// The remaining steps for a confirmed get of one value that is in memory. Returns null if the get would wait or
+    /// fail; <see cref="ReadAsync"/> must then run it with <see cref="CallOptions.IsConfirmed"/>.
+    /// </summary>
+    public RangeResult? TryGet(in RangeQuery query, IRangeSink sink, CallOptions options)
+    {
+        if (options.CallerGone.IsCancellationRequested
+            || !Open(Privilege.Read(query), options.Caller).TryGet(out var view, out _))
+        {
+            return null;
+        }
+
+        using (view)
+        {
+            return ResidentGet.TryRead(view, query, sink, out _);
+        }
     }
 
     /// <summary>
@@ -150,6 +157,10 @@ internal sealed class ReadPipeline(
             }
         }
     }
+
+    private async ValueTask<Failure?> RetryReadIndexAsync(ReadOutcome first, KeySpan keys, CallOptions options) =>
+        member.CheckStall()
+        ?? RecordConfirmation(await attempts.SettleAsync(default(ReadIndexRequest), first, options), keys, options);
 
     private Failure? RecordConfirmation(in ReadOutcome outcome, in KeySpan keys, CallOptions options)
     {

@@ -103,6 +103,24 @@ internal sealed class StoreQuota(
         }
     }
 
+    /// <summary>
+    /// Like <see cref="AdmitAsync"/>, for a command that compares no stored value. Returns false, and reserves nothing,
+    /// instead of waiting or failing.
+    /// </summary>
+    public bool TryAdmit(Command command, CallOptions options, out QuotaReservation reserved)
+    {
+        reserved = default;
+        try
+        {
+            return StoreCost.Of(command) is var cost
+                && (cost == 0 || Check(command, cost, options, out reserved, out _) == Verdict.Fits);
+        }
+        catch (MemberRestartingException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Releases what <see cref="AdmitAsync"/> has reserved.</summary>
     public void Release(QuotaReservation reserved, bool isInDoubt = false)
     {

@@ -93,7 +93,7 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
     /// <summary>Counts a rejected write, and returns its error.</summary>
     public Failure OnRejected(Command command, Caller caller, Failure error)
     {
-        caller.Usage.OnKeys(Privilege.Run(command).FirstKeys);
+        caller.Usage.OnKeys(Privilege.FirstKeysOf(command));
         return rejections.Count(caller, error);
     }
 
@@ -101,7 +101,7 @@ internal sealed class TenantSpace(UserRules users, LimitRejections rejections, L
     public void OnCopied(Command command, Caller caller, long bytes)
     {
         users.Find(caller)?.Rejecting.Charge(bytes / BytesPerRequest);
-        caller.Usage.OnKeys(Privilege.Run(command).FirstKeys);
+        caller.Usage.OnKeys(Privilege.FirstKeysOf(command));
         load.Record(caller, new Cost(Bytes: bytes));
     }
 

@@ -30,6 +30,15 @@ internal readonly record struct CallScope(Operation Operation, long StartedAt)
         limits.AdmitAsync(
             caller, (CountDeletes(command) > 0 ? OperationTable.DeleteRange : operation).OverRate, bytes, timeLeft);
 
+    /// <summary>
+    /// Returns the caller if it has access and no rate limit, and needs no waiting. Otherwise returns null, and
+    /// <see cref="AdmitAsync"/> decides.
+    /// </summary>
+    public Caller? TryAdmit(ServiceLayer services, Credentials credentials) =>
+        services.Authorizer.TryAdmit(credentials, Operation.Access) is { } caller && !services.Limits.HasRate(caller)
+            ? caller
+            : null;
+
     /// <summary>Identifies the caller, and checks its access and its rate. Returns an error if either fails.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<(Caller Caller, Failure? Error)> AdmitAsync(
@@ -53,11 +62,16 @@ internal readonly record struct CallScope(Operation Operation, long StartedAt)
     public TimeSpan End<T>(
         ServiceLayer services, Caller? caller, long bytes, CallResult result, T call, Func<T, AuditEvent> describe)
     {
-        Audit(services.Audit, caller, result, call, describe);
-        var elapsed = services.Time.GetElapsedTime(StartedAt) - (caller?.Usage.Delay ?? default);
+        if (services.Audit is { } log)
+        {
+            Audit(log, caller, result, call, describe);
+        }
+
+        var now = services.Time.GetTimestamp();
+        var elapsed = services.Time.GetElapsedTime(StartedAt, now) - (caller?.Usage.Delay ?? default);
         if (caller is not null && Operation.Accounting is var accounting and not Accounting.Uncounted)
         {
-            services.Load.Record(caller, new Cost(1, bytes, accounting == Accounting.Waits ? default : elapsed));
+            services.Load.Record(caller, new Cost(1, bytes, accounting == Accounting.Waits ? default : elapsed), now);
         }
 
         return elapsed;

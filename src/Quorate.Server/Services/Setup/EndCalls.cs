@@ -30,7 +30,7 @@ internal sealed class EndCalls(
 
         // Credentials go only to the URLs that members have published, never to those in a request.
         var isSecured = auth.Table.IsEnabled;
-        var nodes = new OtherNodes(outgoing, isSecured ? options.Caller.Credentials : default);
+        var nodes = new OtherNodes(outgoing, isSecured ? options.Caller.Credentials : null);
         var targets = isSecured
             ? FindTargets(plan: null, status).Where(target => plan?.All.Any(node => node.Name == target.Name) != false)
             : FindTargets(plan, status);

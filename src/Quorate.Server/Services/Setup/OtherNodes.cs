@@ -33,7 +33,7 @@ internal sealed record NodeResponse
 /// <summary>Calls other nodes on their client ports, since they may not be in this node's cluster.</summary>
 /// <param name="outgoing">Opens the connections.</param>
 /// <param name="caller">The credentials to forward. Pass them only when calling known members.</param>
-internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials caller = default)
+internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials? caller = null)
 {
     private const int ResponseBytesMax = 1024 * 1024;
 
@@ -112,7 +112,7 @@ internal sealed class OtherNodes(OutgoingConnections outgoing, Credentials calle
         try
         {
             using var request = new HttpRequestMessage(method, connection.UriOf(path)) { Content = content };
-            foreach (var (name, value) in caller.ToForwardedHeaders())
+            foreach (var (name, value) in (caller ?? new(Address: null)).ToForwardedHeaders())
             {
                 request.Headers.TryAddWithoutValidation(name, value);
             }

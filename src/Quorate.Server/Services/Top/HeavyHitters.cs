@@ -7,7 +7,7 @@ namespace Quorate.Server.Services;
 /// since it got its slot, so it is never an overestimate. Not thread-safe.
 /// </summary>
 internal sealed class HeavyHitters<TKey>
-    where TKey : notnull
+    where TKey : IEquatable<TKey>
 {
     public const int Capacity = 256;
 
@@ -16,36 +16,46 @@ internal sealed class HeavyHitters<TKey>
     private readonly int[] _hashes = new int[Capacity];
     private readonly long[] _weights = new long[Capacity];
     private readonly (TKey Key, Cost Load)[] _entries = new (TKey, Cost)[Capacity];
+    private int _latest;
 
     public IEnumerable<(TKey Key, Cost Load)> Entries => _entries.Where((_, at) => _weights[at] > 0);
 
-    public void Add(TKey key, in Cost load)
+    public void Add(in TKey key, in Cost load)
     {
-        var at = FindOrEvict(key);
+        // Requests that arrive together usually have the same key.
+        var at = _latest = Holds(_latest, key) ? _latest : FindOrEvict(key);
         _weights[at] += load.Weight;
         _entries[at].Load += load;
     }
 
     public void Clear() => Array.Clear(_weights);
 
-    private int FindOrEvict(TKey key)
+    private bool Holds(int at, in TKey key) => _weights[at] > 0 && _entries[at].Key.Equals(key);
+
+    private int FindOrEvict(in TKey key)
     {
         var hash = HashCode.Combine(key.GetHashCode());
         var first = hash & (Capacity - SetSize);
-        var lightest = first;
-        for (var at = first; at < first + SetSize; at++)
+        var hashes = _hashes.AsSpan(first, SetSize);
+        var weights = _weights.AsSpan(first, SetSize);
+        var (lightest, least) = (first, long.MaxValue);
+        for (var i = 0; i < SetSize; i++)
         {
-            if (_hashes[at] == hash && _weights[at] > 0 && EqualityComparer<TKey>.Default.Equals(_entries[at].Key, key))
+            if (hashes[i] == hash && Holds(first + i, key))
             {
-                return at;
+                return first + i;
             }
 
-            lightest = _weights[at] < _weights[lightest] ? at : lightest;
+            if (weights[i] < least)
+            {
+                (lightest, least) = (first + i, weights[i]);
+            }
         }
 
         // The new key inherits the evicted key's weight. Otherwise it would be the lightest, and the next new key would
         // evict it.
-        (_hashes[lightest], _entries[lightest]) = (hash, (key, default));
+        ref var entry = ref _entries[lightest];
+        (_hashes[lightest], entry.Key, entry.Load) = (hash, key, default);
         return lightest;
     }
 }

@@ -15,15 +15,17 @@ internal sealed class LoadTracker(TimeProvider time)
     private readonly Shard?[] _shards = new Shard?[Math.Min(Environment.ProcessorCount, ShardsMax)];
     private readonly long _sliceLength = SliceSeconds * time.TimestampFrequency;
 
-    public void Record(Caller caller, in Cost load)
+    public void Record(Caller caller, in Cost load) => Record(caller, load, time.GetTimestamp());
+
+    /// <summary>Records a load at a timestamp that the caller has just read.</summary>
+    public void Record(Caller caller, in Cost load, long now)
     {
         var prefix = caller.Usage.Prefix;
-        var parent = prefix.Parent;
-        var shard = LazyInitializer.EnsureInitialized(
-            ref _shards[Thread.GetCurrentProcessorId() % _shards.Length], static () => new Shard());
+        ref var own = ref _shards[Thread.GetCurrentProcessorId() % _shards.Length];
+        var shard = own ?? LazyInitializer.EnsureInitialized(ref own, static () => new Shard());
         lock (shard.Gate)
         {
-            var slice = shard.Open(time.GetTimestamp() / _sliceLength);
+            var slice = shard.Open(now / _sliceLength);
             slice.Addresses.Add(new Source(caller.Credentials.Address), load);
             if (caller.User is { } user)
             {
@@ -36,9 +38,9 @@ internal sealed class LoadTracker(TimeProvider time)
             }
 
             // Count the parent prefix too, or a load spread over /users/1/, /users/2/ and so on would not show.
-            if (!parent.IsEmpty)
+            if (caller.Usage.ParentLength > 0)
             {
-                slice.Prefixes.Add(parent, load);
+                slice.Prefixes.Add(prefix.Truncate(caller.Usage.ParentLength), load);
             }
         }
     }
@@ -61,7 +63,7 @@ internal sealed class LoadTracker(TimeProvider time)
         return rows;
 
         void Copy<TKey>(Shard shard, Slice slice, LoadGroup group, HeavyHitters<TKey> table)
-            where TKey : notnull
+            where TKey : IEquatable<TKey>
         {
             (TKey Key, Cost Load)[] entries;
             long age;

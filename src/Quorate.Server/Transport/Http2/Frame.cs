@@ -92,7 +92,9 @@ internal readonly ref struct Frame(ReadOnlySpan<byte> whole)
 
     /// <summary>The payload of DATA or HEADERS without padding and priority.</summary>
     /// <exception cref="Http2Exception">The payload is shorter than its padding and priority fields.</exception>
-    public ReadOnlySpan<byte> ReadContent()
+    public ReadOnlySpan<byte> ReadContent() => Has(FrameFlags.Padded | FrameFlags.Priority) ? Unwrap() : Payload;
+
+    private ReadOnlySpan<byte> Unwrap()
     {
         var (before, behind) = Has(FrameFlags.Padded) ? (1, Payload.IsEmpty ? 0 : Payload[0]) : (0, 0);
         before += Type == FrameType.Headers && Has(FrameFlags.Priority) ? PriorityBytes : 0;

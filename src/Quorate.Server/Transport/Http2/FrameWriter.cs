@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Quorate.Server.Transport.Http2;
@@ -20,27 +21,35 @@ internal sealed class FrameWriter
 
     public void Write(FrameType type, FrameFlags flags, int stream, ReadOnlySpan<byte> payload)
     {
-        WriteHead(type, flags, stream, payload.Length);
-        Add(payload);
+        if (TryBegin(type, flags, stream, payload.Length, out var target))
+        {
+            payload.CopyTo(target);
+        }
     }
 
     /// <summary>Writes a frame whose payload is one 32-bit integer.</summary>
     public void Write(FrameType type, int stream, int number)
     {
-        WriteHead(type, FrameFlags.None, stream, sizeof(int));
-        Add(number);
+        if (TryBegin(type, FrameFlags.None, stream, sizeof(int), out var target))
+        {
+            BinaryPrimitives.WriteInt32BigEndian(target, number);
+        }
     }
 
     /// <summary>Writes a DATA frame, and removes its payload from the front of <paramref name="bytes"/>.</summary>
     public void WriteData(int stream, ByteChain bytes, int length)
     {
-        WriteHead(FrameType.Data, FrameFlags.None, stream, length);
-        while (length > 0)
+        var fits = TryBegin(FrameType.Data, FrameFlags.None, stream, length, out var target);
+        for (var at = 0; at < length;)
         {
-            var count = Math.Min(length, bytes.Front.Length);
-            Add(bytes.Front[..count]);
-            bytes.Skip(count);
-            length -= count;
+            var piece = bytes.Front[..Math.Min(length - at, bytes.Front.Length)];
+            if (fits)
+            {
+                piece.CopyTo(target[at..]);
+            }
+
+            bytes.Skip(piece.Length);
+            at += piece.Length;
         }
     }
 
@@ -65,34 +74,43 @@ internal sealed class FrameWriter
 
     public void WriteSettings(params ReadOnlySpan<(Setting Name, int Value)> settings)
     {
-        WriteHead(FrameType.Settings, FrameFlags.None, 0, settings.Length * Frame.SettingBytes);
-        foreach (var (name, value) in settings)
+        if (TryBegin(FrameType.Settings, FrameFlags.None, 0, settings.Length * Frame.SettingBytes, out var target))
         {
-            Add([0, (byte)name]);
-            Add(value);
+            foreach (var (name, value) in settings)
+            {
+                BinaryPrimitives.WriteUInt16BigEndian(target, (ushort)name);
+                BinaryPrimitives.WriteInt32BigEndian(target[sizeof(ushort)..], value);
+                target = target[Frame.SettingBytes..];
+            }
         }
     }
 
     public void WriteGoAway(int lastStream, Http2Error error, string why)
     {
         var words = Encoding.UTF8.GetBytes(why);
-        WriteHead(FrameType.GoAway, FrameFlags.None, 0, (2 * sizeof(int)) + words.Length);
-        Add(lastStream);
-        Add((int)error);
-        Add(words);
+        if (TryBegin(FrameType.GoAway, FrameFlags.None, 0, (2 * sizeof(int)) + words.Length, out var target))
+        {
+            BinaryPrimitives.WriteInt32BigEndian(target, lastStream);
+            BinaryPrimitives.WriteInt32BigEndian(target[sizeof(int)..], (int)error);
+            words.CopyTo(target[(2 * sizeof(int))..]);
+        }
     }
 
-    private void WriteHead(FrameType type, FrameFlags flags, int stream, int length)
+    // Appends a frame. The caller must then fill in its payload.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool TryBegin(FrameType type, FrameFlags flags, int stream, int length, out Span<byte> payload)
     {
-        Span<byte> head = stackalloc byte[Frame.HeadBytes];
-        BinaryPrimitives.WriteInt32BigEndian(head, (length << 8) | (byte)type);
-        head[4] = (byte)flags;
-        BinaryPrimitives.WriteInt32BigEndian(head[5..], stream);
-        Add(head);
+        if (HasOverflowed || !Buffer.TryExtend(Frame.HeadBytes + length, out var frame))
+        {
+            HasOverflowed = true;
+            payload = default;
+            return false;
+        }
+
+        payload = frame[Frame.HeadBytes..];
+        BinaryPrimitives.WriteInt32BigEndian(frame, (length << 8) | (byte)type);
+        frame[4] = (byte)flags;
+        BinaryPrimitives.WriteInt32BigEndian(frame[5..], stream);
+        return true;
     }
-
-    private void Add(int number) =>
-        Add([(byte)(number >> 24), (byte)(number >> 16), (byte)(number >> 8), (byte)number]);
-
-    private void Add(ReadOnlySpan<byte> bytes) => HasOverflowed = HasOverflowed || !Buffer.TryAdd(bytes);
 }

@@ -26,6 +26,9 @@ internal sealed class Http2Connection
     private const int BusyReadsMin = 16;
     private const int InputBytesMax = 64 << 10;
 
+    // The time slice is checked after the first frame of each read, and then after this many: four small requests.
+    private const int FramesPerClockRead = 8;
+
     // This much memory for headers is included in the fixed charge for every connection.
     private const int FreeHeaderBytes = 2 << 10;
 
@@ -282,11 +285,11 @@ internal sealed class Http2Connection
     {
         using var burst = Burst.Begin();
         var streamBefore = _receiver.LastStreamId;
-        while (Frame.TryRead(_input.Filled, out var frame))
+        for (var count = 1; Frame.TryRead(_input.Filled, out var frame); count++)
         {
             _receiver.Take(frame);
             _input.Used(Frame.HeadBytes + frame.Payload.Length);
-            if (Burst.IsSliceOver(since) || _sender.IsBackedUp)
+            if ((count % FramesPerClockRead == 1 && Burst.IsSliceOver(since)) || _sender.IsBackedUp)
             {
                 return false;
             }

@@ -19,8 +19,11 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
     private readonly HeaderDecoder _decoder = new();
     private readonly List<HeaderField> _fields = [];
     private readonly List<byte> _lastBlock = [];
-    private (RequestHead? Head, IDirectMethod? Direct) _last;
+    private (RequestHead? Head, IDirectMethod? Direct, TimeSpan? Timeout) _last;
     private UnfinishedBlock? _block;
+
+    // The latest unary call. The next DATA frame is usually its body, which then needs no lookup under a lock.
+    private Http2Stream? _awaitingBody;
     private bool _hasSettings;
     private int _received;
     private long _grantedAtMs = Environment.TickCount64;
@@ -143,9 +146,9 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
         if (_decoder.HasChanged || !block.SequenceEqual(CollectionsMarshal.AsSpan(_lastBlock)))
         {
             _decoder.Decode(block, _fields);
-            _last = RequestHead.Of(CollectionsMarshal.AsSpan(_fields)) is { } head
-                ? (head, handlers.FindDirect(head))
-                : default;
+            var head = RequestHead.Of(CollectionsMarshal.AsSpan(_fields));
+            var direct = head is null ? null : handlers.FindDirect(head);
+            _last = (head, direct, direct?.TimeoutOf(head!));
             _lastBlock.Clear();
             _lastBlock.AddRange(block);
         }
@@ -162,28 +165,40 @@ internal sealed class Http2Receiver(Http2Client client, Http2Handlers handlers)
         var stream = new Http2Stream(id, head, client.Unsent.Account)
         {
             Direct = _last.Direct,
-            Deadline = _last.Direct?.DeadlineOf(head) ?? DateTime.MaxValue,
+            Deadline = _last.Timeout is { } timeout ? DateTime.UtcNow + timeout : DateTime.MaxValue,
             IsRequestWhole = endsStream,
         };
-        if (_sender.TryOpen(stream, client.Rejection) && (endsStream || stream.Direct is null or { IsStreaming: true }))
+        if (!_sender.TryOpen(stream, client.Rejection))
+        {
+            return;
+        }
+
+        if (endsStream || stream.Direct is null or { IsStreaming: true })
         {
             Pass(stream, [], endsStream);
+        }
+        else
+        {
+            _awaitingBody = stream;
         }
     }
 
     private void OnData(in Frame frame)
     {
         // Always replenish the connection window, so that one unread request body cannot block the others.
+        var hasProgressed = (_received % ProgressBytesMin) + frame.Payload.Length >= ProgressBytesMin;
         _received += frame.Payload.Length;
         if (_received >= RequestPipe.WideBytes / 2
-            || (_received >= ProgressBytesMin && Environment.TickCount64 - _grantedAtMs >= ProgressIntervalMs))
+            || (hasProgressed && Environment.TickCount64 - _grantedAtMs >= ProgressIntervalMs))
         {
             _sender.Grant(null, _received);
             (_received, _grantedAtMs) = (0, Environment.TickCount64);
         }
 
         var content = frame.ReadContent();
-        if (_sender.FindReceiving(frame.StreamId) is { } stream)
+        (var latest, _awaitingBody) = (_awaitingBody, null);
+        var isForLatest = latest is { IsClosed: false, IsRequestWhole: false } && latest.Id == frame.StreamId;
+        if ((isForLatest ? latest : _sender.FindReceiving(frame.StreamId)) is { } stream)
         {
             Pass(stream, content, frame.Has(FrameFlags.EndStream));
             if (frame.Payload.Length - content.Length is var padding and > 0)

@@ -265,6 +265,12 @@ internal sealed partial class Http2Sender
         }
     }
 
+    private void OnHandled(Http2Stream stream)
+    {
+        stream.IsHandled = false;
+        ForgetIfOver(stream);
+    }
+
     private void CloseStream(Http2Stream stream)
     {
         stream.IsClosed = true;

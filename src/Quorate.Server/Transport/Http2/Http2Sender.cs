@@ -64,8 +64,34 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
         {
             stream.Response.Dispose();
             Send(stream, headers, body, trailers);
-            stream.IsHandled = false;
-            ForgetIfOver(stream);
+            OnHandled(stream);
+        }
+    }
+
+    /// <summary>
+    /// Like <see cref="Finish"/>, for a whole response. Its body is copied, and queued only if it must wait.
+    /// </summary>
+    public void FinishWhole(Http2Stream stream, byte[] headers, ReadOnlySpan<byte> body, byte[] trailers)
+    {
+        lock (_gate)
+        {
+            stream.Response.Dispose();
+            if (!stream.IsClosed && _waiting.Count == 0 && body.Length <= FrameBytesFor(stream))
+            {
+                _frames.WriteHeaders(stream.Id, headers, endsStream: false);
+                _frames.Write(FrameType.Data, FrameFlags.None, stream.Id, body);
+                _window -= body.Length;
+                End(stream, trailers);
+                Flush();
+            }
+            else
+            {
+                var queued = new ByteChain();
+                queued.Append(body);
+                Send(stream, headers, queued, trailers);
+            }
+
+            OnHandled(stream);
         }
     }
 
@@ -188,14 +214,18 @@ internal sealed partial class Http2Sender : IThreadPoolWorkItem
 
     private bool HasSpace => _window > 0 && _frames.Buffer.Length < BufferedBytes;
 
+    // The most that the stream's next DATA frame may carry. It is zero or negative if the stream must wait.
+    private long FrameBytesFor(Http2Stream stream) => BufferedBytes is var limit && _frames.Buffer.Length < limit
+        ? Math.Min(Math.Min(_window, _streamWindow + stream.Credit), Math.Min(limit, Frame.PayloadBytesMax))
+        : 0;
+
     // Writes as much of a stream's response as flow control allows. Streams send round-robin, and `hasTurn` is true if
     // this one may send now. An unfinished stream then waits for more data, a window update or its next turn.
     private void Advance(Http2Stream stream, bool hasTurn)
     {
-        while (hasTurn && HasSpace && Sendable(stream) is var sendable and > 0)
+        while (hasTurn && Math.Min(stream.Unsent.Length, FrameBytesFor(stream)) is var length and > 0)
         {
-            var length = (int)Math.Min(Math.Min(sendable, _window), Math.Min(BufferedBytes, Frame.PayloadBytesMax));
-            _frames.WriteData(stream.Id, stream.Unsent, length);
+            _frames.WriteData(stream.Id, stream.Unsent, (int)length);
             _window -= length;
             stream.Credit -= length;
             hasTurn = _waiting.Count == 0;

@@ -17,12 +17,12 @@ internal interface IDirectMethod
     /// </summary>
     long AnnouncedLength(ReadOnlySpan<byte> start) => 0;
 
-    /// <summary>Returns the deadline of a call that starts now, or null if it has none.</summary>
-    DateTime? DeadlineOf(RequestHead head);
+    /// <summary>Returns the timeout of a call, or null if it has none.</summary>
+    TimeSpan? TimeoutOf(RequestHead head);
 
     /// <summary>
     /// Tries to serve a complete request; false leaves it to the general handler. It runs on the I/O thread, so it must
-    /// be fast. After accepting a request, it must call <see cref="Http2Sender.Finish"/> exactly once.
+    /// be fast. After accepting a request, it must finish the stream in <see cref="Http2Sender"/> exactly once.
     /// </summary>
     /// <param name="client">The connection.</param>
     /// <param name="stream">The request's stream.</param>

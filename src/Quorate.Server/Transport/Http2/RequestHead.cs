@@ -34,6 +34,12 @@ internal sealed class RequestHead
     /// <summary>The share of the memory budget that this request's stream counts against.</summary>
     public MemoryUse Use { get; private set; }
 
+    /// <summary>
+    /// What the fast path has parsed from these headers. Requests share a head if they repeat the same header block on
+    /// the same connection.
+    /// </summary>
+    public object? Parsed { get; set; }
+
     /// <summary>Whether the request is a health probe or asks for metrics.</summary>
     public bool IsMonitoring => MonitoringPaths.Contains(Target.AsSpan(0, PathLength(Target)));
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quorate.Raft;
 
 namespace Quorate.Server;
@@ -33,18 +34,32 @@ internal sealed class OutputBuffer(int bytesMax)
     /// <summary>Appends all the bytes, or none if they would exceed the limit.</summary>
     public bool TryAdd(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length > bytesMax - Length)
+        if (!TryExtend(bytes.Length, out var added))
         {
             return false;
         }
 
-        var needed = _gathered + bytes.Length;
+        bytes.CopyTo(added);
+        return true;
+    }
+
+    /// <summary>Appends bytes that the caller must then fill in, unless they would exceed the limit.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool TryExtend(int count, out Span<byte> added)
+    {
+        if (count > bytesMax - Length)
+        {
+            added = default;
+            return false;
+        }
+
+        var needed = _gathered + count;
         if (needed > _gathering.Length)
         {
             Array.Resize(ref _gathering, (int)Math.Min(bytesMax, Math.Max(needed, 2L * _gathering.Length)));
         }
 
-        bytes.CopyTo(_gathering.AsSpan(_gathered));
+        added = _gathering.AsSpan(_gathered, count);
         _gathered = needed;
         return true;
     }

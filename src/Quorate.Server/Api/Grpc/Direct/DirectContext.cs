@@ -15,6 +15,8 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
     private static readonly byte[] Ok = HeaderEncoder.Encode(new HeaderField("grpc-status", "0"));
     private static readonly SearchValues<char> InKeys = SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789_-.");
 
+    private readonly ParsedHeaders _headers = (ParsedHeaders)(stream.Head.Parsed ??= Parse(client, stream.Head));
+
     /// <summary>Whether the stream is closed, so that no response can be sent.</summary>
     public bool IsGivenUp => stream.IsClosed;
 
@@ -22,11 +24,7 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
     public bool IsExpired => Deadline != DateTime.MaxValue && DateTime.UtcNow >= Deadline;
 
     /// <inheritdoc/>
-    public override Credentials Credentials => Credentials.Of(
-        client.Remote.Address, client.Certificate,
-        stream.Head.Find(GrpcCallers.Token) ?? stream.Head.Find(GrpcCallers.Authorization),
-        stream.Head.Find(Credentials.ForwardedHeader)) with
-    { IsEtcdClient = true };
+    public override Credentials Credentials => _headers.Credentials;
 
     /// <inheritdoc/>
     public override SendBacklog Unsent => client.Unsent;
@@ -41,7 +39,7 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
     protected override DateTime DeadlineCore => stream.Deadline;
 
     /// <inheritdoc/>
-    protected override Metadata RequestHeadersCore { get; } = MetadataOf(stream.Head);
+    protected override Metadata RequestHeadersCore => _headers.Metadata;
 
     /// <inheritdoc/>
     protected override CancellationToken CancellationTokenCore => stream.Aborted;
@@ -53,6 +51,9 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
 
     /// <summary>Ends the call with a message.</summary>
     public void Respond(ByteChain message) => client.Sender.Finish(stream, UnsentHeaders, message, Ok);
+
+    /// <summary>Ends a call that has sent nothing yet with a small message.</summary>
+    public void Respond(ReadOnlySpan<byte> message) => client.Sender.FinishWhole(stream, Headers, message, Ok);
 
     /// <summary>Aborts the stream. The handler must still end the call.</summary>
     public void Reset(Http2Error error) => client.Sender.Reset(stream, error);
@@ -82,6 +83,15 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
         }
     }
 
+    private static ParsedHeaders Parse(Http2Client client, RequestHead head)
+    {
+        var credentials = Credentials.Of(
+            client.Remote.Address, client.Certificate,
+            head.Find(GrpcCallers.Token) ?? head.Find(GrpcCallers.Authorization),
+            head.Find(Credentials.ForwardedHeader));
+        return new ParsedHeaders(credentials with { IsEtcdClient = true }, MetadataOf(head));
+    }
+
     // Converts request headers to gRPC metadata. Transport headers, credentials and binary headers are omitted, because
     // no handler reads them from the metadata.
     private static Metadata MetadataOf(RequestHead head)
@@ -100,4 +110,7 @@ internal sealed class DirectContext(Http2Client client, Http2Stream stream) : Ow
 
         return metadata ?? Metadata.Empty;
     }
+
+    // The credentials are only parsed here. Every call checks them again.
+    private sealed record ParsedHeaders(Credentials Credentials, Metadata Metadata);
 }

@@ -19,14 +19,13 @@ internal class DirectMethod<TRequest, TResponse>(
     where TRequest : class, IMessage<TRequest>
     where TResponse : class
 {
-    /// <summary>The size of a message's prefix: whether it is compressed, and its length.</summary>
-    protected const int HeadBytes = 5;
+    private const int HeadBytes = SmallResponse.PrefixBytes;
 
     /// <inheritdoc/>
     public byte[] ExpiredHeaders { get; } = GrpcStatusHeaders.Encode(OwnContext.TooLate, []);
 
     /// <inheritdoc/>
-    public DateTime? DeadlineOf(RequestHead head) => GrpcTimeout.DeadlineOf(head.Find("grpc-timeout"));
+    public TimeSpan? TimeoutOf(RequestHead head) => GrpcTimeout.Read(head.Find("grpc-timeout"));
 
     /// <inheritdoc/>
     public long AnnouncedLength(ReadOnlySpan<byte> start) =>
@@ -69,11 +68,11 @@ internal class DirectMethod<TRequest, TResponse>(
         return isLate;
     }
 
-    /// <summary>Writes the prefix of a message.</summary>
-    protected static void WriteHead(Span<byte> head, int messageLength)
+    /// <summary>Records the success of a call, and sends its response.</summary>
+    protected static void Succeed(GrpcEdge edge, GrpcEdge.Call call, ReadOnlySpan<byte> response)
     {
-        head[0] = 0;
-        BinaryPrimitives.WriteInt32BigEndian(head[1..], messageLength);
+        edge.Succeed(call, response.Length - HeadBytes);
+        ((DirectContext)call.Context).Respond(response);
     }
 
     /// <summary>Serves a call that the client still waits for, and sends the response or the error.</summary>
@@ -100,26 +99,21 @@ internal class DirectMethod<TRequest, TResponse>(
     protected void Fail(DirectContext call, Exception fault) => call.Fail(fault, logger);
 
     /// <summary>Begins a call, or ends it with an error if the host's trace listener throws.</summary>
-    protected bool TryBegin(
-        GrpcEdge edge, GrpcEdge.Rpc rpc, DirectContext context, object request, out GrpcEdge.Call call)
+    protected GrpcEdge.Call? TryBegin(GrpcEdge edge, GrpcEdge.Rpc rpc, DirectContext context, object request)
     {
         try
         {
-            call = edge.Begin(context, rpc, request);
-            return true;
+            return edge.Begin(context, rpc, request);
         }
         catch (Exception fault)
         {
             Fail(context, fault);
-            call = default;
-            return false;
+            return null;
         }
     }
 
-    private void StartInTurn(Http2Client client, TRequest request, DirectContext call) =>
-        client.Work.Add(() => Start(request, call));
-
-    private TRequest? Parse(ReadOnlySpan<byte> message)
+    /// <summary>Parses a request. Returns null if it is malformed.</summary>
+    protected virtual TRequest? Parse(ReadOnlySpan<byte> message)
     {
         try
         {
@@ -130,6 +124,9 @@ internal class DirectMethod<TRequest, TResponse>(
             return null;
         }
     }
+
+    private void StartInTurn(Http2Client client, TRequest request, DirectContext call) =>
+        client.Work.Add(() => Start(request, call));
 
     private void Start(TRequest request, DirectContext call)
     {
@@ -145,7 +142,7 @@ internal class DirectMethod<TRequest, TResponse>(
 
         public override void SetPayloadLength(int payloadLength)
         {
-            WriteHead(Bytes.GetSpan(HeadBytes), payloadLength);
+            SmallResponse.WritePrefix(Bytes.GetSpan(HeadBytes), payloadLength);
             Bytes.Advance(HeadBytes);
         }
 

@@ -29,7 +29,7 @@ internal sealed class DirectStreamMethod<TRequest, TResponse>(
     public bool IsStreaming => true;
 
     /// <inheritdoc/>
-    public DateTime? DeadlineOf(RequestHead head) => GrpcTimeout.DeadlineOf(head.Find("grpc-timeout"));
+    public TimeSpan? TimeoutOf(RequestHead head) => GrpcTimeout.Read(head.Find("grpc-timeout"));
 
     /// <inheritdoc/>
     public bool TryRespond(Http2Client client, Http2Stream stream, ReadOnlySpan<byte> body)

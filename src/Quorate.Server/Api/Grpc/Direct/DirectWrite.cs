@@ -23,11 +23,6 @@ internal sealed class DirectWrite<TRequest, TResponse>(
     where TRequest : class, IMessage<TRequest>
     where TResponse : class
 {
-    private const byte HeaderTag = (PutResponse.HeaderFieldNumber << 3) | 2;
-
-    // A ResponseHeader is shorter than 128 bytes, so its tag and length prefix take two bytes.
-    private const int HeaderStart = HeadBytes + 2;
-
     private readonly MessageParser _parser = parser;
     private readonly GrpcEdge.Rpc _rpc = edge.RpcOf(method);
 
@@ -58,23 +53,22 @@ internal sealed class DirectWrite<TRequest, TResponse>(
 
     private async Task WriteAsync(RequestBytes request, Command command, DirectContext context)
     {
-        if (RejectIfLate(context) || !TryBegin(edge, _rpc, context, request, out var call))
+        if (RejectIfLate(context) || TryBegin(edge, _rpc, context, request) is not { } call)
         {
             return;
         }
 
         try
         {
-            await edge.AdmitAsync(call);
-            var admitted = await store.AdmitAsync(command, kv.OptionsOfWrite(context, command));
+            await edge.AdmitAsync(call).ConfigureAwait(false);
+            var admitted = await store.AdmitAsync(command, kv.OptionsOfWrite(context, command)).ConfigureAwait(false);
             if (admitted.TryGet(out var write, out var failure))
             {
-                var first = await store.SubmitAsync(write);
-                _ = RespondAsync(request, context, call, write, first);
+                Respond(request, call, write, await store.SubmitAsync(write).ConfigureAwait(false));
             }
             else
             {
-                _ = ContinueAsync(request, context, call, failure);
+                Continue(request, call, new(failure));
             }
         }
         catch (Exception fault)
@@ -84,71 +78,41 @@ internal sealed class DirectWrite<TRequest, TResponse>(
         }
     }
 
-    // Sends the response once the write's proposal has an outcome. This is a separate async method because it usually
-    // completes synchronously, in which case its state machine is never allocated on the heap.
-    private async Task RespondAsync(
-        RequestBytes request, DirectContext context, GrpcEdge.Call call, AdmittedWrite write,
-        Node.ProposeOutcome first)
+    private void Respond(RequestBytes request, GrpcEdge.Call call, in AdmittedWrite write, in Node.ProposeOutcome first)
     {
-        ByteChain response;
-        try
+        if (!store.TryFinish(write, first))
         {
-            var outcome = await store.FinishAsync(write, first);
-            if (!outcome.TryGet(out var result, out _) || Encode(result) is not { } encoded)
-            {
-                _ = ContinueAsync(request, context, call, outcome);
-                return;
-            }
-
-            response = encoded;
-            edge.Succeed(call, (int)response.Length - HeadBytes);
-        }
-        catch (Exception fault)
-        {
-            edge.Fail(call, fault);
-            Fail(context, fault);
+            Continue(request, call, store.FinishAsync(write, first));
             return;
         }
 
-        // Release the request's buffer for reuse. This is done only after a successful write, when no retry, disk read
-        // or audit record can still need the bytes.
-        request.Release();
-        context.Respond(response);
-    }
-
-    // Finishes the call through GrpcEdge in two cases that the fast path does not handle. A failed write may need to be
-    // relayed to the leader. A large response must be charged to the memory budget.
-    private Task ContinueAsync(
-        RequestBytes request, DirectContext context, GrpcEdge.Call call, Outcome<ApplyResult> outcome)
-    {
-        var message = (TRequest)request.Message;
-        if (outcome.Rejected is null)
+        var result = first.Result;
+        using var response = SmallResponse.Rent();
+        if (codec.BytesMaxOf(result) <= response.Free.Length)
         {
+            response.Advance(codec.Encode(result, response.Free));
+            Succeed(edge, call, response.Finish(calls, result.Revision));
             request.Release();
         }
-
-        return ServeAsync(message, context, (_, _) => edge.RespondAsync(
-            method, _rpc, message, context, (_, _) => Task.FromResult(ToMessage(calls.Settle(outcome))), call));
+        else
+        {
+            Continue(request, call, new(result));
+        }
     }
 
-    private TResponse ToMessage(in ApplyResult result) => codec.ToMessage(result, calls.HeaderAt(result.Revision));
-
-    private ByteChain? Encode(in ApplyResult result)
+    // Finishes the call through GrpcEdge. A failed write may need to be relayed to the leader, and a large response
+    // must be charged to the memory budget.
+    private void Continue(RequestBytes request, GrpcEdge.Call call, ValueTask<Outcome<ApplyResult>> finishing)
     {
-        var header = calls.HeaderAt(result.Revision);
-        var end = HeaderStart + header.CalculateSize();
-        if (end + codec.BytesMaxOf(result) is not { } bytesMax || bytesMax >= SendBacklog.LargeBytes)
-        {
-            return null;
-        }
+        var (message, context) = ((TRequest)request.Message, (DirectContext)call.Context);
+        _ = ServeAsync(
+            message, context, (_, _) => edge.RespondAsync(method, _rpc, message, context, HandleAsync, call));
 
-        var response = new ByteChain();
-        var buffer = response.GetSpan(bytesMax);
-        (buffer[HeadBytes], buffer[HeadBytes + 1]) = (HeaderTag, (byte)(end - HeaderStart));
-        header.WriteTo(buffer[HeaderStart..end]);
-        end += codec.Encode(result, buffer[end..]);
-        WriteHead(buffer, end - HeadBytes);
-        response.Advance(end);
-        return response;
+        async Task<TResponse> HandleAsync(TRequest parsed, ServerCallContext of)
+        {
+            var result = calls.Settle(await finishing);
+            request.Release();
+            return codec.ToMessage(result, calls.HeaderAt(result.Revision));
+        }
     }
 }

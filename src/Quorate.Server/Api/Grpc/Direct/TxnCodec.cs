@@ -27,13 +27,32 @@ internal sealed class TxnCodec : IWriteCodec<TxnResponse>
     private const byte RevisionTag = ResponseHeader.RevisionFieldNumber << 3;
 
     /// <inheritdoc/>
-    public Command? Decode(FieldReader fields) =>
-        DecodeList(fields, TxnRequest.SuccessFieldNumber, DecodeOperation) is { } success
-        && DecodeList(fields, TxnRequest.FailureFieldNumber, DecodeOperation) is { } failure
-        && DecodeList(fields, TxnRequest.CompareFieldNumber, DecodeCompare) is { } compares
-        && new TxnCommand(compares, success, failure) is var txn && !txn.OnlyReads()
-            ? txn
-            : null;
+    public Command? Decode(FieldReader fields)
+    {
+        if (CountLists(fields) is not var (compareCount, successCount, failureCount))
+        {
+            return null;
+        }
+
+        TxnCompare[] compares = compareCount == 0 ? [] : new TxnCompare[compareCount];
+        TxnOperation[] success = successCount == 0 ? [] : new TxnOperation[successCount];
+        TxnOperation[] failure = failureCount == 0 ? [] : new TxnOperation[failureCount];
+        for (int c = 0, s = 0, f = 0; fields.TryNext();)
+        {
+            object? decoded = fields.Field.Number switch
+            {
+                TxnRequest.CompareFieldNumber => compares[c++] = DecodeCompare(fields.Nested)!,
+                TxnRequest.SuccessFieldNumber => success[s++] = DecodeOperation(fields.Nested)!,
+                _ => failure[f++] = DecodeOperation(fields.Nested)!,
+            };
+            if (decoded is null)
+            {
+                return null;
+            }
+        }
+
+        return new TxnCommand(compares, success, failure) is var txn && !txn.OnlyReads() ? txn : null;
+    }
 
     /// <inheritdoc/>
     public bool IsBrief(Command command) => command is TxnCommand txn
@@ -83,34 +102,29 @@ internal sealed class TxnCodec : IWriteCodec<TxnResponse>
         return cost;
     }
 
-    private static T[]? DecodeList<T>(FieldReader fields, int number, Func<FieldReader, T?> decode)
-        where T : class
+    // Returns the lengths of a transaction's three lists, or null if it is malformed or has any other field.
+    private static (int Compares, int Success, int Failure)? CountLists(FieldReader fields)
     {
-        var count = 0;
-        for (var ahead = fields; !ahead.IsAtEnd; count += ahead.Field.Number == number ? 1 : 0)
+        int compares = 0, success = 0, failure = 0;
+        while (fields.TryNext())
         {
-            if (!ahead.TryNext() || ahead.Field is not { Number: > 0 and <= TxnRequest.FailureFieldNumber }
-                || !ahead.Field.HasBytes)
+            switch (fields.Field)
             {
-                return null;
-            }
-        }
-
-        T[] items = count == 0 ? [] : new T[count];
-        for (var at = 0; at < count && fields.TryNext();)
-        {
-            if (fields.Field.Number == number)
-            {
-                if (decode(fields.Nested) is not { } item)
-                {
+                case (TxnRequest.CompareFieldNumber, HasBytes: true):
+                    compares++;
+                    break;
+                case (TxnRequest.SuccessFieldNumber, HasBytes: true):
+                    success++;
+                    break;
+                case (TxnRequest.FailureFieldNumber, HasBytes: true):
+                    failure++;
+                    break;
+                default:
                     return null;
-                }
-
-                items[at++] = item;
             }
         }
 
-        return items;
+        return fields.IsAtEnd ? (compares, success, failure) : null;
     }
 
     private static TxnOperation? DecodeOperation(FieldReader fields) => ReadSingleField(ref fields) switch

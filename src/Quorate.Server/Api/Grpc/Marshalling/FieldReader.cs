@@ -9,9 +9,10 @@ internal struct FieldReader(byte[] buffer, int start, int end)
     private const int Varint = 0, LengthDelimited = 2;
 
     private int _at = start;
+    private int _tag;
 
     /// <summary>The current field's number, and whether it is length-delimited.</summary>
-    public (int Number, bool HasBytes) Field { get; private set; }
+    public readonly (int Number, bool HasBytes) Field => (_tag >> 3, (_tag & 7) == LengthDelimited);
 
     /// <summary>The current field's value if it is a varint, and otherwise its length.</summary>
     public long Value { get; private set; }
@@ -28,30 +29,35 @@ internal struct FieldReader(byte[] buffer, int start, int end)
     /// <summary>Moves to the next field. Returns false at the end, and at a malformed or unsupported field.</summary>
     public bool TryNext()
     {
-        var rest = buffer.AsSpan(_at, end - _at);
-        if (rest is not [< 0x80 and var tag, ..] || (tag & 7) is not (Varint or LengthDelimited))
+        var (bytes, at) = (buffer, _at);
+        if (at == end || bytes[at++] is not (< 0x80 and var tag) || (tag & 7) is not (Varint or LengthDelimited))
         {
             return false;
         }
 
-        var (value, length, hasBytes) = (0L, 1, (tag & 7) == LengthDelimited);
-        for (var shift = 0; shift == 0 || rest[length - 1] >= 0x80; shift += 7)
+        var value = 0L;
+        for (int shift = 0, next = 0x80; next >= 0x80; shift += 7)
         {
-            if (length == rest.Length || shift >= 64)
+            if (at == end || shift >= 64)
             {
                 return false;
             }
 
-            value |= (rest[length++] & 0x7FL) << shift;
+            next = bytes[at++];
+            value |= (next & 0x7FL) << shift;
         }
 
-        if (hasBytes && (value < 0 || value > rest.Length - length))
+        if ((tag & 7) == LengthDelimited)
         {
-            return false;
+            if ((ulong)value > (ulong)(end - at))
+            {
+                return false;
+            }
+
+            at += (int)value;
         }
 
-        (Field, Value) = ((tag >> 3, hasBytes), value);
-        _at += length + (hasBytes ? (int)value : 0);
+        (_at, _tag, Value) = (at, tag, value);
         return true;
     }
 }

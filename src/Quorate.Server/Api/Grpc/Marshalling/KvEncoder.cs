@@ -30,6 +30,15 @@ internal ref struct KvEncoder(Span<byte> output)
         return checked(1 + VarintLength(fieldsLength) + fieldsLength);
     }
 
+    /// <summary>The encoded size of a numeric field.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int LengthOf(long number) => number == 0 ? 0 : 1 + VarintLength(number);
+
+    /// <summary>Writes a numeric field at an offset, and returns the offset after it.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int WriteUnlessZero(Span<byte> bytes, int at, byte tag, long number) =>
+        number == 0 ? at : WriteNumber(bytes, at, tag, number);
+
     public void Write(in StoredKeyValue kv, int fieldsLength)
     {
         // Work on local copies of the fields, which the compiler can keep in registers.
@@ -70,13 +79,6 @@ internal ref struct KvEncoder(Span<byte> output)
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int LengthOf(ReadOnlySpan<byte> bytes) => LengthOf(bytes.Length) + bytes.Length;
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int LengthOf(long number) => number == 0 ? 0 : 1 + VarintLength(number);
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int WriteUnlessZero(Span<byte> bytes, int at, byte tag, long number) =>
-        number == 0 ? at : WriteNumber(bytes, at, tag, number);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int WriteBytes(Span<byte> bytes, int at, byte tag, ReadOnlySpan<byte> field)

@@ -27,7 +27,10 @@ internal sealed class RequestBytes
     // budget would not count the excess.
     private bool IsPooled => Length <= WriteBuffers.SmallBytesMax;
 
-    /// <summary>Lets another request reuse the buffer. Without this call, it is garbage collected.</summary>
+    /// <summary>
+    /// Lets another request reuse the buffer. Without this call, it is garbage collected. After a failed write, a disk
+    /// read or an audit record may still need the bytes.
+    /// </summary>
     public void Release()
     {
         if (IsPooled)
