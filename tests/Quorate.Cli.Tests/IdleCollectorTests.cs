@@ -4,7 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Cli.Tests;
 
 /// <summary>
-/// A forced garbage collection pauses the node, so it runs only when the node is idle and memory can be freed.
+/// A forced garbage collection pauses the node, so it runs only at startup, or when the node is idle and memory can be
+/// freed.
 /// </summary>
 public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
 {
@@ -55,6 +56,20 @@ public sealed class IdleCollectorTests : IdleCollector.IManagedHeap
         RunChecks(count: 100);
 
         Assert.Equal(0, _collections);
+    }
+
+    [Theory]
+    [InlineData(5, 1)]
+    [InlineData(200, 0)]
+    public void Garbage_of_startup_is_collected_once_unless_the_heap_has_many_objects(int smallMiB, int collections)
+    {
+        _heap.SmallObjects = smallMiB * MiB;
+
+        _collector.OnStarted();
+        Assert.Equal(collections, _collections);
+
+        RunChecks(count: 100);
+        Assert.Equal(collections, _collections);
     }
 
     (long Allocated, long Committed, long SmallObjects) IdleCollector.IManagedHeap.Measure() => _heap;

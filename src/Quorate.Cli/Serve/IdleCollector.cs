@@ -4,8 +4,8 @@ using Quorate.Raft;
 namespace Quorate.Cli.Serve;
 
 /// <summary>
-/// Returns the managed heap's garbage to the system when the node is idle. Startup and bursts of writes leave tens of
-/// megabytes of buffers, and an idle process allocates too little to trigger a collection.
+/// Returns the managed heap's garbage to the system after startup, and when the node is idle. Startup and bursts of
+/// writes leave tens of megabytes of large buffers, which only a full collection frees, and those are rare.
 /// </summary>
 /// <param name="commitIndex">Returns the node's commit index.</param>
 /// <param name="managedHeap">The heap to collect.</param>
@@ -46,7 +46,17 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
     {
         var heap = new ProcessHeap();
         var collector = new IdleCollector(() => member.Raft.Commit, heap);
+        collector.OnStarted();
         return new StatusTimer(member, time, Interval, () => collector._hasGrown || heap.HasChanged, collector.Check);
+    }
+
+    /// <summary>Collects the buffers of WAL recovery, because a node in a busy cluster may never be idle.</summary>
+    public void OnStarted()
+    {
+        if (managedHeap.Measure().SmallObjects <= SmallObjectBytesMax)
+        {
+            Collect();
+        }
     }
 
     /// <summary>Runs a garbage collection if the node has been idle and the heap has grown.</summary>
@@ -61,9 +71,14 @@ internal sealed class IdleCollector(Func<LogIndex> commitIndex, IdleCollector.IM
             && heap.SmallObjects <= SmallObjectBytesMax;
         if (isIdle && _hasGrown)
         {
-            managedHeap.Collect();
-            _committedAfterCollection = managedHeap.Measure().Committed;
+            Collect();
         }
+    }
+
+    private void Collect()
+    {
+        managedHeap.Collect();
+        _committedAfterCollection = managedHeap.Measure().Committed;
     }
 
     private sealed class ProcessHeap : IManagedHeap
