@@ -34,7 +34,8 @@ internal sealed class Footprint(Settings settings, Report report)
         }
 
         Directory.Delete(folder, recursive: true);
-        report.Line($"Figures are the mean of the three members. Idle periods last {Window.TotalSeconds} s. Puts "
+        report.Line($"Figures are the mean of the three members. Idle periods last {Window.TotalSeconds} s. The "
+            + "idle members have served puts, gets and a scrape of their metrics. Puts "
             + $"overwrite the 1,000 keys for {PutSeconds} s with 64 in flight; each adds a version, so the faster "
             + "system holds more. Each watcher has its own mutual TLS connection to a single node, until one is "
             + $"rejected, the node has 1 GiB resident, or {WatchersMax:N0} are open. File reads are the bytes that "
@@ -54,6 +55,9 @@ internal sealed class Footprint(Settings settings, Report report)
 
     private static double MeanMebibytes(Side side) =>
         side.Cluster.Nodes.Average(static node => node.ResidentBytes) / Mebibyte;
+
+    private static double MeanAnonymousMebibytes(Side side) =>
+        side.Cluster.Nodes.Average(static node => node.AnonymousBytes) / Mebibyte;
 
     // Returns whether the node confirmed the watcher. It stays open until the channel is disposed.
     private static async Task<bool> TryWatchAsync(GrpcChannel channel)
@@ -76,19 +80,24 @@ internal sealed class Footprint(Settings settings, Report report)
     {
         await using var side = new Side(settings with { Keys = 1000 }, number);
         await FillAsync(side, keys: 1000, valueBytes: 256);
+        await Task.WhenAll(side.Cluster.Nodes.Select(node => side.Cluster.Client.ReadMetricsAsync(node.Url, default)));
         var cpu = await MeasureIdleRateAsync(side, static node => node.ProcessorTime.TotalSeconds);
         _figures.Add(("idle CPU, % of a core", $"{100 * cpu:F2}"));
         _figures.Add(("resident memory, idle with 1,000 keys, MiB", $"{MeanMebibytes(side):F0}"));
+        _figures.Add(("anonymous memory, idle with 1,000 keys, MiB", $"{MeanAnonymousMebibytes(side):F0}"));
 
-        var (run, peak) = (side.RunAsync(Workload.Puts with { Options = "--mix put=100" }, PutSeconds), 0.0);
+        var run = side.RunAsync(Workload.Puts with { Options = "--mix put=100" }, PutSeconds);
+        var (peak, anonymousPeak) = (0.0, 0.0);
         while (await Task.WhenAny(run, Task.Delay(100)) != run)
         {
             peak = Math.Max(peak, MeanMebibytes(side));
+            anonymousPeak = Math.Max(anonymousPeak, MeanAnonymousMebibytes(side));
         }
 
         var load = await run;
         _errors += load.Errors;
         _figures.Add(("peak resident memory under puts, MiB", $"{peak:F0} after {load.Operations:N0} puts"));
+        _figures.Add(("peak anonymous memory under puts, MiB", $"{anonymousPeak:F0}"));
     }
 
     private async Task CountWatchersAsync(int number, Certificates certificates)

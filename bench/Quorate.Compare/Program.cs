@@ -63,6 +63,11 @@ report.Line();
 report.Line($"{nodes} and the load on one machine and one disk, every write synced; keys of 16 bytes and "
     + $"values of 256 unless stated, over gRPC. {RuntimeInformation.OSDescription}, "
     + $"{Environment.ProcessorCount} processors, .NET {Environment.Version}{etcd.Split('\n')[0]}.");
+foreach (var contender in settings.Contenders.Where(static contender => !contender.IsEtcd))
+{
+    report.Line($"`{contender.Name}` is {await contender.Build.ReadVersionAsync()}.");
+}
+
 report.Line();
 var isClean = await (settings.Subject switch
 {

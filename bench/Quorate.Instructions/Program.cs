@@ -93,7 +93,7 @@ return keep || Compare() ? 0 : 1;
 
 async Task WriteHeaderAsync()
 {
-    var version = (await Checkout.RunAsync(executable, "--version")).Trim();
+    var version = await Build.At(executable).ReadVersionAsync();
     var valgrind = (await Checkout.RunAsync("valgrind", "--version")).Trim();
     report.Line("# Instructions per request");
     report.Line();

@@ -64,7 +64,7 @@ internal sealed class Background(CheckContext context) : ICheck
             await _cluster.DisposeAsync();
         }
 
-        return Print();
+        return Print(await context.Build.ReadVersionAsync());
     }
 
     private double Now() => _clock.Elapsed.TotalSeconds;
@@ -177,14 +177,14 @@ internal sealed class Background(CheckContext context) : ICheck
         }
     }
 
-    private bool Print()
+    private bool Print(string version)
     {
         List<Window> compacting = [.. _compactions, .. _checkpoints.Where(window => _compactions.Any(window.Overlaps))];
         var byPhase = _samples.ToLookup(sample => (PhaseOf(sample.Time), sample.Kind));
         var report = new Report("background", _keep);
         report.Line("# Latency during background work");
         report.Line();
-        report.Line($"`dotnet run eng/background.cs -- {string.Join(' ', context.Words)}`");
+        report.Line($"`dotnet run eng/background.cs -- {string.Join(' ', context.Words)}` on {version}.");
         report.Line();
         report.Line($"Three nodes and the load on one machine: {RuntimeInformation.OSDescription}, "
             + $"{Environment.ProcessorCount} processors. {_keys:N0} keys with values of {_valueBytes:N0} "

@@ -58,5 +58,9 @@ public sealed record Build(IReadOnlyList<string> Command)
     /// <summary>Builds the command line for a <c>quorate</c> subcommand other than <c>serve</c>.</summary>
     public string[] CommandLine(params string[] arguments) => [.. Command.SkipLast(1), .. arguments];
 
+    /// <summary>The output of <c>quorate --version</c>, which names the commit of a Release build.</summary>
+    public async Task<string> ReadVersionAsync() =>
+        (await Checkout.RunAsync(Command[0], CommandLine("--version")[1..])).Trim();
+
     private static Build Serving(params string[] command) => new([.. command, "serve"]);
 }
