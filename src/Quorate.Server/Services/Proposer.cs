@@ -49,6 +49,10 @@ internal sealed class Proposer(
             : failure;
 
     /// <summary>Authorizes a command, and waits until it can be proposed.</summary>
+    /// <remarks>
+    /// <see cref="TryPrepare"/> must give up wherever this method waits or fails. Put a check that never waits in
+    /// <see cref="Create"/>, which both call.
+    /// </remarks>
     public async ValueTask<Outcome<Proposal>> PrepareAsync(ValidCommand valid, CallOptions options)
     {
         if ((await attempts.WaitUntilServingAsync(options) ?? member.CheckStall()) is { } unavailable)

@@ -117,13 +117,10 @@ internal sealed class RequestMonitor(
         }
     }
 
-    /// <summary>Whether a request that took this long counts as slow.</summary>
-    public bool IsSlow(TimeSpan elapsed) => elapsed > slow;
-
     /// <summary>Logs a completed range request if it was slow.</summary>
     public void Gathered(in KeySpan keys, Caller caller, long bytes, TimeSpan elapsed)
     {
-        if (IsSlow(elapsed) && MayLog(time.GetTimestamp()))
+        if (elapsed > slow && MayLog(time.GetTimestamp()))
         {
             logger.SlowRequest(
                 Describe("read", keys), (long)elapsed.TotalMilliseconds, $"response of {bytes} bytes", NameOf(caller));
@@ -166,7 +163,7 @@ internal sealed class RequestMonitor(
         return $"\"{text.Replace("%2F", "/", StringComparison.Ordinal)}{(key.Length > shown.Length ? "..." : "")}\"";
     }
 
-    private bool IsSlow(in Deadline deadline, long now) => IsSlow(time.GetElapsedTime(deadline.StartedAt, now));
+    private bool IsSlow(in Deadline deadline, long now) => time.GetElapsedTime(deadline.StartedAt, now) > slow;
 
     // Counts a slow request, and returns whether it should also be logged.
     private bool CountSlow(long now)

@@ -137,7 +137,7 @@ internal sealed class GrpcEdge(
     {
         call.Stats.Send(bytes);
         var elapsed = End(call, StatusCode.OK, sentBytes: bytes);
-        if (services.Monitor.IsSlow(elapsed) && call.Request is RangeRequest range)
+        if (call.Request is RangeRequest range)
         {
             services.Monitor.Gathered(
                 new(range.Key.Memory, range.RangeEnd.Memory), GrpcCallers.CallerOf(call.Context), bytes, elapsed);

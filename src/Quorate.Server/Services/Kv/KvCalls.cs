@@ -210,6 +210,7 @@ internal sealed class KvCalls(
         }
     }
 
+    // Most puts and transactions never get here. A check that applies to them also belongs in AdmitAsync.
     private async ValueTask<Outcome<AdmittedWrite>> WaitAndAdmitAsync(ValidCommand valid, CallOptions options)
     {
         var command = valid.Command;

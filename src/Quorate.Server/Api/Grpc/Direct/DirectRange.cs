@@ -50,8 +50,10 @@ internal sealed class DirectRange(
 
         try
         {
-            await edge.AdmitAsync(call).ConfigureAwait(false);
+            await edge.AdmitAsync(call);
             var options = kv.OptionsOfRead(context, request.Serializable);
+
+            // Usually only this step waits. It is cheaper if it does not look for a synchronization context.
             var readIndex = await store.Reads.RequestReadIndexAsync(options).ConfigureAwait(false);
             var error = await store.Reads.ConfirmAsync(readIndex, new(request.Key.Memory), options);
             if (error is not null || !TryRespond(request, call, options))

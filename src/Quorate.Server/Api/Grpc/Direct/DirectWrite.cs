@@ -60,10 +60,11 @@ internal sealed class DirectWrite<TRequest, TResponse>(
 
         try
         {
-            await edge.AdmitAsync(call).ConfigureAwait(false);
-            var admitted = await store.AdmitAsync(command, kv.OptionsOfWrite(context, command)).ConfigureAwait(false);
+            await edge.AdmitAsync(call);
+            var admitted = await store.AdmitAsync(command, kv.OptionsOfWrite(context, command));
             if (admitted.TryGet(out var write, out var failure))
             {
+                // Usually only this step waits. It is cheaper if it does not look for a synchronization context.
                 Respond(request, call, write, await store.SubmitAsync(write).ConfigureAwait(false));
             }
             else

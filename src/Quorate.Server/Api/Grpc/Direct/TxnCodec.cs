@@ -39,15 +39,19 @@ internal sealed class TxnCodec : IWriteCodec<TxnResponse>
         TxnOperation[] failure = failureCount == 0 ? [] : new TxnOperation[failureCount];
         for (int c = 0, s = 0, f = 0; fields.TryNext();)
         {
-            object? decoded = fields.Field.Number switch
+            switch (fields.Field.Number)
             {
-                TxnRequest.CompareFieldNumber => compares[c++] = DecodeCompare(fields.Nested)!,
-                TxnRequest.SuccessFieldNumber => success[s++] = DecodeOperation(fields.Nested)!,
-                _ => failure[f++] = DecodeOperation(fields.Nested)!,
-            };
-            if (decoded is null)
-            {
-                return null;
+                case TxnRequest.CompareFieldNumber when DecodeCompare(fields.Nested) is { } compare:
+                    compares[c++] = compare;
+                    break;
+                case TxnRequest.SuccessFieldNumber when DecodeOperation(fields.Nested) is { } operation:
+                    success[s++] = operation;
+                    break;
+                case TxnRequest.FailureFieldNumber when DecodeOperation(fields.Nested) is { } operation:
+                    failure[f++] = operation;
+                    break;
+                default:
+                    return null;
             }
         }
 
