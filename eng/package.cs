@@ -3,13 +3,14 @@
 //
 //   dotnet run eng/package.cs [-- TARGET ...]        default: all targets
 //
-//   aot                                              aot/quorate: Native AOT for Linux x64
+//   aot                                              aot/quorate: Native AOT for Linux x64, and its symbols
 //   server                                           server/quorate: ReadyToRun with the runtime, for Linux x64
 //   deb                                              a Debian package of aot
 //   linux-x64, linux-arm64, win-x64, osx-arm64       an archive of the server form for that system
 //
 // Exit code: 0 success, 1 failure, 2 usage error.
 
+using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Formats.Tar;
@@ -58,7 +59,7 @@ catch (Exception e) when (e is InvalidOperationException or Win32Exception or IO
 void CheckTools()
 {
     const string links = """
-        cc=$(command -v clang || command -v gcc) && command -v objcopy &&
+        cc=$(command -v clang || command -v gcc) && command -v objcopy && command -v nm &&
         printf '#include <stdio.h>\nint main(void) { return 0; }\n' | "$cc" -x c - -o /dev/null -lm
         """;
     if (wanted.Any(target => target is "aot" or "deb"))
@@ -103,12 +104,87 @@ string Publish(string name, string system)
         throw new InvalidOperationException($"failed to publish {name}: dotnet exited with {process.ExitCode}.");
     }
 
-    // Copy to a temporary name and then rename, because a running executable cannot be overwritten in place.
-    var fileName = system == "win-x64" ? "quorate.exe" : "quorate";
-    var executable = Path.Combine(Directory.CreateDirectory(Path.Combine(package, name)).FullName, fileName);
-    File.Copy(Path.Combine(output, fileName), $"{executable}.new", overwrite: true);
-    File.Move($"{executable}.new", executable, overwrite: true);
-    return published[name] = executable;
+    var executable = Path.Combine(output, system == "win-x64" ? "quorate.exe" : "quorate");
+    var folder = Directory.CreateDirectory(Path.Combine(package, name)).FullName;
+    if (name == "aot")
+    {
+        RejectSelfTailCalls(executable);
+        CopyInto(folder, $"{executable}.dbg");
+    }
+
+    return published[name] = CopyInto(folder, executable);
+}
+
+// Copies to a temporary name and then renames, because a running executable cannot be overwritten in place.
+static string CopyInto(string folder, string file)
+{
+    var copy = Path.Combine(folder, Path.GetFileName(file));
+    File.Copy(file, $"{copy}.new", overwrite: true);
+    File.Move($"{copy}.new", copy, overwrite: true);
+    return copy;
+}
+
+static void RejectSelfTailCalls(string executable)
+{
+    const string section = "__managedcode";
+    Run("objcopy", "--output-target=binary", $"--only-section={section}", executable, $"{executable}.code");
+    var code = File.ReadAllBytes($"{executable}.code");
+
+    // The columns are name, address, class, type, size, line and section.
+    var symbols = Run("nm", "--format=sysv", "--numeric-sort", $"{executable}.dbg").Split('\n')
+        .Where(line => line.EndsWith($"|{section}", StringComparison.Ordinal))
+        .Select(line => line.Split('|', StringSplitOptions.TrimEntries))
+        .Select(columns => (Name: columns[0], Address: Convert.ToInt32(columns[1], 16)))
+        .ToList();
+    if (symbols.Count == 0 || symbols[^1].Address - symbols[0].Address != code.Length)
+    {
+        throw new InvalidOperationException($"the symbols in {executable}.dbg do not cover the section {section}.");
+    }
+
+    var found = new List<string>();
+    foreach (var (method, next) in symbols.Zip(symbols.Skip(1)))
+    {
+        if (HasSelfTailCall(code.AsSpan(method.Address - symbols[0].Address, next.Address - method.Address)))
+        {
+            found.Add(method.Name);
+        }
+    }
+
+    if (found.Count > 0)
+    {
+        throw new InvalidOperationException(
+            $"{found.Count} methods end in a tail call to themselves, such as {found[0]}. A garbage collection there "
+            + "can corrupt the stack. See docs/adr/0047-no-fast-tail-calls.md.");
+    }
+}
+
+// Whether x64 code pops the register that its first instruction pushed, and then jumps to that instruction.
+static bool HasSelfTailCall(ReadOnlySpan<byte> method)
+{
+    const byte extendedRegister = 0x41, push = 0x50, pop = 0x58, shortJump = 0xEB, nearJump = 0xE9;
+    const int shortJumpBytes = 2, nearJumpBytes = 5;
+    if (method.TrimStart(extendedRegister) is not [>= push and < pop and var firstPush, ..])
+    {
+        return false;
+    }
+
+    var lastPop = firstPush - push + pop;
+    for (var at = 1; at < method.Length; at++)
+    {
+        int? target = method[at..] switch
+        {
+            [shortJump, var offset, ..] => at + shortJumpBytes + (sbyte)offset,
+            [nearJump, .. { Length: >= sizeof(int) } offset] =>
+                at + nearJumpBytes + BinaryPrimitives.ReadInt32LittleEndian(offset),
+            _ => null,
+        };
+        if (target == 0 && method[at - 1] == lastPop)
+        {
+            return true;
+        }
+    }
+
+    return false;
 }
 
 string Archive(string executable, string system)

@@ -40,6 +40,7 @@ jobs:
       - run: dotnet pack -c Release -o artifacts/release
       - run: dotnet run eng/package.cs
       - run: cp artifacts/package/*.{deb,tar.gz,zip} deploy/kubernetes.yaml artifacts/release
+      - run: gzip <artifacts/package/aot/quorate.dbg >artifacts/release/quorate.dbg.gz
       - uses: actions/upload-artifact@v4
         with:
           name: packages

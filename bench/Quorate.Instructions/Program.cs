@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using Quorate.Instructions;
 using Quorate.TestKit;
 
-const string published = "artifacts/package/work/aot/out/quorate";
+const string published = "artifacts/package/aot/quorate";
 var help = $"""
     Counts the instructions per request of the native executable, and compares them with bench/results/instructions.md.
     It needs Linux, valgrind, gcc and binutils. To publish the executable: dotnet run eng/package.cs -- aot
