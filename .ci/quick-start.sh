@@ -1,7 +1,9 @@
 # shellcheck shell=bash
 # Functions that run `quorate dev` and try a README's commands against it. They need common.sh.
+crashes=$PWD/artifacts/crashes
 dev_pid=""
 dev_log=""
+killed=""
 ports=()
 pids=()
 
@@ -29,6 +31,7 @@ stop_dev() {
   local pid deadline
   kill -TERM "$dev_pid"
   wait "$dev_pid" || fail "quorate dev exited with $?"
+  ! grep ') exited with code' "$dev_log" | grep -vF "(pid $killed)" || fail "a node exited unexpectedly"
   dev_pid=""
   for pid in "${pids[@]}"; do
     deadline=$((SECONDS + 5))
@@ -39,12 +42,14 @@ stop_dev() {
   done
 }
 
-# For exit traps: stops a cluster that a failure has left running, and shows its log.
+# For exit traps: stops a cluster that a failure has left running, and keeps its log with the nodes' command lines.
 abort_dev() {
   if [ -n "$dev_pid" ]; then
     kill -TERM "$dev_pid" 2>/dev/null || true
     wait "$dev_pid" || true
     tail -n 40 "$dev_log"
+    mkdir -p "$crashes"
+    cp -v "$dev_log" "$crashes/dev-$dev_pid.log"
   fi
 }
 
@@ -106,7 +111,7 @@ expect() {
 }
 
 kill_leader() {
-  local leader killed port response
+  local leader port response
   leader=$(leader_port)
   killed=$(pid_at "$leader")
   kill -9 "$killed"

@@ -13,4 +13,6 @@ jobs:
   nightly:
     uses: ./.github/workflows/stages.yml
     with:
-      stages: '["archives", "seeds", "mutants", "fuzz", "timing", "long-faults", "clients", "bench", "instructions"]'
+      stages: >-
+        ["archives", "seeds", "mutants", "fuzz", "timing", "long-faults", "frequent-gc", "clients", "bench",
+        "instructions"]

@@ -57,9 +57,7 @@ internal sealed class AllChecks(CheckContext context) : ICheck
     {
         var name = string.Join(' ', [command.Name, .. options]);
         string[] words =
-        [
-            .. options, "--build", context.Build.Executable, .. context.IsShort ? ["--short"] : Array.Empty<string>(),
-        ];
+            [.. options, "--build", context.Build.Executable, .. context.Words.Intersect(["--short", "--frequent-gc"])];
         if (await command.Create(new CheckContext(command, words)).FindSkipReasonAsync() is { } reason)
         {
             Interlocked.Increment(ref _skipped);
@@ -67,10 +65,20 @@ internal sealed class AllChecks(CheckContext context) : ICheck
         }
 
         var clock = Stopwatch.StartNew();
-        using var process = new ChildProcess([.. Commands.Self, command.Name, .. words]);
+        var process = new ChildProcess([.. Commands.Self, command.Name, .. words]);
         var exit = process.AwaitExitAsync(_limit);
         await ((Task)exit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var passed = exit.IsCompletedSuccessfully && await exit == 0;
+        try
+        {
+            process.Dispose();
+        }
+        catch (UnexpectedExitException)
+        {
+            // The output, which is printed below, has the details.
+            passed = false;
+        }
+
         Interlocked.Increment(ref passed ? ref _passed : ref _failed);
         var time = $"{(exit.IsFaulted ? "timed out after " : "")}{clock.Elapsed.TotalSeconds:F0} s";
         return $"{(passed ? "passed" : "FAILED")} {name} ({time})"

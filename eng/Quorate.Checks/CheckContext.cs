@@ -31,6 +31,7 @@ internal sealed class CheckContext : Arguments
             });
             _mustBuild = path.Length == 0;
             Build = _mustBuild ? Build : Build.At(path);
+            Build = Switch("--frequent-gc") ? Build.WithFrequentCollections() : Build;
             _portBase = Number("--port-base", 0);
         }
     }
@@ -171,7 +172,16 @@ internal sealed class CheckContext : Arguments
             PrintLastWarnings();
         }
 
-        await Task.WhenAll(_clusters.Select(cluster => cluster.DisposeAsync().AsTask()));
+        try
+        {
+            await Task.WhenAll(_clusters.Select(cluster => cluster.DisposeAsync().AsTask()));
+        }
+        catch (UnexpectedExitException e)
+        {
+            Console.WriteLine($"FAILED: {e.Message}");
+            passed = false;
+        }
+
         if (passed && !_clusters.IsEmpty)
         {
             DeleteFolder();

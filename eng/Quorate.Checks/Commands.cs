@@ -21,6 +21,7 @@ public static class Commands
         new("locks", c => new LockRelease(c), "Acquire and release locks during kills and pauses."),
         new("contention", c => new Contention(c), "Run many transactions on the same keys."),
         new("standby", c => new Standby(c), "Mirror to a standby through kills, a compaction and data loss."),
+        new("collections", c => new Collections(c), "Look up leases during frequent garbage collections."),
         new("dumps", c => new Dumps(c), "Load and save a dump that is larger than the shell's heap."),
         new("kill-leader", c => new KillLeader(c), "Kill the leader under load, and measure failover."),
         new("kill-all", c => new KillAll(c), "Kill all nodes under load, and look for lost writes."),

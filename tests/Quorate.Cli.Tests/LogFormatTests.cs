@@ -2,7 +2,9 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
 using Microsoft.Extensions.Options;
+using Quorate.Cli.Platform;
 using Quorate.Cli.Serve.Logging;
+using Quorate.Node;
 
 namespace Quorate.Cli.Tests;
 
@@ -45,13 +47,55 @@ public sealed class LogFormatTests
             line);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Unexpected_fatal_error_has_its_stacks_and_the_build_but_not_the_messages_of_its_causes(bool isJson)
+    {
+        var cause = Assert.Throws<FormatException>(() => int.Parse("hunter2"));
+
+        var entry = Fatal(new NodeFailedException(new ArgumentException("bad state", cause)), isJson);
+
+        Assert.Contains($"{CliVersion.Line}, .NET {Environment.Version}", entry);
+        Assert.Contains("Caused by System.FormatException", entry);
+        Assert.Contains($"   at {typeof(LogFormatTests)}.", entry);
+        Assert.Contains("hunter2", cause.Message);
+        Assert.DoesNotContain("hunter2", entry);
+        Assert.Equal(isJson, !entry.TrimEnd().Contains('\n'));
+        Assert.True(Crashes.AppearIn(entry));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Fatal_disk_error_has_no_stack(bool isJson)
+    {
+        var cause = Assert.ThrowsAny<IOException>(() => File.ReadAllText($"{Guid.NewGuid()}"));
+
+        var entry = Fatal(new NodeFailedException(cause), isJson);
+
+        Assert.Contains("Could not find", entry);
+        Assert.DoesNotContain("   at ", entry);
+        Assert.False(Crashes.AppearIn(entry));
+    }
+
+    private static string Fatal(Exception fault, bool isJson)
+    {
+        var options = Options(withStacks: false);
+        ConsoleFormatter formatter =
+            isJson ? new JsonLineFormatter(options, FixedTime) : new LineFormatter(options, FixedTime);
+        return Write(formatter, "", "Fatal error", fault, LogLevel.Critical);
+    }
+
     private static string Line(string message, Exception? exception = null, bool withStacks = false) =>
         Write(new LineFormatter(Options(withStacks), FixedTime), message, message, exception);
 
-    private static string Write<T>(ConsoleFormatter formatter, T state, string message, Exception? exception = null)
+    private static string Write<T>(
+        ConsoleFormatter formatter, T state, string message, Exception? exception = null,
+        LogLevel level = LogLevel.Information)
     {
         var output = new StringWriter { NewLine = "\n" };
-        var entry = new LogEntry<T>(LogLevel.Information, "Quorate.Node", default, state, exception, (_, _) => message);
+        var entry = new LogEntry<T>(level, "Quorate.Node", default, state, exception, (_, _) => message);
         formatter.Write(in entry, scopeProvider: null, output);
         return output.ToString();
     }

@@ -4,11 +4,12 @@ import json
 import os
 import random
 import socket
-import subprocess
 import time
 import urllib.request
 
 import etcd3
+
+from processes import Server
 
 PATIENCE = 120
 
@@ -50,8 +51,7 @@ class Member:
         self.flags, self.command, self.process = [], None, None
 
     def start(self):
-        with self.log.open("a") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+        self.process = Server(self.command, self.log)
 
     def kill(self):
         if self.process:

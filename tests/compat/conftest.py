@@ -6,6 +6,7 @@ import pytest
 
 from cluster import Cluster
 from containers import Network
+from processes import check_exits
 
 
 def pytest_addoption(parser):
@@ -18,6 +19,12 @@ def pytest_addoption(parser):
 def built():
     """The launcher builds at its first call, which may take longer than a cluster is waited for."""
     subprocess.run([os.environ["QUORATE"], "--version"], check=True, stdout=subprocess.DEVNULL)
+
+
+@pytest.fixture(autouse=True)
+def no_unexpected_exit():
+    yield
+    check_exits()
 
 
 @pytest.fixture

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from cluster import PATIENCE, until
 from kubeadm import Namespace, Switch
+from processes import Server
 
 ROOT = Path(__file__).parents[2]
 
@@ -74,8 +75,7 @@ class Container(Namespace):
 
     def launch(self, command, variables):
         self.variables = variables
-        with (self.folder / "log").open("a") as log:
-            self.process = subprocess.Popen(self.inside(*command), stdout=log, stderr=log, start_new_session=True)
+        self.process = Server(self.inside(*command), self.folder / "log", start_new_session=True)
 
     def serve(self, arguments, variables=None):
         self.launch(["quorate", *arguments], variables or {})
@@ -110,5 +110,6 @@ class Container(Namespace):
 
     def stop(self, how=signal.SIGKILL):
         if self.process and self.process.poll() is None:
+            self.process.may_exit = True
             os.killpg(self.process.pid, how)
             self.process.wait(PATIENCE)

@@ -9,6 +9,7 @@ from typing import Any
 
 import yaml
 from cluster import PATIENCE, until
+from processes import Server
 
 # TEST-NET-1 (RFC 5737). The namespaces have no route to any other network.
 ADDRESSES = {f"cp{number}": f"192.0.2.{number}" for number in (1, 2, 3)}
@@ -36,9 +37,8 @@ class Namespace:
             raise RuntimeError(f"{command[0]} exited with {done.returncode}: {done.stderr}")
         return done.stdout
 
-    def start(self, command: Command, log: Path) -> subprocess.Popen[bytes]:
-        with log.open("a") as file:
-            return subprocess.Popen([*self.enter, *command], stdout=file, stderr=file)
+    def start(self, command: Command, log: Path) -> Server:
+        return Server([*self.enter, *command], log)
 
     def close(self) -> None:
         self.holder.communicate()

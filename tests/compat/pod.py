@@ -19,6 +19,7 @@ class Pod(Container):
         (self.main,) = spec["containers"]
         for container in spec["initContainers"]:
             self.start_container(container)
+            self.process.may_exit = True
             if config_maps or self.process.wait(PATIENCE):
                 return
         self.start_container(self.main)

@@ -149,6 +149,7 @@ def wipe_follower(cluster):
     shutil.rmtree(member.data)
     member.start()
     # etcd exits, while Quorate keeps serving its status.
+    member.process.may_exit = member.name.startswith("etcd")
     until("restart", lambda: member.process.poll() is not None or get_json(f"{member.url}/version"))
     return member
 

@@ -205,6 +205,7 @@ def test_a_new_installation_with_more_pods_than_initial_members_starts(kube, val
 
 def test_an_installation_that_is_upgraded_before_it_has_formed_starts(kube):
     install_plain(kube, "initialMembers=1,replicas=1,extraArgs={--mistyped}")
+    kube.pods["quorate-0"].process.may_exit = True
     assert kube.pods["quorate-0"].process.wait(PATIENCE)
 
     upgrade(kube, "replicas=3,extraArgs={--bcrypt-cost=4} --is-upgrade")

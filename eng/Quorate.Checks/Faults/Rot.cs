@@ -185,12 +185,12 @@ internal sealed class Rot(CheckContext context) : ICheck
         }
 
         var logged = isRunning ? node.ReadLog().Count : 0;
-        lone.Start(node);
+        var process = lone.Start(node);
         await Cluster.WaitAsync("startup or exit", Patience, async () =>
             !node.IsRunning || await lone.Client.StatusAsync(node.Url) is { IsLeader: true });
         if (!node.IsRunning)
         {
-            await node.WaitForEndAsync();
+            await process.AwaitExitAsync();
             var mustStart = kind.IsValue || kind.IsCorrected || (isRunning && kind.IsInMemory);
             return ("exits", FindReport(node, logged) is not null && !mustStart);
         }

@@ -18,10 +18,12 @@ internal sealed class Deployment : IAsyncDisposable
 
     private const string BackupUrl = $"s3://{S3Server.Bucket}/soak";
     private readonly CheckContext _context;
+    private readonly Build _nodeBuild;
 
-    public Deployment(CheckContext context, int nodes)
+    public Deployment(CheckContext context, Build nodeBuild, int nodes)
     {
         _context = context;
+        _nodeBuild = nodeBuild;
         Certificates = new Certificates(context.Build, PathOf("certs"))
         {
             Hosts = Enumerable.Range(1, nodes).ToDictionary(number => $"n{number}", number => $"n{number}.test"),
@@ -80,7 +82,7 @@ internal sealed class Deployment : IAsyncDisposable
     {
         await Network.StartAsync();
         await Task.WhenAll(StartS3Async(), Traces.StartAsync(), IssueCertificatesAsync());
-        Cluster = _context.NewCluster(NodeHosts.Length, certificates: Certificates);
+        Cluster = _context.NewCluster(NodeHosts.Length, build: _nodeBuild, certificates: Certificates);
         Configure(SoakSettings.Initial);
         foreach (var node in Cluster.Nodes)
         {

@@ -11,6 +11,7 @@ namespace Quorate.Checks;
 internal sealed class Soak(CheckContext context) : ICheck
 {
     private const int ClientsPerTenant = 5, TransferSeconds = 2, GrowthMinutesMin = 25;
+    private const int FrequentCollectionsSeedInterval = 3;
     private const string EarlyCompaction = " early, because ", PriorityTransfer = "its leader priority";
     private readonly int _seed = context.Number("--seed", 1);
     private readonly int _minutes = context.Number("--minutes", 30, whenShort: 0);
@@ -47,7 +48,7 @@ internal sealed class Soak(CheckContext context) : ICheck
             + $"with round trips of {_roundTripMs / 2} to {_roundTripMs} ms. Started at {DateTime.UtcNow:u}.");
         try
         {
-            await using var deployment = new Deployment(context, _nodes);
+            await using var deployment = new Deployment(context, ChooseBuild(), _nodes);
             await RunAsync(deployment, new Random(_seed));
         }
         catch (Exception e)
@@ -58,6 +59,18 @@ internal sealed class Soak(CheckContext context) : ICheck
         await File.WriteAllTextAsync(_report, new SoakReport(_timeline).Render(_summary));
         Console.WriteLine($"{_timeline.Violations.Count} violations. The report is {_report}");
         return _timeline.Violations.IsEmpty;
+    }
+
+    // Unlike the settings, this applies from the first startup, so it includes the node that is never restarted.
+    private Build ChooseBuild()
+    {
+        if (_seed % FrequentCollectionsSeedInterval != 0)
+        {
+            return context.Build;
+        }
+
+        Summarize("The nodes have a small generation 0, so garbage collections are frequent.");
+        return context.Build.WithFrequentCollections();
     }
 
     private async Task RunAsync(Deployment deployment, Random random)

@@ -6,9 +6,7 @@ using Quorate.Cli.Serve.Settings;
 using Quorate.Cli.Serve.Supervised;
 using Quorate.Cli.Text;
 using Quorate.Node;
-using Quorate.Raft;
 using Quorate.Server;
-using Quorate.Storage;
 
 namespace Quorate.Cli.Serve;
 
@@ -91,8 +89,14 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
             loggers.CreateLogger(Category).StoppedEarly(AskerOf(signals, parentGone));
             return ExitCodes.Ok;
         }
-        catch (Exception e) when (IsExpected(e))
+        catch (Exception e)
         {
+            // The server reports invalid options as a plain ArgumentException. Its subclasses indicate a bug.
+            if (!CrashReport.IsExpected(e) && e.GetType() != typeof(ArgumentException))
+            {
+                loggers.CreateLogger(Category).MustStop(e);
+            }
+
             return Reject(e, loggers);
         }
     }
@@ -203,10 +207,6 @@ internal sealed class ServeRun(ServeSettings start, bool verbose, TextWriter err
 
         logger.ClientPortKept(port.Port);
     }
-
-    private static bool IsExpected(Exception e) =>
-        e is CommandException or MemberStartException or StorageException or IOException or ArgumentException
-            or UnauthorizedAccessException or InvariantViolationException;
 
     private int Reject(Exception fault, QueuedLoggers loggers)
     {

@@ -4,13 +4,15 @@ namespace Quorate.Server;
 
 /// <summary>
 /// Passes log messages to their sinks on a dedicated thread, so that a blocked sink stalls neither an I/O thread nor
-/// the node loop. Messages are dropped while the queue is full, and their number is logged afterwards.
+/// the node loop. Messages are dropped while the queue is full, and their number is logged afterwards. Fatal
+/// errors have some extra space.
 /// </summary>
 /// <param name="sinks">The real loggers. The caller keeps ownership of them.</param>
 internal sealed class QueuedLoggers(ILoggerFactory sinks) : ILoggerFactory
 {
     public const int QueuedMax = 4096;
 
+    private const int ReservedForFatalErrors = 16;
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
 
     private readonly WorkerPool _writer = new("quorate-logger", threadsMax: 1);
@@ -31,9 +33,10 @@ internal sealed class QueuedLoggers(ILoggerFactory sinks) : ILoggerFactory
         written.Task.Wait(FlushTimeout);
     }
 
-    private void Queue(Action write)
+    private void Queue(LogLevel level, Action write)
     {
-        if (Interlocked.Increment(ref _queued) > QueuedMax)
+        var limit = level == LogLevel.Critical ? QueuedMax + ReservedForFatalErrors : QueuedMax;
+        if (Interlocked.Increment(ref _queued) > limit)
         {
             Interlocked.Increment(ref _dropped);
             Interlocked.Decrement(ref _queued);
@@ -80,7 +83,7 @@ internal sealed class QueuedLoggers(ILoggerFactory sinks) : ILoggerFactory
             {
                 // Format the message now, because its arguments may change.
                 var message = formatter(state, exception);
-                owner.Queue(() => sink.Log(logLevel, eventId, state, exception, (_, _) => message));
+                owner.Queue(logLevel, () => sink.Log(logLevel, eventId, state, exception, (_, _) => message));
             }
         }
     }

@@ -8,19 +8,28 @@ namespace Quorate.Compat.Tests.Startup;
 /// </summary>
 internal static class Sandbox
 {
-    // "start" runs a server in the background, and fails if it exits before it serves.
+    // "start" runs a server in the background, and fails if it exits before it serves. "reap" prints the status and
+    // the log of one that has crashed, which fails the test.
     private const string Prelude = """
         set -e; cd "$0"; ip link set lo up
         echo '127.0.0.1 localhost this-host' >hosts; mount --bind hosts /etc/hosts
-        trap 'kill -9 $pid 2>/dev/null || :' EXIT
+        trap 'kill -9 $pid 2>/dev/null || :; reap' EXIT
+        reap() {
+          for one in $pid; do
+            code=0; wait $one 2>/dev/null || code=$?
+            case $code in 13[2-69]) ;; *) grep -qs '^Crash report' log* || continue ;; esac
+            echo "server (pid $one) exited with code $code"; cat log* || :
+          done
+          pid=
+        }
         start() {
           "$@" >log 2>&1 & pid=$!
           until ss -ltn | grep -q :2379 && etcdctl --command-timeout 2s get none >/dev/null 2>&1; do
-            kill -0 $pid 2>/dev/null || { pid=; echo "rejected: $(tail -n 9 log)"; return 1; }
+            kill -0 $pid 2>/dev/null || { reap; echo "rejected: $(tail -n 9 log)"; return 1; }
             sleep 0.1
           done
         }
-        stop() { kill -${1:-TERM} $pid; wait $pid 2>/dev/null || :; pid=; }
+        stop() { kill -${1:-TERM} $pid; reap; }
         """;
 
     /// <summary>The command line of <c>quorate serve</c>.</summary>

@@ -37,7 +37,7 @@ public sealed class WildcardTests
         await Sandbox.RunAsync($$"""
             etcd --data-dir other --listen-client-urls 'http://[::1]:2379' --advertise-client-urls 'http://[::1]:2379' \
               --listen-peer-urls 'http://[::1]:2380' >other.log 2>&1 & other=$!
-            trap 'kill -9 $other $pid 2>/dev/null || :' EXIT
+            trap 'kill -9 $other $pid 2>/dev/null || :; reap' EXIT
             until ss -ltn | grep -q :2379; do kill -0 $other; sleep 0.1; done
             start {{Sandbox.Serve}} {{Wildcards}}; stop
             grep -o 'Port .* accepts only IPv4' log

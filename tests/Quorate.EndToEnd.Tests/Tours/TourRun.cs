@@ -48,7 +48,15 @@ internal sealed class TourRun : IDisposable
         var code = await process.AwaitExitAsync(Limit);
         Reached = await File.ReadAllLinesAsync(PathOf("reached"));
         Output = await File.ReadAllTextAsync(PathOf("output"));
+        string[] logs = [Output, .. Directory.GetFiles(windows).Where(IsTranscript).Select(File.ReadAllText)];
+        if (logs.Any(Crashes.AppearIn))
+        {
+            throw Crashes.Record("A process of the tour crashed.", [.. logs.SelectMany(log => log.Split('\n'))]);
+        }
+
         return code;
+
+        static bool IsTranscript(string file) => Path.GetExtension(file) is not (".keys" or ".pid");
     }
 
     public void Dispose() => _folder.Dispose();

@@ -54,7 +54,7 @@ internal static class TourWindows
 
         await_gone() {
           local text
-          wait "${pids[$1]}"
+          wait "${pids[$1]}" || echo "$1 (pid ${pids[$1]}) exited with code $?"
           text=$(said "$1"; printf x)
           take_answer "${text%x}" "$2" "$1"
         }

@@ -75,4 +75,20 @@ public sealed class IoThreadTests
         await log.AwaitAsync("Dropped 7 log messages");
         Assert.Equal(QueuedLoggers.QueuedMax + 1, log.Lines.Count);
     }
+
+    [Fact]
+    public async Task Fatal_error_is_logged_even_if_the_queue_is_full()
+    {
+        var released = new TaskCompletionSource();
+        var log = new TestLog(onRecord: _ => released.Task.Wait());
+        using var loggers = new QueuedLoggers(log);
+        var logger = loggers.CreateLogger("test");
+        Enumerable.Range(0, QueuedLoggers.QueuedMax + 1).ToList().ForEach(number => logger.Joined($"{number}"));
+
+        logger.MustStop(new FormatException());
+        released.SetResult();
+
+        await log.AwaitAsync("Dropped 1 log messages");
+        await log.AwaitAsync("Fatal error");
+    }
 }

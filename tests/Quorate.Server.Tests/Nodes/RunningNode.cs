@@ -50,6 +50,9 @@ internal class RunningNode : IAsyncDisposable
 
     public bool InMemory { get; set; }
 
+    /// <summary>Unless this is set, stopping a node that has had a fatal error fails the test.</summary>
+    public bool ExpectsFatalError { get; set; }
+
     /// <summary>The compatibility mode of the HTTP API.</summary>
     public Compat Compat { get; init; }
 
@@ -205,6 +208,10 @@ internal class RunningNode : IAsyncDisposable
         {
             await server.StopAsync();
             _server = null;
+            if (!ExpectsFatalError)
+            {
+                Crashes.ThrowIfFailed(server, Log.Lines);
+            }
         }
     }
 

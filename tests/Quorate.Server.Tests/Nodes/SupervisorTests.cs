@@ -65,6 +65,7 @@ public sealed class SupervisorTests
         Assert.Contains("\nquorate_background_task_failures_total 1\n", (await node.GetAsync("/metrics")).Text);
         Assert.Equal("ok\n", (await node.GetAsync("/livez")).Text);
 
+        node.ExpectsFatalError = true;
         await supervisor.RunAsync("cleanup", static _ => throw new InvariantViolationException("bug"), default);
 
         await Assert.ThrowsAsync<InvariantViolationException>(

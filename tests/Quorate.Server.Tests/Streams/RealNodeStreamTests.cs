@@ -40,7 +40,7 @@ public sealed class RealNodeStreamTests
     [Fact]
     public async Task Fatal_node_error_ends_all_open_long_lived_calls()
     {
-        await using var node = new RunningNode();
+        await using var node = new RunningNode { ExpectsFatalError = true };
         await node.StartAsync();
         using var client = new LongCallClient(node.ClientUrl, node.Server.CallInvoker);
         var calls = await BeginAllAsync(node, client);

@@ -55,6 +55,13 @@ public sealed record Build(IReadOnlyList<string> Command)
         : path.EndsWith(".dll", StringComparison.Ordinal) ? Serving("dotnet", Path.GetFullPath(path))
         : Serving(Path.GetFullPath(path));
 
+    /// <summary>Returns this build with a generation 0 of 256 KiB, so that garbage collections are frequent.</summary>
+    public Build WithFrequentCollections()
+    {
+        const int Gen0Bytes = 256 << 10;
+        return new(["env", $"DOTNET_GCgen0size={Gen0Bytes:x}", $"DOTNET_GCGen0MaxBudget={Gen0Bytes:x}", .. Command]);
+    }
+
     /// <summary>Builds the command line for a <c>quorate</c> subcommand other than <c>serve</c>.</summary>
     public string[] CommandLine(params string[] arguments) => [.. Command.SkipLast(1), .. arguments];
 

@@ -4,7 +4,9 @@ using Grpc.Net.Client;
 
 namespace Quorate.TestKit;
 
-/// <summary>Real nodes on loopback. Disposing it kills those that are still running.</summary>
+/// <summary>
+/// Real nodes on loopback. Disposing it kills those that are still running, and throws if one has exited unexpectedly.
+/// </summary>
 public sealed class Cluster : IAsyncDisposable
 {
     private readonly string _folder;
@@ -20,7 +22,6 @@ public sealed class Cluster : IAsyncDisposable
         (_folder, _portBase, _build, Certificates) = (folder, portBase, build, certificates);
         Client = new Client(TimeSpan.FromSeconds(15), certificates?.ClientOptions());
         _nodes = _initialNodes = [.. Enumerable.Range(0, nodes).Select(_ => MakeSpare())];
-        AppDomain.CurrentDomain.ProcessExit += (_, _) => _made.ForEach(node => node.Terminate());
     }
 
     /// <summary>The current members. The list is replaced, never modified.</summary>
@@ -228,8 +229,11 @@ public sealed class Cluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _made.ForEach(node => node.Terminate());
-        await Task.WhenAll(_made.Select(node => node.WaitForEndAsync()));
-        _made.ForEach(node => node.ReleaseProcess());
         await Client.DisposeAsync();
+        await Task.WhenAll(_made.Select(static async node =>
+        {
+            await node.WaitForEndAsync();
+            node.ReleaseProcess();
+        }));
     }
 }

@@ -10,6 +10,7 @@ namespace Quorate.TestKit;
 public abstract class ClusterFixture : IAsyncLifetime
 {
     private readonly Lazy<QuorateClient> _inProcess;
+    private readonly List<QuorateServer> _servers = [];
 
     protected ClusterFixture(int nodes = 1)
     {
@@ -34,12 +35,17 @@ public abstract class ClusterFixture : IAsyncLifetime
     /// <summary>The first node's plaintext address, as <c>host:port</c>.</summary>
     public string Endpoint => Cluster.Nodes[0].Endpoint;
 
-    public virtual Task InitializeAsync() => Cluster.StartNodesAsync();
+    public virtual async Task InitializeAsync()
+    {
+        await Cluster.StartNodesAsync();
+        _servers.AddRange(Cluster.Nodes.Select(static node => node.Server));
+    }
 
     public virtual async Task DisposeAsync()
     {
         await (_inProcess.IsValueCreated ? InProcess.DisposeAsync() : default);
         await Cluster.DisposeAsync();
+        _servers.ForEach(static server => Crashes.ThrowIfFailed(server, log: []));
     }
 
     public async Task<long> CountAsync(string prefix) => (await Client.Kv.GetAsync(KeyRange.Prefix(prefix))).Count;

@@ -106,7 +106,7 @@ public sealed class ClusterNode(
     }
 
     /// <summary>Waits until the node has exited and its log is complete.</summary>
-    public Task WaitForEndAsync() => _process?.AwaitExitAsync() ?? Task.CompletedTask;
+    public Task WaitForEndAsync() => _process?.WaitForEndAsync() ?? Task.CompletedTask;
 
     /// <summary>Processor time so far, in user and kernel mode.</summary>
     /// <exception cref="InvalidOperationException">The node has exited. The message has the end of its log.</exception>
@@ -182,8 +182,14 @@ public sealed class ClusterNode(
     {
         var process = _process;
         _process = null;
-        process?.Dispose();
-        _earlierLines.AddRange(process?.Lines ?? []);
+        try
+        {
+            process?.Dispose();
+        }
+        finally
+        {
+            _earlierLines.AddRange(process?.Lines ?? []);
+        }
     }
 
     // Sums the file sizes in a directory, skipping files that the running node deletes after they are listed.

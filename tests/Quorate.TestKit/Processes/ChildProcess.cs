@@ -3,14 +3,20 @@ using System.Runtime.InteropServices;
 
 namespace Quorate.TestKit;
 
-/// <summary>A process whose output is captured. Disposing it kills the process and its descendants.</summary>
+/// <summary>
+/// A process whose output is captured. Disposing it kills the process and its descendants, and throws
+/// <see cref="UnexpectedExitException"/> if it has crashed, or if it is a node whose exit was not expected.
+/// </summary>
 public class ChildProcess : IDisposable
 {
+    private const int Sigint = 2, Sigkill = 9, Sigterm = 15;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private readonly string[] _commandLine;
     private readonly List<string> _lines = [];
     private readonly StreamWriter? _log;
     private int _openStreams = 2;
     private int _awaitedLines;
+    private volatile bool _isExitExpected;
     private volatile bool _isDisposed;
 
     /// <summary>Starts a command.</summary>
@@ -33,9 +39,14 @@ public class ChildProcess : IDisposable
             start.Environment[variable] = value;
         }
 
+        _commandLine = [.. (environment ?? []).Select(static pair => $"{pair.Variable}={pair.Value}"), .. command];
+        _isExitExpected = !command.Contains("serve");
         _log = logFile is null ? null : new StreamWriter(logFile, append: true) { AutoFlush = true };
         Process = Process.Start(start)!;
         Pid = Process.Id;
+
+        // If disposing one process throws, a test may not dispose its others.
+        AppDomain.CurrentDomain.ProcessExit += OnParentExit;
         Process.OutputDataReceived += OnLine;
         Process.ErrorDataReceived += OnLine;
         Process.BeginOutputReadLine();
@@ -95,19 +106,65 @@ public class ChildProcess : IDisposable
     }
 
     /// <summary>Sends a Unix signal, unless the process has exited.</summary>
-    public void Signal(int signal) => _ = IsRunning ? SendSignal(Pid, signal) : 0;
+    public void Signal(int signal)
+    {
+        if (IsRunning)
+        {
+            _isExitExpected |= signal is Sigint or Sigkill or Sigterm;
+            _ = SendSignal(Pid, signal);
+        }
+    }
 
     /// <summary>Like kill -9, on any platform. It does not wait.</summary>
     public void Kill()
     {
         if (IsRunning)
         {
+            _isExitExpected = true;
             Process.Kill();
         }
     }
 
-    /// <summary>Waits for the exit and the end of the output, and returns the exit code.</summary>
-    public async Task<int> AwaitExitAsync(TimeSpan? limit = null)
+    /// <summary>Waits for an expected exit and the end of the output, and returns the exit code.</summary>
+    public Task<int> AwaitExitAsync(TimeSpan? limit = null)
+    {
+        _isExitExpected = true;
+        return WaitForEndAsync(limit);
+    }
+
+    public void Dispose()
+    {
+        if (_isDisposed)
+        {
+            return;
+        }
+
+        KillTree();
+        var status = Process.HasExited ? Process.ExitCode : 0;
+        var isUnexpected = !_isExitExpected || Crashes.IsCrashStatus(status);
+        if (isUnexpected)
+        {
+            SpinWait.SpinUntil(() => Volatile.Read(ref _openStreams) == 0, Limit);
+        }
+
+        lock (_lines)
+        {
+            _isDisposed = true;
+            _log?.Dispose();
+        }
+
+        AppDomain.CurrentDomain.ProcessExit -= OnParentExit;
+        Process.Dispose();
+        GC.SuppressFinalize(this);
+        if (isUnexpected || Lines.Any(Crashes.AppearIn))
+        {
+            var what = isUnexpected ? "exited unexpectedly" : "reported a crash, and exited";
+            throw Crashes.Record($"Process {Pid} {what} with status {status}: {string.Join(' ', _commandLine)}", Lines);
+        }
+    }
+
+    /// <summary>Like <see cref="AwaitExitAsync"/>, but does not make the exit an expected one.</summary>
+    internal async Task<int> WaitForEndAsync(TimeSpan? limit = null)
     {
         using var timeout = new CancellationTokenSource(limit ?? Limit);
         try
@@ -121,26 +178,20 @@ public class ChildProcess : IDisposable
         }
     }
 
-    public void Dispose()
+    [DllImport("libc", EntryPoint = "kill")]
+    private static extern int SendSignal(int pid, int signal);
+
+    private void OnParentExit(object? sender, EventArgs args) => KillTree();
+
+    private void KillTree()
     {
         if (IsRunning)
         {
+            _isExitExpected = true;
             Process.Kill(entireProcessTree: true);
             Process.WaitForExit(Limit);
         }
-
-        lock (_lines)
-        {
-            _isDisposed = true;
-            _log?.Dispose();
-        }
-
-        Process.Dispose();
-        GC.SuppressFinalize(this);
     }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    private static extern int SendSignal(int pid, int signal);
 
     private void OnLine(object sender, DataReceivedEventArgs line)
     {

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { checkExit, throwIfCrashed } from './crashes.js';
 
 export const executable = process.env.QUORATE
   || fileURLToPath(new URL('../../../src/Quorate.Cli/bin/Debug/net10.0/quorate', import.meta.url));
@@ -29,9 +30,11 @@ export function startProcess(args) {
     async stop(signal = 'SIGKILL') {
       child.kill(signal);
       await closed;
+      throwIfCrashed();
     },
   };
   children.add(child);
+  child.on('close', () => checkExit(child, running.output));
   child.on('error', (error) => (running.output += `${error.message}\n`));
   [child.stdout, child.stderr].forEach((stream) => stream.on('data', (text) => (running.output += text)));
   return running;

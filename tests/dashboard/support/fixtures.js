@@ -2,6 +2,7 @@ import AxeBuilder from '@axe-core/playwright';
 import { test as base, expect } from '@playwright/test';
 import { serveFromDiskIfAsked } from './browser.js';
 import { Cluster } from './cluster.js';
+import { throwIfCrashed } from './crashes.js';
 import { storeOf } from './store.js';
 
 export { expect };
@@ -16,6 +17,7 @@ export const test = base.extend({
   /** Three nodes that all tests share. Afterward, killed nodes are started and authentication is disabled. */
   cluster: async ({ sharedCluster }, use) => {
     await use(sharedCluster);
+    throwIfCrashed();
     await sharedCluster.heal();
     await sharedCluster.disableAuth();
   },

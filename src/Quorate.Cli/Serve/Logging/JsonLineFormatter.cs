@@ -28,7 +28,7 @@ internal sealed class JsonLineFormatter(IOptions<LineFormatterOptions> options, 
             json.WriteString("logger", logEntry.Category);
             json.WriteString("msg", logEntry.Formatter(logEntry.State, logEntry.Exception));
             WriteValues(json, logEntry.State);
-            WriteException(json, logEntry.Exception);
+            WriteException(json, logEntry.LogLevel, logEntry.Exception);
             json.WriteEndObject();
         }
 
@@ -48,11 +48,18 @@ internal sealed class JsonLineFormatter(IOptions<LineFormatterOptions> options, 
         }
     }
 
-    private void WriteException(Utf8JsonWriter json, Exception? exception)
+    private void WriteException(Utf8JsonWriter json, LogLevel level, Exception? exception)
     {
-        if (exception is not null)
+        if (exception is null)
         {
-            json.WriteString("error", options.Value.WithStacks ? exception.ToString() : exception.Message);
+            return;
+        }
+
+        json.WriteString("error", options.Value.WithStacks ? exception.ToString() : exception.Message);
+        if (CrashReport.IsDue(level, exception))
+        {
+            json.WriteString("build", CrashReport.Build);
+            json.WriteString("stacktrace", CrashReport.StackOf(exception));
         }
     }
 }

@@ -21,9 +21,24 @@ internal sealed class LineFormatter(IOptions<LineFormatterOptions> options, Time
             : "";
         var now = time.GetUtcNow().ToString(LogText.TimeFormat);
         textWriter.WriteLine($"{now} {LogText.LevelName(logEntry.LogLevel),-5} {LogText.OneLine(message + cause)}");
-        if (logEntry.Exception is not null && options.Value.WithStacks)
+        if (logEntry.Exception is not { } fault)
         {
-            textWriter.WriteLine(logEntry.Exception);
+            return;
+        }
+
+        var isCrash = CrashReport.IsDue(logEntry.LogLevel, fault);
+        if (isCrash)
+        {
+            textWriter.WriteLine($"Crash report for {CrashReport.Build}:");
+        }
+
+        if (options.Value.WithStacks)
+        {
+            textWriter.WriteLine(fault);
+        }
+        else if (isCrash)
+        {
+            textWriter.WriteLine(CrashReport.StackOf(fault));
         }
     }
 }
