@@ -5,6 +5,7 @@ using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
+using Quorate.Cli.Errors;
 using Quorate.Cli.Serve.Settings;
 using Quorate.Server;
 using Shared;
@@ -19,12 +20,28 @@ internal static class TraceExport
     /// <summary>Starts exporting; disposing sends what is left.</summary>
     public static IDisposable Start(TraceSettings traces, string member, ILogger logger)
     {
+        try
+        {
+            return CreateProvider(traces, member, logger);
+        }
+        catch (ArgumentException fault)
+        {
+            throw new CommandException($"cannot export traces; check the OTEL_* variables: {fault.Message}");
+        }
+    }
+
+    private static TracerProvider CreateProvider(TraceSettings traces, string member, ILogger logger)
+    {
         // OpenTelemetry's option classes read the standard OTEL_* variables.
         var otlp = new OtlpExporterOptions { Endpoint = traces.Collector };
+
+        // .NET cannot send plaintext gRPC through an HTTP proxy.
+        var isPlaintextGrpc = otlp.Protocol == OtlpExportProtocol.Grpc && traces.Collector.Scheme == Uri.UriSchemeHttp;
         otlp.HttpClientFactory = () => new OutgoingHttp().CreateClient(
-            TimeSpan.FromMilliseconds(otlp.TimeoutMilliseconds), static handler =>
+            TimeSpan.FromMilliseconds(otlp.TimeoutMilliseconds), handler =>
             {
                 handler.AllowAutoRedirect = true;
+                handler.UseProxy = !isPlaintextGrpc || IsSocks(handler.Proxy?.GetProxy(traces.Collector));
                 LoadCertificates(handler.SslOptions);
             });
         var batch = otlp.BatchExportProcessorOptions;
@@ -38,6 +55,8 @@ internal static class TraceExport
                 batch.ExporterTimeoutMilliseconds, batch.MaxExportBatchSize))
             .Build();
     }
+
+    private static bool IsSocks(Uri? proxy) => proxy?.Scheme.StartsWith("socks", StringComparison.Ordinal) == true;
 
     // The exporter applies these standard variables only to an HTTP client that it creates itself.
     private static void LoadCertificates(SslClientAuthenticationOptions tls)

@@ -45,6 +45,33 @@ public sealed class MonitoringProcessTests
     }
 
     [FactNeeding(Needs.Unix)]
+    public async Task Collector_on_loopback_is_reached_without_the_proxy()
+    {
+        var exports = Channel.CreateUnbounded<string>();
+        await using var collector = await StartCollectorAsync(exports.Writer);
+        using var http = new HttpClient();
+        using var node = QuorateProcess.StartWith(
+            [("OTEL_BSP_SCHEDULE_DELAY", "50"), ("http_proxy", $"http://{Ports.TakeAddress()}"), ("no_proxy", "other")],
+            "serve", "--in-memory", $"--listen-peer-urls=http://127.0.0.1:{Ports.Take()}",
+            "--listen-client-urls=http://127.0.0.1:0", "--enable-distributed-tracing",
+            $"--distributed-tracing-address={collector.Urls.Single()}", "--distributed-tracing-sampling-rate=1000000");
+
+        await http.GetStringAsync($"{UrlIn(node.AwaitLine("Serving clients"))}/livez");
+
+        Assert.NotEmpty(await exports.Reader.ReadAsync().AsTask().WaitAsync(Wait.Limit));
+    }
+
+    [FactNeeding(Needs.Unix)]
+    public async Task Invalid_exporter_variable_fails_startup_without_a_stack()
+    {
+        using var node = QuorateProcess.StartWith(
+            [("OTEL_EXPORTER_OTLP_TIMEOUT", "0")], "serve", "--in-memory", "--enable-distributed-tracing");
+
+        Assert.Equal(1, await node.AwaitExitAsync());
+        Assert.Contains("check the OTEL_* variables", Assert.Single(node.Lines));
+    }
+
+    [FactNeeding(Needs.Unix)]
     public async Task Failed_trace_export_is_logged_once()
     {
         var exports = Channel.CreateUnbounded<string>();

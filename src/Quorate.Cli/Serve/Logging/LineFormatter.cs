@@ -16,11 +16,13 @@ internal sealed class LineFormatter(IOptions<LineFormatterOptions> options, Time
         in LogEntry<TState> logEntry, IExternalScopeProvider? scopeProvider, TextWriter textWriter)
     {
         var message = logEntry.Formatter(logEntry.State, logEntry.Exception);
-        var cause = logEntry.Exception is { } exception && !message.Contains(exception.Message)
-            ? $": {exception.Message}"
-            : "";
+        if (logEntry.Exception is { } exception && !message.Contains(exception.Message))
+        {
+            message = $"{message.TrimEnd('.')}: {exception.Message}";
+        }
+
         var now = time.GetUtcNow().ToString(LogText.TimeFormat);
-        textWriter.WriteLine($"{now} {LogText.LevelName(logEntry.LogLevel),-5} {LogText.OneLine(message + cause)}");
+        textWriter.WriteLine($"{now} {LogText.LevelName(logEntry.LogLevel),-5} {LogText.OneLine(message)}");
         if (logEntry.Exception is not { } fault)
         {
             return;

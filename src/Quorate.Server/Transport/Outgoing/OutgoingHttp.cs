@@ -32,7 +32,12 @@ internal sealed class OutgoingHttp
     /// <param name="configure">Changes the handler's other settings.</param>
     public HttpClient CreateClient(TimeSpan timeout, Action<SocketsHttpHandler>? configure = null)
     {
-        var handler = new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = SetupTimeout };
+        var handler = new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            ConnectTimeout = SetupTimeout,
+            Proxy = new RemoteOnlyProxy(),
+        };
         configure?.Invoke(handler);
         handler.ConnectCallback = ConnectAsync;
         return new HttpClient(new ThreadPoolHandler(Wrap(handler))) { Timeout = timeout };
