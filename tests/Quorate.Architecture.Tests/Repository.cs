@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Quorate.Architecture.Tests;
 
 /// <summary>The repository's files, excluding build output.</summary>
@@ -8,6 +10,8 @@ internal static class Repository
         ".git", "bin", "obj", "artifacts", "TestResults", "BenchmarkDotNet.Artifacts", ".vs", ".vscode", ".idea",
         "node_modules",
     ];
+
+    private static readonly ConcurrentDictionary<string, string[]> LinesByFile = [];
 
     /// <summary>The folder that holds the solution.</summary>
     public static readonly string Root = FindRoot();
@@ -24,7 +28,8 @@ internal static class Repository
     public static string Read(string file) => File.ReadAllText(Path.Combine(Root, file));
 
     /// <summary>The lines of a file.</summary>
-    public static string[] Lines(string file) => File.ReadAllLines(Path.Combine(Root, file));
+    public static string[] Lines(string file) =>
+        LinesByFile.GetOrAdd(file, static file => File.ReadAllLines(Path.Combine(Root, file)));
 
     /// <summary>Whether a path from the root names a file or a folder.</summary>
     public static bool Exists(string path) => Path.Exists(Path.Combine(Root, path));

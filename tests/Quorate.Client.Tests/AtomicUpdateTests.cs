@@ -6,7 +6,6 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests;
 
-[Collection("real nodes")]
 public sealed class AtomicUpdateTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private readonly IKvClient _kv = node.Client.Kv;

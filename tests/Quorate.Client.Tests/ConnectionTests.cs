@@ -7,7 +7,6 @@ using static Quorate.Client.QuorateConnectionState;
 namespace Quorate.Client.Tests;
 
 /// <summary>Connection strings, the connection state, and time limits in an outage.</summary>
-[Collection("real nodes")]
 public sealed class ConnectionTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private readonly string _good = node.Client.Endpoints[0];

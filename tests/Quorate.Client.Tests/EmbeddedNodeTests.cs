@@ -8,7 +8,6 @@ using Quorate.Server;
 namespace Quorate.Client.Tests;
 
 /// <summary>An application that embeds a node and calls it in process.</summary>
-[Collection("real nodes")]
 public sealed class EmbeddedNodeTests
 {
     [Fact]

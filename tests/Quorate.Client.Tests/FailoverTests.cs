@@ -3,7 +3,6 @@ using Quorate.Client.Tests.Nodes;
 namespace Quorate.Client.Tests;
 
 /// <summary>Three nodes, one of which stops while clients use it.</summary>
-[Collection("real nodes")]
 public sealed class FailoverTests() : ClusterFixture(3)
 {
     [Fact]

@@ -6,7 +6,6 @@ using Quorate.Client.Tests.Security;
 namespace Quorate.Client.Tests;
 
 /// <summary>Paging, previews and retries of the history calls.</summary>
-[Collection("real nodes")]
 public sealed class HistoryTests(OneNode node) : IClassFixture<OneNode>, IAsyncLifetime
 {
     private readonly string _key = $"{Guid.NewGuid()}";

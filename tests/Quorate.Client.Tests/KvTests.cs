@@ -5,7 +5,6 @@ public sealed class KvOverSocketTests(OneNode node) : KvTests(node.Client), ICla
 public sealed class KvInProcessTests(OneNode node) : KvTests(node.InProcess), IClassFixture<OneNode>;
 
 /// <summary>The client's key/value API.</summary>
-[Collection("real nodes")]
 public abstract class KvTests(QuorateClient client)
 {
     private readonly IKvClient _kv = client.Kv;

@@ -7,7 +7,6 @@ public sealed class LeaseOverSocketTests(OneNode node) : LeaseTests(node.Client)
 public sealed class LeaseInProcessTests(OneNode node) : LeaseTests(node.InProcess), IClassFixture<OneNode>;
 
 /// <summary>Granting, renewing and losing leases.</summary>
-[Collection("real nodes")]
 public abstract class LeaseTests(QuorateClient client)
 {
     private readonly ILeaseClient _leases = client.Lease;

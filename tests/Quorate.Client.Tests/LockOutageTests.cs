@@ -5,7 +5,6 @@ using Quorate.Client.Tests.Nodes;
 namespace Quorate.Client.Tests;
 
 /// <summary>Locks during a leader outage that outlasts the client's retries.</summary>
-[Collection("real nodes")]
 public sealed class LockOutageTests(OneNode node) : IClassFixture<OneNode>
 {
     private readonly Leaderless _outage = new();

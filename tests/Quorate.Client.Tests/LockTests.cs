@@ -21,7 +21,6 @@ public sealed class LockInProcessTests(OneNode node) : LockTests(node.InProcess)
 }
 
 /// <summary>Locks and elections among clients.</summary>
-[Collection("real nodes")]
 public abstract class LockTests(QuorateClient client)
 {
     [Fact]

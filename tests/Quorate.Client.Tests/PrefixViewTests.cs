@@ -7,7 +7,6 @@ using Quorate.Client.Tests.Security;
 namespace Quorate.Client.Tests;
 
 /// <summary>The live local view of a prefix.</summary>
-[Collection("real nodes")]
 public sealed class PrefixViewTests(OneNode node) : IClassFixture<OneNode>, IDisposable
 {
     private readonly IKvClient _kv = node.InProcess.Kv;

@@ -5,7 +5,6 @@ using Quorate.Client.Tests.Nodes;
 namespace Quorate.Client.Tests;
 
 /// <summary>Tests which failed calls the client retries at another endpoint.</summary>
-[Collection("real nodes")]
 public sealed class RepetitionTests(OneNode node) : IClassFixture<OneNode>
 {
     private readonly string _good = node.Client.Endpoints[0];

@@ -3,7 +3,6 @@ using Samples;
 namespace Quorate.Client.Tests;
 
 /// <summary>The introductory sample works as documented.</summary>
-[Collection("real nodes")]
 public sealed class SampleTests(OneNode node) : IClassFixture<OneNode>
 {
     [Fact]

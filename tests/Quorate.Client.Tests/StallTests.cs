@@ -7,7 +7,6 @@ namespace Quorate.Client.Tests;
 /// <summary>
 /// Tests how the client handles a stalled member, which keeps its connections open but sends nothing.
 /// </summary>
-[Collection("real nodes")]
 public sealed class StallTests(OneNode node, SecureNode secure)
     : IClassFixture<OneNode>, IClassFixture<SecureNode>, IDisposable
 {

@@ -5,7 +5,6 @@ using Quorate.Client.Tests.Nodes;
 namespace Quorate.Client.Tests;
 
 /// <summary>Tests the client's helpers for string values, JSON values, and puts with a TTL.</summary>
-[Collection("real nodes")]
 public sealed partial class TypedValueTests(OneNode node) : IClassFixture<OneNode>
 {
     private readonly IKvClient _kv = node.Client.Kv;

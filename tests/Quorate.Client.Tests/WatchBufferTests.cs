@@ -5,7 +5,6 @@ using Quorate.Client.Tests.Security;
 namespace Quorate.Client.Tests;
 
 /// <summary>A watch whose reader falls behind.</summary>
-[Collection("real nodes")]
 public sealed class WatchBufferTests(OneNode node) : IClassFixture<OneNode>
 {
     private readonly Watcher _watcher = new("key", new WatchOptions { MaxBufferedBytes = 25_000 }, responsesMax: 1);

@@ -7,7 +7,6 @@ public sealed class WatchOverSocketTests(OneNode node) : WatchTests(node.Client)
 public sealed class WatchInProcessTests(OneNode node) : WatchTests(node.InProcess), IClassFixture<OneNode>;
 
 /// <summary>The client's watch API.</summary>
-[Collection("real nodes")]
 public abstract class WatchTests(QuorateClient client)
 {
     private readonly IKvClient _kv = client.Kv;

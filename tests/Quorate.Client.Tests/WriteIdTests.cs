@@ -7,7 +7,6 @@ using Quorate.Protocol.V1;
 namespace Quorate.Client.Tests;
 
 /// <summary>What the client does after a write's response is lost.</summary>
-[Collection("real nodes")]
 public sealed class WriteIdTests(OneNode node) : IClassFixture<OneNode>, IAsyncLifetime
 {
     private readonly string _key = $"{Guid.NewGuid()}";

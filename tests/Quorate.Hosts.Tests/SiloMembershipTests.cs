@@ -16,12 +16,13 @@ public sealed class SiloMembershipTests(ITestOutputHelper output) : IAsyncLifeti
     // Shorter than the minute for which Orleans retries a status update, and than its table refresh period.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(45);
 
+    private readonly FatalErrorCheck _fatalErrors = new();
     private readonly List<TestSilo> _silos = [];
     private TestCluster _store = null!;
 
     private IKvClient Kv => _store.Client.Kv;
 
-    public async Task InitializeAsync() => _store = await TestCluster.StartAsync();
+    public async Task InitializeAsync() => _store = await TestCluster.StartAsync(1, _fatalErrors.Options);
 
     [Fact]
     public async Task Silos_that_stop_together_all_record_that_they_left()
@@ -140,7 +141,7 @@ public sealed class SiloMembershipTests(ITestOutputHelper output) : IAsyncLifeti
     [Fact]
     public async Task Silos_rejoin_a_store_that_was_restored_to_an_earlier_revision()
     {
-        await using var restored = await TestCluster.StartAsync();
+        await using var restored = await TestCluster.StartAsync(1, _fatalErrors.Options);
         using var link = new FaultyLink(_store.Endpoints[0]);
         TestSilo[] running = [await StartSiloAsync(link.Endpoint), await StartSiloAsync(link.Endpoint)];
         var hosts = await FindGrainsAsync(running[0]);
@@ -201,6 +202,7 @@ public sealed class SiloMembershipTests(ITestOutputHelper output) : IAsyncLifeti
         await Task.WhenAll(_silos.Select(silo => silo.DisposeAsync().AsTask()));
         _silos.ForEach(silo => output.WriteLine($"Silo:\n{string.Join('\n', silo.Log)}"));
         await _store.DisposeAsync();
+        _fatalErrors.Dispose();
     }
 
     private static string RowOf(TestSilo silo) => $"{Table}silos/{silo.Address.ToParsableString()}";

@@ -13,7 +13,8 @@ public sealed class TlsTests
         using TestCertificates ca = new(), otherCa = new("Other CA");
         var (server, client) = (ca.Node(), ca.Client("not-a-user"));
         string plain = $"http://{Ports.TakeAddress()}", secure = $"https://{Ports.TakeAddress()}";
-        await using var cluster = new TestCluster();
+        using var fatalErrors = new FatalErrorCheck();
+        await using var cluster = new TestCluster(fatalErrors.Options);
         cluster.AddNode(node =>
         {
             (node.ListenClientUrls, node.AdvertiseClientUrls) = ([plain, secure], [secure]);

@@ -14,9 +14,14 @@ public sealed class StoreTwinTests
         Prop.ForAll<byte[]>(RunsAsTwin).Check(Config.QuickThrowOnFailure.WithMaxTest(300).WithEndSize(400));
 
     [Theory]
-    [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Tier", "Simulator")]
+    public void Store_matches_the_model_with_more_seeds(int seed) =>
+        Store_matches_the_model_after_a_long_command_sequence(seed);
+
+    [Theory]
+    [InlineData(1)]
     public void Store_matches_the_model_after_a_long_command_sequence(int seed)
     {
         var program = new byte[12_000];

@@ -2,6 +2,9 @@ namespace Quorate.Simulator.Tests;
 
 public sealed class AbstractModelTests
 {
+    // The searches are bounded by states instead of time, so that a busy machine checks as much as an idle one.
+    private const int StatesSearched = 3_000_000;
+
     [Fact]
     public void Every_state_of_the_smallest_model_is_safe()
     {
@@ -14,20 +17,20 @@ public sealed class AbstractModelTests
 
     [Fact]
     [Trait("Tier", "Simulator")]
-    public void Ten_second_search_of_the_full_model_finds_no_safety_violation()
+    public void Bounded_search_of_the_full_model_finds_no_safety_violation()
     {
-        var explored = AbstractExplorer.Explore(AbstractBounds.Full, TimeSpan.FromSeconds(10));
+        var explored = AbstractExplorer.Explore(AbstractBounds.Full, TimeSpan.MaxValue, StatesSearched);
 
-        Assert.True(explored.States > 10_000, $"{explored}");
+        Assert.True(explored.States > StatesSearched, $"{explored}");
     }
 
     [Fact]
     [Trait("Tier", "Simulator")]
-    public void Ten_second_search_of_joint_consensus_changes_finds_no_safety_violation()
+    public void Bounded_search_of_joint_consensus_changes_finds_no_safety_violation()
     {
-        var explored = AbstractExplorer.Explore(AbstractBounds.Changing, TimeSpan.FromSeconds(10));
+        var explored = AbstractExplorer.Explore(AbstractBounds.Changing, TimeSpan.MaxValue, StatesSearched);
 
-        Assert.True(explored.States > 10_000, $"{explored}");
+        Assert.True(explored.States > StatesSearched, $"{explored}");
     }
 
     [Fact]
@@ -37,7 +40,7 @@ public sealed class AbstractModelTests
         var bounds = AbstractBounds.Changing with { EntriesMax = 2, Change = AbstractChange.AtOnce };
 
         var objection = Assert.Throws<CheckerException>(
-            () => AbstractExplorer.Explore(bounds, TimeSpan.FromMinutes(5)));
+            () => AbstractExplorer.Explore(bounds, TimeSpan.MaxValue));
 
         Assert.Contains("AbstractModel", objection.Message, StringComparison.Ordinal);
     }

@@ -11,7 +11,14 @@ public sealed class LeaderPriorityTests : IDisposable, IProposalWaiter
 
     private SimCluster _cluster = null!;
 
-    public static TheoryData<ulong> Seeds => [1, 2, DistantSeed];
+    public static TheoryData<ulong> Seeds => [1];
+
+    public static IEnumerable<object[]> MoreSeeds => SeededTheories.Of<LeaderPriorityTests>(2, DistantSeed);
+
+    [Theory]
+    [MemberData(nameof(MoreSeeds))]
+    [Trait("Tier", "Simulator")]
+    public void Theory_holds_with_more_seeds(string theory, ulong seed) => SeededTheories.Run(this, theory, seed);
 
     private SimNode Best => _cluster.Nodes[0];
 

@@ -12,7 +12,14 @@ public sealed class PartialFailureTests : IDisposable
     private int[] _all = [];
     private Term _firstTerm;
 
-    public static TheoryData<ulong> Seeds => [1, 2, 3, 4];
+    public static TheoryData<ulong> Seeds => [1];
+
+    public static IEnumerable<object[]> MoreSeeds => SeededTheories.Of<PartialFailureTests>(2, 3, 4);
+
+    [Theory]
+    [MemberData(nameof(MoreSeeds))]
+    [Trait("Tier", "Simulator")]
+    public void Theory_holds_with_more_seeds(string theory, ulong seed) => SeededTheories.Run(this, theory, seed);
 
     private int Leader => _all.Where(at => _cluster[at].Raft.Role == RaftRole.Leader)
         .OrderBy(at => _cluster[at].Raft.HardState.Term).LastOrDefault(-1);

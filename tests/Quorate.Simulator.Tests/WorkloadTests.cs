@@ -3,15 +3,26 @@ namespace Quorate.Simulator.Tests;
 /// <summary>Runs every file in the simulator's <c>workloads</c> folder.</summary>
 public sealed class WorkloadTests
 {
+    private static readonly string[] DefaultTier = ["membership", "service", "transactions", "upgrade"];
+
     public static TheoryData<string> Names =>
     [
         .. Directory.GetFiles(Path.Join(AppContext.BaseDirectory, "workloads"), "*.json")
             .Select(static file => Path.GetFileNameWithoutExtension(file)).Order(StringComparer.Ordinal),
     ];
 
+    public static TheoryData<string> MainNames => [.. DefaultTier];
+
+    public static TheoryData<string> OtherNames => [.. Names.Except(DefaultTier)];
+
     [Theory]
-    [MemberData(nameof(Names))]
+    [MemberData(nameof(MainNames))]
     public void Workload_passes_with_the_first_seed(string workload) => Run(workload, from: 1, count: 1);
+
+    [Theory]
+    [MemberData(nameof(OtherNames))]
+    [Trait("Tier", "Simulator")]
+    public void Other_workload_passes_with_the_first_seed(string workload) => Run(workload, from: 1, count: 1);
 
     [Theory]
     [MemberData(nameof(Names))]

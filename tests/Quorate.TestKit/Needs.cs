@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Sockets;
 
 namespace Quorate.TestKit;
@@ -30,12 +31,27 @@ public static class Needs
     public static string? FindEtcdProgram(string name) =>
         FindProgram(name, Environment.GetEnvironmentVariable("COMPAT_ETCD"));
 
+    /// <summary>Tries to bind <c>::1</c>, because IPv6 sockets can be created even if sysctl disables IPv6.</summary>
+    public static bool HasIPv6Loopback()
+    {
+        try
+        {
+            using var socket = new Socket(AddressFamily.InterNetworkV6, SocketType.Stream, ProtocolType.Tcp);
+            socket.Bind(new IPEndPoint(IPAddress.IPv6Loopback, 0));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
     private static bool IsMet(string need) => need switch
     {
         Linux => OperatingSystem.IsLinux(),
         Unix => !OperatingSystem.IsWindows(),
         Root => Environment.IsPrivilegedProcess,
-        IPv6 => Socket.OSSupportsIPv6,
+        IPv6 => HasIPv6Loopback(),
         Namespaces => UnshareFlags is not null,
         Etcd => FindEtcdProgram("etcd") is not null && FindEtcdProgram("etcdctl") is not null,
         _ => FindProgram(need) is not null,

@@ -45,9 +45,15 @@ public sealed class HostTests
     }
 
     [Fact]
-    public void Request_wakes_the_sleeping_tick_thread_in_any_thread_order()
+    public void Request_wakes_the_sleeping_tick_thread_in_any_thread_order() => RunTickerSeeds(first: 1, last: 5);
+
+    [Fact]
+    [Trait("Tier", "Simulator")]
+    public void Request_wakes_the_sleeping_tick_thread_with_more_seeds() => RunTickerSeeds(first: 6, last: 30);
+
+    private static void RunTickerSeeds(int first, int last)
     {
-        for (var seed = 1; seed <= 30; seed++)
+        for (var seed = first; seed <= last; seed++)
         {
             Schedule.Run(seed, () => WakeTicker(seed));
         }

@@ -15,7 +15,7 @@ _unchecked = []
 
 
 class Server(subprocess.Popen):
-    """Set may_exit if the test expects it to fail, or stops it without kill(). A crash fails the test even then."""
+    """Set may_exit if the test expects it to exit, or stops it without kill(). A crash fails the test even then."""
 
     def __init__(self, command, log, **options):
         self.log, self.may_exit = log, False
@@ -29,8 +29,6 @@ class Server(subprocess.Popen):
             super().kill()
 
     def has_failed(self):
-        if not self.returncode:
-            return False
         if {-self.returncode, self.returncode - SHELL_SIGNAL_OFFSET} & CRASH_SIGNALS:
             return True
         return not self.may_exit or "Crash report for quorate" in self.log.read_text(errors="replace")

@@ -138,6 +138,9 @@ def remove_leader(cluster):
                 member.remove()
             return not listed
 
+        # etcd exits when it is removed.
+        leader.process.may_exit = leader.name.startswith("etcd")
+
         # etcd rejects a removal until the members have been connected for five seconds.
         until("removal", remove)
     return leader

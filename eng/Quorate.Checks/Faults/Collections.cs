@@ -10,7 +10,8 @@ namespace Quorate.Checks;
 /// </summary>
 internal sealed class Collections(CheckContext context) : ICheck
 {
-    private const int Leases = 4096, LeaseSeconds = 86_400, PutsPerTxn = 128, TxnsInFlight = 128;
+    private const int Leases = 4096, LeaseSeconds = 86_400, GrantsInFlight = 128;
+    private const int PutsPerTxn = 2000, TxnsInFlight = 8;
 
     // Most Txns end with a missing lease. They write nothing, so the node spends its time on the searches.
     private const int ValidTxnInterval = 100;
@@ -20,10 +21,11 @@ internal sealed class Collections(CheckContext context) : ICheck
 
     public async Task<bool> RunAsync()
     {
+        _cluster.Flags = ["--max-txn-ops", $"{PutsPerTxn}"];
         var node = await _cluster.StartAllAsync();
         using var channel = _cluster.OpenChannel(node);
         var leases = new Lease.LeaseClient(channel);
-        await Parallel.ForAsync(1, Leases + 1, new ParallelOptions { MaxDegreeOfParallelism = TxnsInFlight },
+        await Parallel.ForAsync(1, Leases + 1, new ParallelOptions { MaxDegreeOfParallelism = GrantsInFlight },
             async (id, _) => await leases.LeaseGrantAsync(new() { ID = id, TTL = LeaseSeconds }));
 
         var kv = new KV.KVClient(channel);
@@ -42,8 +44,8 @@ internal sealed class Collections(CheckContext context) : ICheck
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         var reads = new RepeatedCalls("ranges", workers: 2, async (_, _) =>
         {
-            using var allKeys = new StringContent("""{"key":"AA==","range_end":"AA==","serializable":true}""");
-            using var response = await http.PostAsync($"{node.Url}/v3/kv/range", allKeys);
+            using var request = new StringContent("""{"key":"AA==","range_end":"AA==","limit":200}""");
+            using var response = await http.PostAsync($"{node.Url}/v3/kv/range", request);
             return response.IsSuccessStatusCode;
         });
         return await context.RunStepsAsync(_cluster, [txns, reads], new Step($"run for {_seconds} s", async () =>
@@ -61,7 +63,7 @@ internal sealed class Collections(CheckContext context) : ICheck
         for (var number = 1; number <= PutsPerTxn; number++)
         {
             var lease = number == PutsPerTxn ? lastLease : 1;
-            var put = new PutRequest { Key = ByteString.CopyFromUtf8($"{number:D3}"), Lease = lease };
+            var put = new PutRequest { Key = ByteString.CopyFromUtf8($"{number:D4}"), Lease = lease };
             txn.Success.Add(new RequestOp { RequestPut = put });
         }
 

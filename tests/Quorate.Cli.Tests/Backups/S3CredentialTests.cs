@@ -76,7 +76,7 @@ public sealed class S3CredentialTests : IAsyncLifetime
             [profile sso]
             sso_role_name = admin
             [profile process]
-            credential_process = cat {TokenFile}
+            credential_process = cat '{TokenFile}'
             """);
     }
 

@@ -25,8 +25,8 @@ public class RealNode : ClusterFixture
         RunWithAsync(script, ["shell", .. options]);
 
     /// <summary>Runs a command with the given standard input.</summary>
-    internal virtual Task<TestRun> RunWithAsync(string input, params string[] words) =>
-        TestRun.OfAsync(["--endpoints", Endpoint, .. words], input: Encoding.UTF8.GetBytes(input));
+    internal virtual Task<TestRun> RunWithAsync(string input, params string[] words) => TestRun.OfAsync(
+        ["--endpoints", Endpoint, .. words], input: Encoding.UTF8.GetBytes(input), environment: TestRun.LongTimeouts);
 
     protected override void Configure(EmbeddedNodeOptions node)
     {

@@ -20,7 +20,7 @@ internal sealed record StartLineRun(ServeSettings Settings, IReadOnlyList<string
     public static StartLineRun Of(
         string line, string? hostName, params (string Variable, string Value)[] environment)
     {
-        var words = ServeArguments.Normalize(["serve", .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
+        var words = ServeArguments.Normalize(["serve", .. CommandWords.Split(line)]);
         var flags = words.Skip(1).Where(word => word.StartsWith("--", StringComparison.Ordinal))
             .Select(word => word[2..].Split('=', 2))
             .ToDictionary(parts => parts[0], parts => parts.ElementAtOrDefault(1) ?? "");

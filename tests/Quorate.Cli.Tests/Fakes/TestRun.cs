@@ -6,6 +6,9 @@ namespace Quorate.Cli.Tests.Fakes;
 /// <summary>The exit code and output of a command.</summary>
 internal sealed record TestRun(int ExitCode, string Out, string Error)
 {
+    /// <summary>Variables for a command that calls a real node, so that its timeouts only detect a hang.</summary>
+    public static readonly string[] LongTimeouts = ["QUORATE_COMMAND_TIMEOUT=60s", "QUORATE_DIAL_TIMEOUT=60s"];
+
     /// <summary>Runs a command line.</summary>
     /// <param name="args">The arguments after <c>quorate</c>.</param>
     /// <param name="terminal">Whether the output is a terminal, which is an xterm by default.</param>

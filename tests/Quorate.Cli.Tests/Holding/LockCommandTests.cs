@@ -72,7 +72,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     {
         // The lock's key exists before the lock is acquired, so the command deletes a file to show that it started.
         var file = Path.GetTempFileName();
-        using var held = LongRun.Start(node, "lock", "lost", "--", "sh", "-c", "rm $0; exec sleep 600", file);
+        using var held = LongRun.Start(node, "lock", "lost", "--", "sh", "-c", "rm \"$0\"; exec sleep 600", file);
         await Wait.UntilAsync(() => !File.Exists(file));
         var key = (await node.RunAsync("get", "lost/", "--prefix", "--keys-only")).Out.Trim();
         await node.RunAsync("lease", "revoke", key.Split('/')[1]);
@@ -123,7 +123,7 @@ public sealed class LockCommandTests(RealNode node) : IClassFixture<RealNode>
     public async Task Child_processes_of_the_command_are_stopped_too()
     {
         // The outer shell traps SIGTERM and waits for its child, so it exits with 9 only once the child has stopped.
-        const string script = "trap : TERM; sh -c 'rm $0; exec sleep 120' $0; exit 9";
+        const string script = "trap : TERM; sh -c 'rm \"$0\"; exec sleep 120' \"$0\"; exit 9";
         var file = Path.GetTempFileName();
         using var held = LongRun.Start(node, "lock", "family", "--", "sh", "-c", script, file);
         await Wait.UntilAsync(() => !File.Exists(file));

@@ -41,7 +41,7 @@ public abstract class InputFixture(RealNode node) : IClassFixture<RealNode>, IAs
 
     private protected Task<TestRun> RunAsync(byte[] input, params string[] words) => TestRun.OfAsync(
         ["--endpoints", node.Endpoint, .. words],
-        input: input, environment: $"HOME={Home}");
+        input: input, environment: [$"HOME={Home}", .. TestRun.LongTimeouts]);
 
     private static TestRun Succeeded(TestRun run)
     {

@@ -9,11 +9,19 @@ public sealed class RewindTests
 {
     private const int Moves = 40;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(
-        1, int.TryParse(Environment.GetEnvironmentVariable("QUORATE_FUZZ_SEEDS"), out var more) ? more : 12)];
+    public static TheoryData<int> MoreSeeds => [.. Enumerable.Range(
+        1, int.TryParse(Environment.GetEnvironmentVariable("QUORATE_FUZZ_SEEDS"), out var more) ? more : 12)
+        .Except([1, 4])];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(MoreSeeds))]
+    [Trait("Tier", "Simulator")]
+    public void Random_moves_replay_with_more_seeds(int seed) =>
+        Random_moves_keep_the_frames_before_them_and_replay_to_the_same_states(seed);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
     public void Random_moves_keep_the_frames_before_them_and_replay_to_the_same_states(int seed)
     {
         var (random, mayLie) = (new SeededRandom((ulong)seed), seed % 4 == 0);

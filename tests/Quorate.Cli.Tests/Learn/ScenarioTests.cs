@@ -61,7 +61,13 @@ public sealed class ScenarioTests
     }
 
     [Fact]
-    public void Random_commands_run_or_are_rejected_without_any_other_exception()
+    public void Random_commands_run_or_are_rejected_without_any_other_exception() => RunRandomCommands(rounds: 3);
+
+    [Fact]
+    [Trait("Tier", "Simulator")]
+    public void More_random_commands_run_or_are_rejected() => RunRandomCommands(rounds: 20);
+
+    private static void RunRandomCommands(int rounds)
     {
         string[] commands =
         [
@@ -73,7 +79,7 @@ public sealed class ScenarioTests
             "removed N", "status", "held N", "durable N",
         ];
         var random = new SeededRandom(1);
-        for (var round = 0; round < 20; round++)
+        for (var round = 0; round < rounds; round++)
         {
             var text = "cluster spare=1 election=12 heartbeat=5;start *;elect 1";
             for (var added = 0; added < 50; added++)

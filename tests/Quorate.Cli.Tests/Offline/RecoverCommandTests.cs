@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Quorate.Cli.Tests.Fakes;
+using Quorate.Cli.Text;
 using Quorate.Storage;
 
 namespace Quorate.Cli.Tests.Offline;
@@ -87,7 +88,7 @@ public sealed class RecoverCommandTests : IDisposable
         Assert.Equal(1, run.ExitCode);
         Assert.Equal(
             $"error: {other} (\"n2\") is more up to date: its log ends at 3@2, while the log of {own} ends at 2@2. "
-            + $"Recover from it instead: --data-dir {other} --survey {own}\n",
+            + $"Recover from it instead: --data-dir {ShellLine.Quoted(other)} --survey {ShellLine.Quoted(own)}\n",
             run.Error);
         Assert.Equal("n1", MadeDirectory.IdentityOf(own).Name);
         Assert.False(File.Exists(Path.Combine(own, "recovered.json")));

@@ -31,7 +31,7 @@ public sealed class AlertProcessTests : IDisposable
         using var tool = new ChildProcess(
             ["promtool", "test", "rules", Path.Combine(PrometheusProcess.Deployed, "alerts.test.yaml")]);
 
-        Assert.True(await tool.AwaitExitAsync() == 0, tool.Output);
+        Assert.True(await tool.AwaitExitAsync(TimeSpan.FromMinutes(5)) == 0, tool.Output);
         Assert.All(Read("alerts.yaml").Split("- alert: ")[1..], rule =>
         {
             Assert.Contains($"alertname=\"{rule.Split('\n')[0]}\"", Read("alerts.test.yaml"));

@@ -16,7 +16,7 @@ public sealed class UnexpectedExitTests : IDisposable
     public async Task Exit_of_a_node_fails_its_restart_or_disposal_and_keeps_the_evidence(
         int signal, int status, bool restarts)
     {
-        await using var cluster = new Cluster(_folder, Ports.TakeRow(10), nodes: 1, Build.UnderTest);
+        await using var cluster = new TestKit.Cluster(_folder, Ports.TakeRow(10), nodes: 1, Build.UnderTest);
         var node = cluster.Nodes[0];
         cluster.Start(node).AwaitLine("ready to serve");
 

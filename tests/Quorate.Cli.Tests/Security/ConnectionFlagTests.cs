@@ -1,6 +1,7 @@
 using System.Text;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Tests.Fakes;
+using Quorate.Cli.Text;
 using Quorate.Client;
 using Quorate.Server;
 
@@ -51,7 +52,7 @@ public sealed class ConnectionFlagTests(ConnectionFlagTests.TlsNode node) : ICla
     {
         var typed = await TestRun.OfAsync(
             ["put", "app/typed", "v", "--user", "ada", .. node.Flags], interactive: true, keys: new("s3:cret\n"));
-        var line = $"quorate get {string.Join(' ', node.Flags)} --timeout 30s --user";
+        var line = $"quorate get {string.Join(' ', node.Flags.Select(ShellLine.Quoted))} --timeout 30s --user";
         var prompted = await TestRun.OfAsync(["__complete", $"{line} ada app/ty"], interactive: true);
         var completed = await TestRun.OfAsync(["__complete", $"{line} {Login} app/ty"]);
 

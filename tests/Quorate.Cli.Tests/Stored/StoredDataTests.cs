@@ -146,7 +146,7 @@ public sealed class StoredDataTests
     [InlineData(WithHistory, "40", "at revision 40")]
     [InlineData(WithHistory, "2026-12-27T23:05:29.064Z", "at revision 41")]
     [InlineData(WithHistory, "2026-12-27T23:05:29.065Z", "at revision 42")]
-    [InlineData(WithHistory, "2100-01-01", "at revision 49")]
+    [InlineData(WithHistory, "2100-01-01T00:00:00Z", "at revision 49")]
     [InlineData(WithHistory, "3", "--at 3 is not in this snapshot")]
     [InlineData(WithHistory, "36500d ago", "whose times begin at")]
     [InlineData(WithBackup, "10m ago", "the snapshot has no times")]

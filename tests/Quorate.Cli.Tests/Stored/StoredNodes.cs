@@ -102,6 +102,7 @@ internal sealed class StoredNodes : IAsyncDisposable
         _http.Dispose();
         _claim.Dispose();
         _root.Dispose();
+        Crashes.ThrowIfFatal(Log);
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_Clock")]

@@ -9,7 +9,6 @@ using static Quorate.Client.Tests.Hosting.OptionsBindingTests;
 namespace Quorate.Client.Tests.Hosting;
 
 /// <summary>The client in a service container.</summary>
-[Collection("real nodes")]
 public sealed class RegistrationTests(SecureNode node) : IClassFixture<SecureNode>
 {
     private const string Patient = ";Timeout=2m;LeaderTimeout=2m;ConnectTimeout=2m";

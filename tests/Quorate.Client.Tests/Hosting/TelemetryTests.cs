@@ -8,7 +8,6 @@ using Quorate.Server;
 namespace Quorate.Client.Tests.Hosting;
 
 /// <summary>The client's spans and measurements.</summary>
-[Collection("real nodes")]
 public sealed class TelemetryTests(OneNode node) : IClassFixture<OneNode>
 {
     [Theory]

@@ -4,7 +4,6 @@ using Quorate.Client.Tests.Security;
 namespace Quorate.Client.Tests;
 
 /// <summary>Resets the connection at each step of each kind of call, from connecting to the last response.</summary>
-[Collection("real nodes")]
 public sealed class ResetTests(SecureNode node) : IClassFixture<SecureNode>, IAsyncLifetime
 {
     private const int StepsAtOnce = 24;

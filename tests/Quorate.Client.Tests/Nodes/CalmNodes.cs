@@ -9,8 +9,11 @@ namespace Quorate.Client.Tests.Nodes;
 /// </summary>
 internal sealed class CalmNodes : IAsyncDisposable
 {
-    private readonly TestCluster _cluster = new();
+    private readonly FatalErrorCheck _fatalErrors = new();
+    private readonly TestCluster _cluster;
     private readonly List<QuorateClient> _clients = [];
+
+    public CalmNodes() => _cluster = new(_fatalErrors.Options);
 
     /// <summary>The limits that each node imposes on its clients.</summary>
     public ClientLimits Limits { get; init; } = new();
@@ -74,6 +77,7 @@ internal sealed class CalmNodes : IAsyncDisposable
     {
         await Task.WhenAll(_clients.Select(static client => client.DisposeAsync().AsTask()));
         await _cluster.DisposeAsync();
+        _fatalErrors.Dispose();
     }
 }
 

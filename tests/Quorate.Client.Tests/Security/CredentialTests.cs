@@ -6,7 +6,6 @@ using Quorate.Client.Tests.Nodes;
 
 namespace Quorate.Client.Tests.Security;
 
-[Collection("real nodes")]
 public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>, IAsyncLifetime
 {
     private const string Password = "s3cret: \u00e9";
@@ -267,7 +266,8 @@ public sealed class CredentialTests(SecureNode node) : IClassFixture<SecureNode>
     [Fact]
     public async Task Client_with_a_password_works_with_auth_off_or_on_and_needs_no_leader_for_stale_reads()
     {
-        await using var cluster = await TestCluster.StartAsync(2);
+        using var fatalErrors = new FatalErrorCheck();
+        await using var cluster = await TestCluster.StartAsync(2, fatalErrors.Options);
         var options = SecureNode.Patient(cluster.Endpoints[0]) with
         {
             Credentials = ClientCredentials.FromPassword("root", Password),

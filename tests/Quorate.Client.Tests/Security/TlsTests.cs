@@ -6,7 +6,6 @@ namespace Quorate.Client.Tests.Security;
 /// Tests client TLS. The clients are set to retry transient errors for minutes, so a call that fails promptly proves
 /// that its TLS error was not retried.
 /// </summary>
-[Collection("real nodes")]
 public sealed class TlsTests(SecureNode node) : IClassFixture<SecureNode>
 {
     private static readonly string[] ServerUsage = [TestCertificates.ServerAuth];

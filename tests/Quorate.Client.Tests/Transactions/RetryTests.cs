@@ -10,7 +10,6 @@ namespace Quorate.Client.Tests.Transactions;
 /// Tests how the client handles a failed transaction: it reruns the transaction, resends only the commit request, or
 /// reports the error without retrying.
 /// </summary>
-[Collection("real nodes")]
 public sealed class RetryTests : IClassFixture<OneNode>, IAsyncLifetime
 {
     private static readonly Status AnswerLost = new(StatusCode.Unavailable, "reset", new IOException("reset"));

@@ -5,7 +5,6 @@ using static Quorate.Client.Tests.Transactions.Patient;
 namespace Quorate.Client.Tests.Transactions;
 
 /// <summary>The reads, conflicts and commit of a single client transaction.</summary>
-[Collection("real nodes")]
 public sealed class TransactionTests(OneNode node) : IClassFixture<OneNode>, IAsyncLifetime
 {
     private readonly QuorateClient _client = new(node.Server.CallInvoker, Patient.Client);

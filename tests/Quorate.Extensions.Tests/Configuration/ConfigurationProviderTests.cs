@@ -31,7 +31,8 @@ public sealed class ConfigurationProviderTests(OneNode node) : IClassFixture<One
     [Fact]
     public async Task Options_monitor_follows_changes_through_a_leader_kill()
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        using var fatalErrors = new FatalErrorCheck();
+        await using var cluster = await TestCluster.StartAsync(3, fatalErrors.Options);
         var leader = await cluster.WaitForLeaderAsync();
         await PutAsync(cluster.Client.Kv, "app/Smtp/Host=first", "app/Smtp/Port=1");
         var leaderFirst = cluster.Nodes.OrderBy(one => one != leader).Select(static one => one.Endpoint);
@@ -157,7 +158,8 @@ public sealed class ConfigurationProviderTests(OneNode node) : IClassFixture<One
     [Fact]
     public async Task Optional_settings_are_loaded_once_the_cluster_is_reachable()
     {
-        await using var cluster = await TestCluster.StartAsync();
+        using var fatalErrors = new FatalErrorCheck();
+        await using var cluster = await TestCluster.StartAsync(1, fatalErrors.Options);
         await PutAsync(cluster.Client.Kv, "app/A=1");
         await cluster.Nodes[0].StopAsync();
         Add("app/", $"{cluster.ConnectionString};LeaderTimeout=0s", static source => source.Optional = true);

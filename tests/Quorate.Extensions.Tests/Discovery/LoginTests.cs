@@ -97,7 +97,8 @@ public sealed class LoginTests(OneNode node) : IClassFixture<OneNode>
         await using var fleet = new Fleet(node.Client);
         var registered = await fleet.StartAsync(Ports.Take(), $"first{_identity}");
         var inDns = await fleet.StartAsync(dnsPort, $"second{_identity}");
-        await using var cluster = await TestCluster.StartAsync(1);
+        using var fatalErrors = new FatalErrorCheck();
+        await using var cluster = await TestCluster.StartAsync(1, fatalErrors.Options);
         await cluster.Client.Kv.PutAsync($"services/{_identity}/1", $$"""{"Addr":"{{registered.Address}}"}""");
         string? responder = null;
         await using var caller = await Caller.StartAsync(

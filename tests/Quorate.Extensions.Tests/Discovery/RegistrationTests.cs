@@ -104,7 +104,8 @@ public sealed class RegistrationTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task A_lost_quorum_that_fails_a_health_check_and_outlasts_the_lease_never_deletes_the_key()
     {
-        await using var cluster = await TestCluster.StartAsync(2);
+        using var fatalErrors = new FatalErrorCheck();
+        await using var cluster = await TestCluster.StartAsync(2, fatalErrors.Options);
         var client = cluster.Nodes[1].CreateClient(new() { LeaderTimeout = TimeSpan.FromMilliseconds(200) });
         var outage = new TaskCompletionSource();
         await using var service = await WebService.StartAsync(

@@ -119,7 +119,8 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task A_caller_starts_during_an_outage_and_keeps_all_services_during_the_next()
     {
-        await using var cluster = await TestCluster.StartAsync(1);
+        using var fatalErrors = new FatalErrorCheck();
+        await using var cluster = await TestCluster.StartAsync(1, fatalErrors.Options);
         await cluster.Client.Kv.PutAsync("services/a/1", """{"Addr":"192.0.2.1:1"}""");
         await cluster.Client.Kv.PutAsync("services/b/1", """{"Addr":"192.0.2.2:2"}""");
         await cluster.Nodes[0].StopAsync();
@@ -140,7 +141,8 @@ public sealed class ResolutionTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task A_caller_that_starts_without_a_quorum_uses_the_registrations_that_a_member_has()
     {
-        await using var cluster = await TestCluster.StartAsync(2);
+        using var fatalErrors = new FatalErrorCheck();
+        await using var cluster = await TestCluster.StartAsync(2, fatalErrors.Options);
         var client = cluster.Nodes[1].CreateClient();
         await client.Kv.PutAsync("services/a/1", """{"Addr":"192.0.2.1:1"}""");
         await client.Kv.GetAsync("services/a/1");

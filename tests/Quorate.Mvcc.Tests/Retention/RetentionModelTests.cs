@@ -27,10 +27,17 @@ public sealed class RetentionModelTests : IDisposable
         _eager = new StoreDriver(_options);
     }
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 16)];
+    public static TheoryData<int> MoreSeeds => [.. Enumerable.Range(1, 16).Except([1, 9])];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(MoreSeeds))]
+    [Trait("Tier", "Simulator")]
+    public void Retained_history_matches_the_model_with_more_seeds(int seed) =>
+        Retained_history_matches_the_model(seed);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(9)]
     public void Retained_history_matches_the_model(int seed)
     {
         var (random, program) = (new Random(seed), new byte[12_000]);

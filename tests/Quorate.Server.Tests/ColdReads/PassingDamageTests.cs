@@ -10,7 +10,6 @@ namespace Quorate.Server.Tests.ColdReads;
 /// Tests reads of stored values that are only temporarily unreadable, or that are damaged but already overwritten. Each
 /// test has its own node, because repairing a value replaces files.
 /// </summary>
-[Collection("real nodes")]
 public sealed class PassingDamageTests : IAsyncLifetime
 {
     private readonly ColdCluster.OfOne _cluster = new();

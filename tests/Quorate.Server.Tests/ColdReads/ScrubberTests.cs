@@ -3,7 +3,6 @@ using Quorate.Server.Tests.Nodes;
 namespace Quorate.Server.Tests.ColdReads;
 
 /// <summary>The background scrubber logs disk errors before any client reads the affected data.</summary>
-[Collection("real nodes")]
 public sealed class ScrubberTests(ColdCluster.Scrubbing cluster) : IClassFixture<ColdCluster.Scrubbing>
 {
     [Fact]

@@ -9,7 +9,6 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.ColdReads;
 
 /// <summary>A read that waits for the leader's disk holds up nothing else.</summary>
-[Collection("real nodes")]
 public sealed class SlowDiskTests(ColdCluster.OfThree cluster) : IClassFixture<ColdCluster.OfThree>, IAsyncLifetime
 {
     private readonly GrpcChannel _other = GrpcChannel.ForAddress(cluster.Node.ClientUrl);

@@ -5,7 +5,6 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.ColdReads;
 
 /// <summary>A value that cannot be read fails the requests that need it, and no others.</summary>
-[Collection("real nodes")]
 public sealed class UnreadableValueTests(ColdCluster.OfOne cluster) : IClassFixture<ColdCluster.OfOne>
 {
     private const string GrpcError = "quorate: this member cannot read a stored value";

@@ -12,7 +12,6 @@ using Quorate.Server.Tests.Nodes;
 namespace Quorate.Server.Tests.Embedding;
 
 /// <summary>An embedded node runs as long as its host, and never stops it.</summary>
-[Collection("real nodes")]
 public sealed class LifetimeTests
 {
     private static readonly QuorateClientOptions Impatient = new() { LeaderTimeout = TimeSpan.Zero };

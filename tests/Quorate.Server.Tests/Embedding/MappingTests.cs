@@ -13,7 +13,6 @@ using Quorate.Server.Tests.Nodes;
 namespace Quorate.Server.Tests.Embedding;
 
 /// <summary>Tests serving an embedded node's APIs as routes of the ASP.NET Core application that hosts it.</summary>
-[Collection("real nodes")]
 public sealed class MappingTests
 {
     [Fact]

@@ -7,7 +7,6 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.Grpc;
 
 /// <summary>Methods that bypass the gRPC library behave the same as those that use it.</summary>
-[Collection("real nodes")]
 public sealed class DirectMethodTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]

@@ -6,7 +6,6 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.Grpc;
 
 /// <summary>Checks that concurrent writes, which reuse pooled buffers, do not corrupt each other's data.</summary>
-[Collection("real nodes")]
 public sealed class DirectWriteTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]

@@ -11,8 +11,7 @@ namespace Quorate.Server.Tests.Grpc;
 /// Tests that expensive reads do not delay other requests. No other test may run in parallel, because these tests
 /// occupy the read threads that the whole process shares.
 /// </summary>
-[CollectionDefinition(nameof(ExpensiveReadTests), DisableParallelization = true)]
-[Collection(nameof(ExpensiveReadTests))]
+[Collection(nameof(RunsAlone))]
 public sealed class ExpensiveReadTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     private const int Keys = 640;

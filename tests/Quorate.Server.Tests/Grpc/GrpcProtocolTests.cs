@@ -13,7 +13,6 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 namespace Quorate.Server.Tests.Grpc;
 
 /// <summary>The parts of gRPC over HTTP/2 that only some clients use: compression, deadlines, graceful stops.</summary>
-[Collection("real nodes")]
 public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     private const string Put = "/etcdserverpb.KV/Put";
@@ -142,7 +141,8 @@ public sealed class GrpcProtocolTests(GrpcNode node) : IClassFixture<GrpcNode>
     // Returns false if this client was too slow: the server waits only a second between the two frames.
     private static async Task<bool> TryRequestDuringShutdownAsync()
     {
-        await using var cluster = await Testing.TestCluster.StartAsync();
+        using var fatalErrors = new FatalErrorCheck();
+        await using var cluster = await Testing.TestCluster.StartAsync(1, fatalErrors.Options);
         var stopped = cluster.Nodes[0];
         var put = Message(new PutRequest { Key = Bytes("a") }.ToByteArray());
         using var wire = await ConnectAsync($"http://{stopped.Endpoint}");

@@ -6,7 +6,6 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.Grpc;
 
 /// <summary>The Lock and Election services, with etcd's keys and error messages.</summary>
-[Collection("real nodes")]
 public sealed class HolderServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]

@@ -15,7 +15,6 @@ namespace Quorate.Server.Tests.Grpc;
 /// <summary>
 /// Malformed and abusive input gets an error status or a closed connection, and affects no other client.
 /// </summary>
-[Collection("real nodes")]
 public sealed class HostileInputTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     private const string Put = "/etcdserverpb.KV/Put";

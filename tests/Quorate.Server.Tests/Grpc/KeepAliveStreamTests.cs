@@ -6,7 +6,6 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 namespace Quorate.Server.Tests.Grpc;
 
 /// <summary>The LeaseKeepAlive stream, which the I/O threads serve directly, bypassing Grpc.AspNetCore.</summary>
-[Collection("real nodes")]
 public sealed class KeepAliveStreamTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     private const string KeepAlive = "/etcdserverpb.Lease/LeaseKeepAlive";

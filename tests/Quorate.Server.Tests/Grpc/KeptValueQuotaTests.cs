@@ -8,7 +8,6 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.Grpc;
 
 /// <summary>A put with <c>ignore_value</c> stores another copy of the value, and the quota counts that copy.</summary>
-[Collection("real nodes")]
 public sealed class KeptValueQuotaTests
 {
     private const int ValueBytes = 1_000_000;

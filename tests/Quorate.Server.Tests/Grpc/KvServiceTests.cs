@@ -10,7 +10,6 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.Grpc;
 
 /// <summary>etcd's KV service on a real node. Error texts and codes are part of the contract.</summary>
-[Collection("real nodes")]
 public sealed class KvServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     private const string Compacted = "etcdserver: mvcc: required revision has been compacted";

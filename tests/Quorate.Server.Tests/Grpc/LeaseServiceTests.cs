@@ -7,7 +7,6 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.Grpc;
 
 /// <summary>etcd's Lease service on a real node.</summary>
-[Collection("real nodes")]
 public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]

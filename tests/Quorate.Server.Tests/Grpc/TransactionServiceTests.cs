@@ -7,7 +7,6 @@ using static Quorate.Server.Tests.Grpc.GrpcNode;
 namespace Quorate.Server.Tests.Grpc;
 
 /// <summary>Tests the <c>Transactions</c> gRPC service on a real node.</summary>
-[Collection("real nodes")]
 public sealed class TransactionServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     private readonly Transactions.TransactionsClient _client = new(node.Channel);

@@ -5,7 +5,6 @@ using Quorate.Server.Tests.Grpc;
 namespace Quorate.Server.Tests.Http;
 
 /// <summary>Transactions, conditional and repeated writes, and watches over HTTP, on a real node.</summary>
-[Collection("real nodes")]
 public sealed class TransactionTests(GrpcNode node) : IClassFixture<GrpcNode>
 {
     [Fact]

@@ -7,7 +7,6 @@ using Quorate.Server.Tests.Peer;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>The listen addresses that a node accepts.</summary>
-[Collection("real nodes")]
 public sealed class AddressTests
 {
     [Fact]
@@ -17,7 +16,7 @@ public sealed class AddressTests
 
         var port = new Uri(Assert.Single(node.ClientUrls)).Port;
         await AnswersAsync($"http://127.0.0.1:{port}");
-        if (Socket.OSSupportsIPv6)
+        if (Needs.HasIPv6Loopback())
         {
             await AnswersAsync($"http://[::1]:{port}");
         }
@@ -54,7 +53,7 @@ public sealed class AddressTests
 
         using var one = await TcpParts.ConnectAsync(transport);
         await TcpParts.WhenEndedAsync(one);
-        if (Socket.OSSupportsIPv6)
+        if (Needs.HasIPv6Loopback())
         {
             using var other = new Socket(AddressFamily.InterNetworkV6, SocketType.Stream, ProtocolType.Tcp);
             await other.ConnectAsync(new IPEndPoint(IPAddress.IPv6Loopback, transport.BoundTo[0].Port));

@@ -10,7 +10,6 @@ namespace Quorate.Server.Tests.Nodes;
 /// Tests when a member appears available to a gRPC load balancer, which uses a connection only after it has received
 /// the HTTP/2 server preface.
 /// </summary>
-[Collection("real nodes")]
 public sealed class AvailabilityTests
 {
     [Fact]

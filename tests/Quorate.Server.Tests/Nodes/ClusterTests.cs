@@ -2,7 +2,6 @@ using System.Net;
 
 namespace Quorate.Server.Tests.Nodes;
 
-[Collection("real nodes")]
 public sealed class ClusterTests(ThreeNodes cluster) : IClassFixture<ThreeNodes>
 {
     [Fact]

@@ -6,7 +6,6 @@ using Quorate.Storage;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>A data directory whose files are deleted or replaced, or do not belong together.</summary>
-[Collection("real nodes")]
 public sealed class DataDirectoryTests
 {
     [TheoryNeeding(Needs.Linux)]

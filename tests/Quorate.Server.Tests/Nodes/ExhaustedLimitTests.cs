@@ -7,6 +7,8 @@ using static Quorate.Server.Tests.Grpc.Http2Wire;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>A node that has reached a limit on memory or connections logs that, and can still be monitored.</summary>
+/// <remarks>They run alone, because the node closes a rejected connection after five seconds of real time.</remarks>
+[Collection(nameof(RunsAlone))]
 public sealed class ExhaustedLimitTests : IAsyncLifetime
 {
     private readonly List<Http2Wire> _wires = [];

@@ -3,7 +3,6 @@ using System.Net;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>A node that keeps nothing on disk.</summary>
-[Collection("real nodes")]
 public sealed class InMemoryTests
 {
     [Fact]

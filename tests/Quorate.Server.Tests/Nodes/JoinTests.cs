@@ -6,7 +6,6 @@ using Quorate.Server.Tests.Http;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>Nodes that request to join a cluster.</summary>
-[Collection("real nodes")]
 public sealed class JoinTests : IAsyncLifetime
 {
     private readonly RunningNode[] _nodes = [new("n1"), new("n2"), new("n3")];

@@ -9,7 +9,6 @@ namespace Quorate.Server.Tests.Nodes;
 /// <summary>
 /// Tests a put whose value is larger than a WAL segment, a memory chunk of the store, and the peer message queues.
 /// </summary>
-[Collection("real nodes")]
 [Trait("Tier", "System")]
 public sealed class LargeRequestTests
 {

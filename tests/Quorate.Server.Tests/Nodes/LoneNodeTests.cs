@@ -9,7 +9,6 @@ using Quorate.Protocol;
 
 namespace Quorate.Server.Tests.Nodes;
 
-[Collection("real nodes")]
 public sealed class LoneNodeTests
 {
     [Fact]

@@ -3,7 +3,6 @@ using System.Net;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>How one node of three responds while the others are down.</summary>
-[Collection("real nodes")]
 public sealed class MinorityTests
 {
     [Fact]

@@ -9,7 +9,6 @@ namespace Quorate.Server.Tests.Nodes;
 /// A client that connects to the peer port, or a peer that connects to the client port, gets an error with the correct
 /// address.
 /// </summary>
-[Collection("real nodes")]
 public sealed class PortMixUpTests : IAsyncLifetime
 {
     private readonly RunningNode _node = new();

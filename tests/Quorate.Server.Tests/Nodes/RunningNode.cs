@@ -210,7 +210,7 @@ internal class RunningNode : IAsyncDisposable
             _server = null;
             if (!ExpectsFatalError)
             {
-                Crashes.ThrowIfFailed(server, Log.Lines);
+                Crashes.ThrowIfFatal(Log);
             }
         }
     }

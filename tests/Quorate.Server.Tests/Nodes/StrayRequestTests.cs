@@ -8,7 +8,6 @@ namespace Quorate.Server.Tests.Nodes;
 /// Quorate emulates the APIs of other stores, such as raftdb. These tests send requests that broke those stores, and
 /// check that real Quorate nodes are unharmed.
 /// </summary>
-[Collection("real nodes")]
 public sealed class StrayRequestTests : IAsyncLifetime
 {
     private readonly List<RunningNode> _nodes = [];

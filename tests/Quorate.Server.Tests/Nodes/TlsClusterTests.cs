@@ -8,7 +8,6 @@ using Quorate.Server.Tests.Http;
 namespace Quorate.Server.Tests.Nodes;
 
 /// <summary>Tests real clusters that use TLS, or that migrate from plaintext to TLS.</summary>
-[Collection("real nodes")]
 public sealed class TlsClusterTests : IAsyncLifetime
 {
     private readonly TestCertificates _ca = new();

@@ -53,6 +53,9 @@ internal sealed class TcpHub : IPeerSink, IGroupSink, IRandomSource, IAsyncDispo
 
     public ConcurrentQueue<PeerMessage> Messages { get; } = new();
 
+    /// <summary>Stops the ticks, so that no connection times out however slow the machine is.</summary>
+    public ValueTask StopClockAsync() => _timer.DisposeAsync();
+
     public ulong Next() => _draws++;
 
     public bool TryPostFrame(NodeId from, ReadOnlySpan<byte> body)

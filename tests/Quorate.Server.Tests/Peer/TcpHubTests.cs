@@ -32,6 +32,8 @@ public sealed class TcpHubTests
         await using var one = new TcpHub(1, Cluster);
         await using var two = new TcpHub(2, Cluster);
         await MeetAsync(one, two);
+        await one.StopClockAsync();
+        await two.StopClockAsync();
 
         Assert.True(Append(one, payloadBytes: 1536 * 1024));
         Assert.False(Append(one, payloadBytes: 65 * 1024 * 1024));

@@ -253,7 +253,7 @@ public sealed class TcpPeerTransportTests
     [InlineData("http://0.0.0.0:0", "http://localhost")]
     public async Task Listener_accepts_ipv4_and_ipv6(string listen, string dial)
     {
-        if (!Socket.OSSupportsIPv6 && listen.Contains('['))
+        if (!Needs.HasIPv6Loopback() && listen.Contains("[::1]"))
         {
             Assert.Throws<IOException>(() => TcpParts.Bind(listen));
             return;

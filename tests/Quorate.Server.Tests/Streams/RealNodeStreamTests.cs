@@ -8,7 +8,6 @@ namespace Quorate.Server.Tests.Streams;
 /// <summary>
 /// Tests that long-lived calls, such as watches, end when their node fails or is removed from the cluster.
 /// </summary>
-[Collection("real nodes")]
 public sealed class RealNodeStreamTests
 {
     private const string NoLeader = "Unavailable etcdserver: no leader";

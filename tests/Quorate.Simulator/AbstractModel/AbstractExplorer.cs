@@ -12,7 +12,7 @@ internal static class AbstractExplorer
 
     /// <summary>Explores until there are no new states, or until time or memory runs out.</summary>
     /// <exception cref="CheckerException">A reachable state violates an invariant.</exception>
-    public static AbstractExploration Explore(AbstractBounds bounds, TimeSpan within)
+    public static AbstractExploration Explore(AbstractBounds bounds, TimeSpan within, int statesMax = StatesMax)
     {
         var watch = Stopwatch.StartNew();
         var steps = new AbstractSteps(bounds);
@@ -26,7 +26,7 @@ internal static class AbstractExplorer
             for (var i = 0; i < layer.Count; i++)
             {
                 Visit(layer[i], bounds, steps, seen, next);
-                if (i % 1024 == 0 && (watch.Elapsed > within || seen.Count > StatesMax))
+                if (i % 1024 == 0 && (watch.Elapsed > within || seen.Count > statesMax))
                 {
                     return new AbstractExploration(seen.Count, depth, IsAll: false);
                 }

@@ -10,10 +10,11 @@ namespace Quorate.TestKit;
 public abstract class ClusterFixture : IAsyncLifetime
 {
     private readonly Lazy<QuorateClient> _inProcess;
-    private readonly List<QuorateServer> _servers = [];
+    private readonly FatalErrorCheck _fatalErrors = new();
 
     protected ClusterFixture(int nodes = 1)
     {
+        Cluster = new(_fatalErrors.Options);
         _inProcess = new(() => new QuorateClient(Server.CallInvoker));
         for (var i = 0; i < nodes; i++)
         {
@@ -21,7 +22,7 @@ public abstract class ClusterFixture : IAsyncLifetime
         }
     }
 
-    public TestCluster Cluster { get; } = new();
+    public TestCluster Cluster { get; }
 
     /// <summary>A client that connects to all nodes.</summary>
     public QuorateClient Client => Cluster.Client;
@@ -35,17 +36,13 @@ public abstract class ClusterFixture : IAsyncLifetime
     /// <summary>The first node's plaintext address, as <c>host:port</c>.</summary>
     public string Endpoint => Cluster.Nodes[0].Endpoint;
 
-    public virtual async Task InitializeAsync()
-    {
-        await Cluster.StartNodesAsync();
-        _servers.AddRange(Cluster.Nodes.Select(static node => node.Server));
-    }
+    public virtual Task InitializeAsync() => Cluster.StartNodesAsync();
 
     public virtual async Task DisposeAsync()
     {
         await (_inProcess.IsValueCreated ? InProcess.DisposeAsync() : default);
         await Cluster.DisposeAsync();
-        _servers.ForEach(static server => Crashes.ThrowIfFailed(server, log: []));
+        _fatalErrors.Dispose();
     }
 
     public async Task<long> CountAsync(string prefix) => (await Client.Kv.GetAsync(KeyRange.Prefix(prefix))).Count;

@@ -6,7 +6,6 @@ namespace Quorate.TestKit;
 public sealed class ClusterNode(
     string name, int clientPort, int peerPort, string folder, Build build, string scheme = "http")
 {
-    private const int Sigterm = 15;
     private readonly string _log = Path.Combine(folder, name + ".log");
     private readonly List<string> _earlierLines = [];
     private volatile ChildProcess? _process;
@@ -92,10 +91,9 @@ public sealed class ClusterNode(
             return true;
         }
 
-        process.Signal(Sigterm);
         try
         {
-            return await process.AwaitExitAsync(TimeSpan.FromSeconds(20)) == 0;
+            return await process.StopAsync(TimeSpan.FromSeconds(20)) == 0;
         }
         catch (TimeoutException)
         {

@@ -163,6 +163,15 @@ public class ChildProcess : IDisposable
         }
     }
 
+    /// <summary>Sends SIGTERM and returns the exit code. An error during the shutdown is an unexpected exit.</summary>
+    internal async Task<int> StopAsync(TimeSpan limit)
+    {
+        Signal(Sigterm);
+        var status = await WaitForEndAsync(limit);
+        _isExitExpected = status is 0 or Crashes.SignalOffset + Sigterm;
+        return status;
+    }
+
     /// <summary>Like <see cref="AwaitExitAsync"/>, but does not make the exit an expected one.</summary>
     internal async Task<int> WaitForEndAsync(TimeSpan? limit = null)
     {

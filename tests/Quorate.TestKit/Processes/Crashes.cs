@@ -1,13 +1,15 @@
 using System.Text.RegularExpressions;
-using Quorate.Server;
+using Microsoft.Extensions.Logging;
 
 namespace Quorate.TestKit;
 
 /// <summary>Recognizes crashes, and keeps their evidence in <c>artifacts/crashes</c>.</summary>
 public static partial class Crashes
 {
+    /// <summary>The exit status of a process that a signal has killed is this number plus the signal.</summary>
+    internal const int SignalOffset = 128;
+
     private const int LinesShown = 60;
-    private const int SignalOffset = 128;
     private const int Sigill = 4, Sigabrt = 6, Sigbus = 7, Sigfpe = 8, Sigsegv = 11;
 
     public static bool IsCrashStatus(int status) =>
@@ -30,12 +32,12 @@ public static partial class Crashes
             file);
     }
 
-    /// <summary>Throws if a node in this process has stopped after a fatal error.</summary>
-    public static void ThrowIfFailed(QuorateServer server, IReadOnlyList<string> log)
+    /// <summary>Throws if a node in this process has logged a fatal error.</summary>
+    public static void ThrowIfFatal(TestLog log)
     {
-        if (server.Stopped.Exception is { InnerException: var fault })
+        if (log.Records.FirstOrDefault(static record => record.Level == LogLevel.Critical) is { } fatal)
         {
-            throw Record($"An in-process node stopped unexpectedly: {fault}", log);
+            throw Record($"An in-process node stopped unexpectedly: {fatal.Exception}", log.Lines);
         }
     }
 

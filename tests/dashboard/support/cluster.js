@@ -41,7 +41,8 @@ export function startProcess(args) {
 }
 
 // Below the ephemeral ports, so that no connection or other listener takes the port of a node that is not running.
-let nextPort = randomInt(19_000, 21_000);
+// The test kit uses 13,000 to 22,000.
+let nextPort = randomInt(23_000, 25_000);
 
 export async function freePorts(count) {
   const ports = [];
