@@ -11,7 +11,7 @@ test:
 	dotnet test --nologo
 
 system:
-	.ci/run native system faults
+	.ci/run system guides dashboard native faults soak
 
 # `make sim` runs SEEDS seeds from 1, `make sim SEED=42` replays one with its trace.
 sim:

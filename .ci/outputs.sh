@@ -3,6 +3,7 @@
 product=(src Directory.* global.json)
 native=$PWD/artifacts/package/aot/quorate
 feed=$PWD/artifacts/package/nuget
+release_build=$PWD/artifacts/package/work/build
 
 fingerprint() {
   dotnet --version
@@ -26,46 +27,56 @@ reuse() {
   fi
 }
 
+# Runs a command that compiles. The compilers allocate a lot, so they get a generation 0 of 256 MiB, and they JIT a lot,
+# so the runtime does not remap each page of code. Programs under test must not inherit these settings.
+compile() {
+  DOTNET_GCgen0size=10000000 DOTNET_GCDynamicAdaptationMode=0 DOTNET_gcConcurrent=0 DOTNET_EnableWriteXorExecute=0 "$@"
+}
+
 # MSBuild decides by itself which projects are up to date. If the build fails, .ci/run starts no more stages.
-need_build() {
+build_once() {
+  [ ! -e "$RUN_DIR/build-failed" ] || fail "the build has failed in another stage"
   if [ ! -e "$RUN_DIR/built" ]; then
     step "restore, locked, and build"
     : >"$RUN_DIR/build-failed"
-    dotnet restore --locked-mode -v quiet
-    dotnet build --no-restore --nologo -v quiet
+    compile dotnet restore --locked-mode -v quiet
+    compile dotnet build --no-restore --nologo -v quiet
     mv "$RUN_DIR/build-failed" "$RUN_DIR/built"
   fi
 }
 
-# Runs a release build without the analyzers, which the build stage has run. Its version names the last commit that
-# changed the product, so that other commits cause no compilation.
+need_build() {
+  exclusively debug build_once
+}
+
+# Runs a Release build. Its version names the last commit that changed the product, so that other commits cause no
+# compilation. The executable, the packages and the launcher share the libraries in $release_build, and take turns.
 release() {
-  RunAnalyzers=false SourceRevisionId=$(git log -1 --format=%H -- "${product[@]}") dotnet "$@"
+  SourceRevisionId=$(git log -1 --format=%H -- "${product[@]}") compile "$@"
 }
 
 publish() {
   install_missing from_debian gcc objcopy:binutils
-  [ -e /usr/include/stdio.h ] || from_debian libc6-dev
-  rm -rf artifacts/package/linux
-  release run eng/package.cs -- aot server linux-x64
-  mkdir artifacts/package/linux
-  mv artifacts/package/*-linux-x64.tar.gz artifacts/package/linux
+  [ -e /usr/include/stdio.h ] || exclusively install from_debian libc6-dev
+  release dotnet run eng/package.cs -- aot
 }
 
 need_native() {
-  reuse publish "$native" artifacts/package/{server,linux} -- "${product[@]}" eng/package.cs README.md LICENSE
+  exclusively release reuse publish "$native" "$native.dbg" -- "${product[@]}" eng/package.cs
 }
 
-# This shares the compiled libraries with eng/package.cs.
+need_launcher() {
+  ArtifactsPath=$release_build exclusively release release ./quorate --version
+}
+
 pack() {
-  local build=$PWD/artifacts/package/work/build
-  rm -rf "$feed" "$build/package"
-  release pack -c Release -o "$feed" -warnaserror --artifacts-path "$build" -v quiet
+  rm -rf "$feed" "$release_build/package"
+  release dotnet pack -c Release -o "$feed" -warnaserror --artifacts-path "$release_build" -v quiet
   for project in {tests,bench}/*/*.csproj; do
-    [ ! -e "$build/bin/$(basename "$project" .csproj)" ] || fail "dotnet pack built $project"
+    [ ! -e "$release_build/bin/$(basename "$project" .csproj)" ] || fail "dotnet pack built $project"
   done
 }
 
 need_feed() {
-  reuse pack "$feed" -- "${product[@]}" Quorate.slnx
+  exclusively release reuse pack "$feed" -- "${product[@]}" Quorate.slnx
 }

@@ -57,3 +57,24 @@ failed_tests() {
     /<ResultSummary outcome="/ && !/"Completed"/ && !found || /test run was aborted/ { other = 1 }
     END { if (!other) for (name in names) print name }' {} +
 }
+
+list_slowest() {
+  {
+    find "$@" -name seconds -exec cat {} +
+    check_lines 'passed|FAILED' "$@" | sed -nE 's/^[A-Za-z]+ (.*) \([a-z ]*([0-9]+) s\)$/\2 fault check \1/p'
+  } | print_slowest checks
+  {
+    find "$@" -name '*.trx' -exec grep -ho '<UnitTestResult .* duration="[^"]*' {} + |
+      sed -E 's/.* testName="([A-Za-z0-9_.+]*)\.[A-Za-z0-9_]*["(&].* duration="([0-9]+):([0-9]+):/\1 \2 \3 /'
+    find "$@" -name '*.junit.xml' -exec grep -ho '<testcase [^>]*' {} + |
+      sed -E 's/.* classname="([^"]*)".* time="([0-9.]*)".*/\1 0 0 \2/'
+  } | awk '{ sum[$1] += 3600 * $2 + 60 * $3 + $4 } END { for (name in sum) print int(sum[name]), name }' |
+    print_slowest 'test classes'
+}
+
+# Reads lines of the form `SECONDS NAME`.
+print_slowest() {
+  sort -rn | awk -v title="$1" -v shown=20 '
+    NR == 1 { print "\nSlowest " title ":" }
+    NR <= shown { seconds = $1; $1 = ""; printf "%6d s %s\n", seconds, $0 }'
+}

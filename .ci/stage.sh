@@ -27,6 +27,7 @@ check() {
   set -e
   read -r _ failed < <(count_results "$results")
   [ "$code" -ne 0 ] || [ "$failed" -ne 0 ] || mv "$results/failed" "$results/passed"
+  echo "$((SECONDS - start)) ${STAGE_DIR##*/}/$1" >"$results/seconds"
   printf -- '-- %s took %d s\n' "$1" $((SECONDS - start))
 }
 
@@ -64,11 +65,6 @@ all_ran() {
   for name in $1; do
     grep -rqE "testName=\"${name}[\"(&]" "$results" || return
   done
-}
-
-dashboard_tests() {
-  tests/dashboard/run "$results/dashboard.junit.xml"
-  [ "$(sum '*.junit.xml' testsuite tests "$results")" -gt 0 ] || fail "the dashboard tests reported no results"
 }
 
 # usage: fault_checks [OPTION...]

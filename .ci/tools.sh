@@ -19,6 +19,14 @@ apt_get() {
 
 # usage: install_missing INSTALLER PROGRAM[:PACKAGE]...
 install_missing() {
+  local tool
+  for tool in "${@:2}"; do
+    command -v "${tool%:*}" >/dev/null || exclusively install install_still_missing "$@"
+  done
+}
+
+# Another stage may have installed the programs while this one waited for the lock.
+install_still_missing() {
   local tool packages=()
   for tool in "${@:2}"; do
     command -v "${tool%:*}" >/dev/null || packages+=("${tool#*:}")
@@ -61,4 +69,10 @@ install_test_tools() {
 
 install_browser() {
   install_missing from_debian chromium node:nodejs npm
+}
+
+install_guide_tools() {
+  install_missing from_conda_forge helm:kubernetes-helm
+  /usr/bin/python3 -c 'import pytest, yaml, etcd3' 2>/dev/null ||
+    exclusively install from_debian python3-{pytest,yaml,etcd3}
 }

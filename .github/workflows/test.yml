@@ -18,7 +18,7 @@ jobs:
   linux:
     uses: ./.github/workflows/stages.yml
     with:
-      stages: '["lint build unit simulator", "native system faults packages"]'
+      stages: '["lint build unit simulator", "tools release system guides dashboard native packages faults soak"]'
 
   other-systems:
     strategy:
@@ -33,6 +33,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - run: .ci/run unit
         shell: bash

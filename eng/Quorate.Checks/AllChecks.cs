@@ -8,10 +8,13 @@ internal sealed class AllChecks(CheckContext context) : ICheck
     // Each night's soak has other settings.
     private static readonly int Day = DateOnly.FromDateTime(DateTime.UtcNow).DayNumber;
 
-    // Short runs of the checks mostly wait for timers, so they run in parallel by default. Full runs enforce latency
+    // Short runs of the checks often wait for timers, so they run in parallel by default. Full runs enforce latency
     // limits, so each needs the whole machine.
-    private readonly int _parallel = Math.Max(1, context.Number("--parallel", 1, whenShort: 2));
+    private readonly int _parallel = Math.Max(1, context.Number("--parallel", 1, whenShort: 3));
     private readonly string[] _names = context.Parts([.. Commands.FaultChecks.Select(command => command.Name)]);
+
+    // For a caller that runs the soak check by itself.
+    private readonly bool _omitsSoak = context.Switch("--without-soak");
     private readonly string _old = context.Text("--old", "");
     private readonly TimeSpan _limit = TimeSpan.FromMinutes(context.Size(120, whenShort: 10));
     private int _passed, _failed, _skipped;
@@ -42,6 +45,7 @@ internal sealed class AllChecks(CheckContext context) : ICheck
         "rot" => [["--lone"], ["--cluster"]],
         "full-disk" => [[], ["--leader"]],
         "standby" when Needs.FindEtcdProgram("etcd") is { } etcd => [[], ["--etcd", etcd]],
+        "soak" when _omitsSoak => [],
         "soak" when !context.IsShort =>
             [["--seed", $"{Day}"], ["--seed", $"{2 * Day}", "--nodes", "5", "--round-trip-ms", "160"]],
 
@@ -56,8 +60,8 @@ internal sealed class AllChecks(CheckContext context) : ICheck
     private async Task<string> RunAsync(Command command, string[] options)
     {
         var name = string.Join(' ', [command.Name, .. options]);
-        string[] words =
-            [.. options, "--build", context.Build.Executable, .. context.Words.Intersect(["--short", "--frequent-gc"])];
+        var switches = context.Words.Intersect(["--short", "--frequent-gc"]);
+        string[] words = [.. options, "--build", context.Build.Executable, .. switches];
         if (await command.Create(new CheckContext(command, words)).FindSkipReasonAsync() is { } reason)
         {
             Interlocked.Increment(ref _skipped);

@@ -1,0 +1,13 @@
+namespace Quorate.Checks;
+
+/// <summary>Builds the previous release ahead of time. Otherwise <see cref="Upgrade"/> does that.</summary>
+internal sealed class BuildPreviousRelease : ICheck
+{
+    public Task<string?> FindSkipReasonAsync() => PreviousRelease.FindSkipReasonAsync();
+
+    public async Task<bool> RunAsync()
+    {
+        await PreviousRelease.BuildAsync();
+        return true;
+    }
+}
