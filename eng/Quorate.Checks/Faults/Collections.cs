@@ -26,7 +26,8 @@ internal sealed class Collections(CheckContext context) : ICheck
         using var channel = _cluster.OpenChannel(node);
         var leases = new Lease.LeaseClient(channel);
         await Parallel.ForAsync(1, Leases + 1, new ParallelOptions { MaxDegreeOfParallelism = GrantsInFlight },
-            async (id, _) => await leases.LeaseGrantAsync(new() { ID = id, TTL = LeaseSeconds }));
+            async (id, stop) =>
+                await leases.LeaseGrantAsync(new() { ID = id, TTL = LeaseSeconds }, cancellationToken: stop));
 
         var kv = new KV.KVClient(channel);
         var valid = LeasedPuts(lastLease: Leases);
