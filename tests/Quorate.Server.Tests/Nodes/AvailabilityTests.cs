@@ -10,6 +10,8 @@ namespace Quorate.Server.Tests.Nodes;
 /// Tests when a member appears available to a gRPC load balancer, which uses a connection only after it has received
 /// the HTTP/2 server preface.
 /// </summary>
+/// <remarks>They run alone, because members detect stalls in real time.</remarks>
+[Collection(nameof(RunsAlone))]
 public sealed class AvailabilityTests
 {
     [Fact]
