@@ -50,7 +50,7 @@ internal sealed record EtcdctlRun(int ExitCode, string Output, string Errors)
         while (await process.StandardOutput.ReadLineAsync(cancellationToken) is { } line)
         {
             output.Append(line).Append('\n');
-            if (until is not null && Masks.Decode(line).Contains(until, StringComparison.Ordinal))
+            if (until is not null && Masks.Decode(output.ToString()).Contains(until, StringComparison.Ordinal))
             {
                 until = null;
 

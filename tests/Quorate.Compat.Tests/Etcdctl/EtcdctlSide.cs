@@ -94,9 +94,14 @@ internal sealed class EtcdctlSide(Side side, IReadOnlyList<string> urls, string 
 
         // etcd 3.4 omits the header from alarm responses, and every format except "simple" would print it.
         var shown = call.Command == "alarm" ? "simple" : form;
+
+        // A watch dies of the signal at once, so wait for the last line of its event.
+        var until = call is { Command: "watch", Until: { } value } && form == "fields"
+            ? $"{value}\"\n\"Lease\""
+            : call.Until;
         var run = await EtcdctlRun.OfAsync(
             [.. words.Split(' '), "--endpoints", endpoints, "-w", shown],
-            call.Input.Replace("{begin}", $"{_begin + 1}", StringComparison.Ordinal), call.Until);
+            call.Input.Replace("{begin}", $"{_begin + 1}", StringComparison.Ordinal), until);
         await CatchUpAsync();
         if (call.Command is "member" or "move-leader")
         {

@@ -29,7 +29,12 @@ public abstract class EtcdctlTests(Pair pair)
             var answers = await Task.WhenAll(etcd.AskAsync(call), quorate.AskAsync(call));
             if (answers[0] != answers[1])
             {
-                differences.Add($"etcdctl {call.Words}\n--- etcd\n{answers[0]}\n--- quorate\n{answers[1]}");
+                // The summary of a CI run shows only the start and the end of a long message.
+                var first = answers[0].Split('\n').Zip(answers[1].Split('\n'))
+                    .FirstOrDefault(static lines => lines.First != lines.Second);
+                differences.Add(
+                    $"etcdctl {call.Words}: first difference {first}\n"
+                    + $"--- etcd\n{answers[0]}\n--- quorate\n{answers[1]}");
             }
         }
 

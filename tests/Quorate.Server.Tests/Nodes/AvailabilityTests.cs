@@ -55,6 +55,9 @@ public sealed class AvailabilityTests
         await using RunningNode healthy = nodes[0], second = nodes[1], victim = nodes[2];
         (victim.Files, victim.RequestTimeout) = (disk, TimeSpan.FromMinutes(1));
         await RunningNode.StartWithStableLeaderAsync(nodes, electionTimeout: TimeSpan.FromSeconds(4));
+
+        // A member can forward renewals only if it has applied the leader's client URL before its disk stalls.
+        await Wait.UntilAsync(() => victim.Server.Host.Status.ClientUrlsOf(healthy.Server.Member.Self).Count > 0);
         await SucceedsAsync(victim, HttpMethod.Post, "/v3/lease/grant", """{"ID":7,"TTL":600}""");
         using var channel = GrpcChannel.ForAddress(victim.ClientUrl);
         using var renewals = new Protocol.Lease.LeaseClient(channel).LeaseKeepAlive();
