@@ -9,6 +9,9 @@ internal readonly record struct HistoryAmount(
     long Least, long Most, long RevisionMax = long.MaxValue, bool CountsValues = true)
 {
     public static readonly HistoryAmount All = new(long.MaxValue, long.MaxValue);
+
+    /// <summary>Whether a run of revisions that mostly delete counts as one revision.</summary>
+    public bool JoinsDeletes { get; init; }
 }
 
 /// <summary>Finds the revision at which a compaction frees a given amount.</summary>
@@ -41,10 +44,13 @@ internal static unsafe class CompactionSearch
         // A put frees the key's previous version at its own revision. A tombstone is freed one revision later.
         var (reader, scan, left) = (view.Reader, RecordScan.From(root.Records, found), RecordsMax);
         var (freed, tombstones) = (0L, 0L);
+        var runBytes = 0L;
+        var chosen = (Revision: found, Freed: 0L);
         var record = scan.Next();
         while (found < upTo && left > 0 && (freed < amount.Least || freed < amount.Most))
         {
             var (revision, bytes) = (record is null ? upTo : Math.Min(upTo, record->ModRevision), tombstones);
+            var written = 0L;
             for (tombstones = 0; record is not null && record->ModRevision == revision; record = scan.Next(), left--)
             {
                 var key = Record.Key(record);
@@ -54,18 +60,23 @@ internal static unsafe class CompactionSearch
                     var previous = reader.Previous(record, floor);
                     bytes += previous is null || previous->IsTombstone ? 0 : SizeOf(previous);
                     tombstones += record->IsTombstone && revision >= floor ? SizeOf(record) : 0;
+                    written += record->IsTombstone ? 0 : SizeOf(record);
                 }
             }
 
-            if (freed >= amount.Least && (freed + bytes > amount.Most || bytes > amount.RevisionMax))
+            // Puts count twice, so that overwrites, which free as much as they write, end a run of deletes.
+            runBytes = amount.JoinsDeletes ? Math.Max(0, runBytes + bytes - (2 * written)) : 0;
+            var isLarge = Math.Max(bytes, runBytes) > amount.RevisionMax;
+            if (freed >= amount.Least && (freed + bytes > amount.Most || isLarge))
             {
                 break;
             }
 
             (found, freed) = (revision, freed + bytes);
+            chosen = runBytes == 0 ? (found, freed) : chosen;
         }
 
-        return found > from && (freed > 0 || amount.Least > 0 || left <= 0) ? found : null;
+        return chosen.Revision > from && (chosen.Freed > 0 || amount.Least > 0 || left <= 0) ? chosen.Revision : null;
 
         int SizeOf(Record* version) => amount.CountsValues ? version->Cost : Record.CostOf(version->KeyLength, 0);
     }

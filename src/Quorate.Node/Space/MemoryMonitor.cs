@@ -12,7 +12,8 @@ namespace Quorate.Node;
 /// <param name="logger">Logs each crossing of a threshold.</param>
 internal sealed class MemoryMonitor(MemberOptions options, long? limitBytes, ILogger logger)
 {
-    // Memory reserved for the runtime, the WAL's buffers, the entry cache, and values that wait for a checkpoint.
+    // Memory reserved for the runtime, the WAL's buffers, the entry cache, the ids of recent requests, and values that
+    // wait for a checkpoint.
     private const long OverheadBytes = 128 << 20;
 
     // The memory reserved for an in-memory member's WAL, which keeps entries between checkpoints and for slow

@@ -25,6 +25,18 @@ internal abstract record SpaceAction
 /// <param name="Member">Where it is running out; none if it is a prefix's share.</param>
 internal sealed record Shortage(Resource? Resource, NodeId Member = default);
 
+/// <summary>Whether a write fits the store's quota.</summary>
+internal enum QuotaVerdict
+{
+    Fits,
+
+    /// <summary>It fits after a compaction.</summary>
+    Wait,
+
+    /// <summary>It is rejected, and raises NOSPACE.</summary>
+    RaiseAlarm,
+}
+
 /// <summary>What happens to a write that does not fit.</summary>
 internal enum SpaceVerdict
 {

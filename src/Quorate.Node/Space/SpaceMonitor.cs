@@ -13,6 +13,9 @@ internal sealed class SpaceMonitor(
     // After a leader is found, a member without a report counts as one with disk space for this many election timeouts.
     private const int ReportElections = 3;
 
+    // How many election timeouts a compaction gets to show its effect.
+    private const int SettlingElections = 2;
+
     private readonly RetentionClock _retention = new(context.Options.History, context.Options.Ticks);
     private readonly Lock _gate = new();
     private readonly List<SpaceRequest> _waiting = [];
@@ -27,7 +30,8 @@ internal sealed class SpaceMonitor(
     private (long Count, long UntilTick) _revoked;
 
     // The effect of a compaction shows only later. The next one waits until then, or until the store has grown back.
-    private (long UntilTick, long Revisions, long Bytes) _settling;
+    private (long UntilTick, long Revisions) _memorySettling;
+    private (long UntilTick, long Bytes, HistoryFloors Floors) _diskSettling;
     private NodeId? _asking;
     private long _leaderlessTick, _longExpired;
     private bool _hasGrownByPuts;
@@ -128,28 +132,33 @@ internal sealed class SpaceMonitor(
         };
         _hasGrownByPuts = !view.Alarms.StopsPuts
             && (size == _measured.Bytes ? _hasGrownByPuts : size > _measured.Bytes && live >= _measured.LiveBytes);
+        var settledTick = now + (SettlingElections * elections);
+        if (root.Floors != _diskSettling.Floors)
+        {
+            // Members with equal disks run low together, so another member's compaction counts too.
+            _diskSettling = (settledTick, _measured.Bytes, root.Floors);
+        }
+
         _measured = (size, live, Math.Min(headroom, Disk.Usage?.HeadroomBytes ?? long.MaxValue));
         _longExpired = IsNewlyExpired && clock is { IsAgreed: true, NowMs: > 0 and var nowMs }
             ? root.RevisionAt(nowMs - (long)SpacePolicy.LongRetention.TotalMilliseconds).AtOrBefore
             : _longExpired;
         Memory.Publish(cluster);
-        state.IsMemoryLow = SpacePolicy.IsMemoryLow(BudgetOf(root), Memory.PeakBytes, Memory.LimitBytes);
+        state.IsMemoryLow =
+            SpacePolicy.IsLow(BudgetOf(root), ResourceUse.OfMemory(Memory.PeakBytes, Memory.LimitBytes));
 
         var revisions = root.Revision.Value - root.LastCompaction.Value;
-        var hasWaited = now >= _settling.UntilTick;
+        var isMemorySettled = now >= _memorySettling.UntilTick || revisions >= _memorySettling.Revisions;
+        var isDiskSettled = (now >= _diskSettling.UntilTick && !IsReclaimingDisk()) || size >= _diskSettling.Bytes;
         var usage = new SpaceUsage(BudgetOf(root), cluster, context.Self)
         {
             Leads = core.Leader == context.Self,
             Waiting = TakeWaiting(),
             Asking = _asking,
             HasGrownByPuts = _hasGrownByPuts,
-            MemoryBytes = (hasWaited || revisions >= _settling.Revisions) && !state.Machine.IsReclaiming
-                ? Memory.PeakBytes
-                : 0,
+            MemoryBytes = isMemorySettled && !state.Machine.IsReclaiming ? Memory.PeakBytes : 0,
             MemoryLimitBytes = Memory.LimitBytes,
-            DiskHeadroomBytes = (hasWaited && !IsReclaimingDisk()) || size >= _settling.Bytes
-                ? headroom
-                : long.MaxValue,
+            Disk = isDiskSettled ? Disk.Usage : null,
             ExpiredRevision = _retention.Expired,
             IsNewlyExpired = IsNewlyExpired,
             LongExpiredRevision = _longExpired,
@@ -158,10 +167,10 @@ internal sealed class SpaceMonitor(
         foreach (var action in proposals is null ? [] : executor.Run(SpacePolicy.Decide(usage), view, proposals))
         {
             _hasGrownByPuts &= action is not SpaceAction.SetAlarm { ClearsItself: false };
-            if (action is SpaceAction.Compact { Cause: { Resource: not Resource.Quota } cause }
+            if (action is SpaceAction.Compact { Cause: { Resource: Resource.Memory } cause }
                 && cause.Member != NodeId.None)
             {
-                _settling = (now + (2 * elections), revisions, size);
+                _memorySettling = (settledTick, revisions);
             }
         }
     }

@@ -10,8 +10,8 @@ namespace Quorate.Node;
 /// docs/operations/space.md.
 /// </summary>
 /// <remarks>
-/// A member acts on its own waiting writes and its own memory, and the leader on everything else. That is safe because
-/// a compaction names a revision: a late or repeated one discards nothing more.
+/// A member acts on its own waiting writes, memory and disk, and the leader on everything else. That is safe because a
+/// compaction names a revision: a late or repeated one discards nothing more.
 /// </remarks>
 internal static class SpacePolicy
 {
@@ -20,11 +20,8 @@ internal static class SpacePolicy
 
     public const long LongHistoryBytes = 16 << 20;
 
-    /// <summary>A compaction frees at most 1/16 of the capacity beyond the need.</summary>
+    /// <summary>One step is this part of a resource. Less than that is not worth a compaction.</summary>
     public const int StepShare = 16;
-
-    // Less history than this is not worth discarding for disk space, and less headroom is an emergency.
-    private const long DiskHistoryBytesMin = 4 << 20, DiskHeadroomBytesMin = 64 << 20;
 
     public static List<SpaceAction> Decide(SpaceUsage usage)
     {
@@ -33,7 +30,7 @@ internal static class SpacePolicy
         if (budget.Limits.CompactsEarly)
         {
             actions.AddRange(usage.Waiting.Select(write => ForWrite(usage, write)).OfType<Compact>());
-            actions.AddRange(new[] { ForMemory(usage), usage.Leads ? ForCluster(usage) : null }.OfType<Compact>());
+            actions.AddRange(ForResources(usage).OfType<Compact>());
         }
 
         if (usage.Leads)
@@ -46,9 +43,21 @@ internal static class SpacePolicy
         return actions;
     }
 
-    /// <summary>Whether a write that does not fit the quota should wait for a compaction.</summary>
-    public static bool CanFreeQuota(StoreRoot root, SpaceLimits limits, long bytes) => limits.CompactsEarly
-        && root.SizeBytes + bytes - root.CompactableBytes < limits.QuotaBytes && !root.Tables.Alarms.StopsPuts;
+    /// <summary>Decides whether a write fits the quota.</summary>
+    /// <param name="root">The store.</param>
+    /// <param name="limits">The cluster's limits; null if this member does not track them.</param>
+    /// <param name="ownQuota">This member's quota. The leader raises the alarm for a member with a smaller one.</param>
+    /// <param name="bytes">The size of the write.</param>
+    public static QuotaVerdict CheckQuota(StoreRoot root, SpaceLimits? limits, long ownQuota, long bytes)
+    {
+        var size = root.SizeBytes + bytes;
+        if (limits is not null && size >= limits.QuotaBytes && CanFreeQuota(root, limits, bytes))
+        {
+            return QuotaVerdict.Wait;
+        }
+
+        return size >= ownQuota ? QuotaVerdict.RaiseAlarm : QuotaVerdict.Fits;
+    }
 
     /// <summary>Decides about a write that does not fit its account's share.</summary>
     public static SpaceVerdict Admit(SpaceBudget budget, SpaceRequest write)
@@ -60,9 +69,14 @@ internal static class SpacePolicy
             : SpaceVerdict.Reject;
     }
 
-    /// <summary>Whether nearly half of a member's memory is used, and history is a notable part of that.</summary>
-    public static bool IsMemoryLow(SpaceBudget budget, long usedBytes, long limitBytes) =>
-        usedBytes >= limitBytes / 100 * 47 && budget.Memory.FreeableBytes >= usedBytes / 10;
+    /// <summary>Whether a resource is past its mark, and history takes at least one step of it.</summary>
+    public static bool IsLow(SpaceBudget budget, ResourceUse use) =>
+        use.Used >= use.Mark && budget.Of(use.Resource).FreeableBytes >= use.Capacity / StepShare;
+
+    private static long SmallPartOf(long bytes) => Math.Min(LongHistoryBytes, bytes / StepShare);
+
+    private static bool CanFreeQuota(StoreRoot root, SpaceLimits limits, long bytes) => limits.CompactsEarly
+        && root.SizeBytes + bytes - root.CompactableBytes < limits.QuotaBytes && !root.Tables.Alarms.StopsPuts;
 
     private static bool CanCompactPrefix(SpaceBudget budget) => budget.Root.FeatureLevel >= FloorTable.PrefixLevel;
 
@@ -83,8 +97,7 @@ internal static class SpacePolicy
 
         if (account == Unlimited)
         {
-            var member = usage.Cluster.All.MinBy(static report => report.QuotaBytes)!.Member;
-            return Relieve(budget, new(need, need + (quota / StepShare)), new(Resource.Quota, member));
+            return Relieve(budget, new(need, need + (quota / StepShare)), new(Resource.Quota, usage.SmallestQuota));
         }
 
         // A prefix pays with its own history first, and gives up a quarter of it beyond the need.
@@ -96,60 +109,73 @@ internal static class SpacePolicy
                 : null;
     }
 
-    // Memory and disk space return only some time after a compaction. So history goes as a precaution, in small
-    // revisions, and a large one such as a mistaken delete stays until the alarm is near. For memory, half of the
-    // history goes at once, because frequent small compactions leave the process larger.
-    private static Compact? ForMemory(SpaceUsage usage)
+    private static IEnumerable<Compact?> ForResources(SpaceUsage usage)
     {
-        var (used, limit) = (usage.MemoryBytes, usage.MemoryLimitBytes);
-        return !IsMemoryLow(usage.Budget, used, limit) ? null : Precaution(
-            usage.Budget, need: used - (limit / 10 * 9), wanted: used, step: limit / StepShare,
-            new(Resource.Memory, usage.Self));
-    }
-
-    private static Compact? ForCluster(SpaceUsage usage)
-    {
-        var (budget, size, headroom) = (usage.Budget, usage.Budget.Root.SizeBytes, usage.DiskHeadroomBytes);
-        var history = budget.Storage.FreeableBytes;
-        if (usage.HasGrownByPuts && ForWrite(usage, new(Prefix: null, Resource.Quota, Bytes: 0)) is { } forQuota)
+        var budget = usage.Budget;
+        yield return ForResource(budget, ResourceUse.OfMemory(usage.MemoryBytes, usage.MemoryLimitBytes), usage.Self);
+        if (usage.Disk is { } disk)
         {
-            return forQuota;
+            yield return ForResource(budget, ResourceUse.OfDisk(budget, disk), usage.Self);
         }
 
-        if (history > headroom && history >= Math.Max(DiskHistoryBytesMin, size / 10))
+        if (usage.Leads)
         {
-            var member = usage.Cluster.All.MinBy(static report => report.DiskHeadroomBytes)!.Member;
-            return Precaution(
-                budget, need: DiskHeadroomBytesMin - headroom, wanted: (history - headroom) / 2, size / StepShare,
-                new(Resource.Disk, member));
+            // Writes that were in flight together can exceed the quota although none of them has waited.
+            var needed = usage.HasGrownByPuts ? ForWrite(usage, new(Prefix: null, Resource.Quota, Bytes: 0)) : null;
+            yield return needed ?? ForResource(budget, ResourceUse.OfQuota(budget), usage.SmallestQuota);
         }
 
-        return usage.Asking is { } asking && history > 0
-            ? Relieve(budget, new(Least: 1, history / 4), new(Resource: null, asking))
-            : null;
+        if (usage is { Leads: true, Asking: { } asking } && budget.Storage.FreeableBytes is > 0 and var history)
+        {
+            yield return Relieve(budget, new(Least: 1, history / 4), new(Resource: null, asking));
+        }
     }
 
-    private static Compact Precaution(SpaceBudget budget, long need, long wanted, long step, Shortage cause)
+    // Half of the history goes at once, because frequent small compactions leave the process larger. A large revision
+    // may be a mistaken delete, so it stays until its space is needed.
+    private static Compact? ForResource(SpaceBudget budget, ResourceUse use, NodeId member)
     {
-        var half = budget.Of(cause.Resource!.Value).FreeableBytes / 2;
-        return Relieve(budget, new(Math.Min(need, half), Math.Min(wanted + step, half), step), cause);
+        var history = budget.Root.CompactableBytes;
+        var kept = Math.Max(history / 2, SmallPartOf(use.Size));
+        if (!IsLow(budget, use) || history <= kept)
+        {
+            return null;
+        }
+
+        // The same history takes less memory than quota, so convert by proportion.
+        var most = (long)((double)budget.Of(use.Resource).FreeableBytes * (history - kept) / history);
+        var amount = new HistoryAmount(Math.Min(use.Need, most), most, RevisionMax: SmallPartOf(use.Used))
+        {
+            // Getting close to the quota harms nothing, so it also waits for keys that were deleted one by one.
+            JoinsDeletes = use.Resource == Resource.Quota,
+        };
+        return Relieve(budget, amount, new(use.Resource, member));
     }
 
-    // The prefix that holds the most history beyond its guaranteed space pays. If none does, all keys do.
+    // The prefix that holds the most history beyond its guaranteed space pays. If none does, all keys do. For a mere
+    // precaution, a prefix that holds most of the history also pays: a compaction of all keys would cost it as much.
     private static Compact Relieve(SpaceBudget budget, HistoryAmount amount, Shortage cause)
     {
         var shares = budget.Of(cause.Resource ?? Resource.Quota);
-        var (account, surplus) = LimitedAccounts(budget).Select(at => (at, Bytes: shares.SurplusOf(at)))
+        var (account, surplus) = LimitedAccounts(budget).Select(at => (at, Bytes: SurplusOf(at)))
             .Prepend((Unlimited, Bytes: 0)).MaxBy(static one => one.Bytes);
         return account == Unlimited
             ? Early(budget, Unlimited, amount, cause)
-            : Early(budget, account, amount with { Least = Math.Clamp(amount.Least, 1, surplus) }, cause);
+            : Early(budget, account, amount with { Least = Math.Min(amount.Least, surplus) }, cause);
+
+        long SurplusOf(int at) => amount.Least <= 0 && shares.FreeableOf(at) > shares.FreeableBytes / 2
+            ? shares.FreeableOf(at)
+            : shares.SurplusOf(at);
     }
 
-    // Users' pins stop only a precaution. A compaction of one prefix leaves them in place.
-    private static Compact Early(SpaceBudget budget, int account, HistoryAmount amount, Shortage cause) => new(
-        CanCompactPrefix(budget) ? account : Unlimited, UpTo(budget.Root, overridesPins: amount.Least > 0),
-        amount with { CountsValues = budget.Of(cause.Resource ?? Resource.Quota).CountsValues }, cause);
+    // Users' pins stop only a precaution for all keys. A compaction of one prefix leaves them in place.
+    private static Compact Early(SpaceBudget budget, int account, HistoryAmount amount, Shortage cause)
+    {
+        var compacted = CanCompactPrefix(budget) ? account : Unlimited;
+        var upTo = UpTo(budget.Root, overridesPins: amount.Least > 0 || compacted != Unlimited);
+        var countsValues = budget.Of(cause.Resource ?? Resource.Quota).CountsValues;
+        return new(compacted, upTo, amount with { CountsValues = countsValues }, cause);
+    }
 
     private static long UpTo(StoreRoot root, bool overridesPins) =>
         overridesPins ? root.CompactableUpTo : root.Tables.Claims.OldestPin?.Revision.Value ?? root.Revision.Value;
@@ -162,7 +188,7 @@ internal static class SpacePolicy
         var (budget, root, limits) = (usage.Budget, usage.Budget.Root, usage.Budget.Limits);
         var (unpinned, overdue) = (Expired(overridesPins: false), Expired(overridesPins: true));
         SpaceShares[] all = [budget.Storage, budget.Memory];
-        var longBytes = Math.Min(LongHistoryBytes, Math.Min(limits.QuotaBytes, limits.MemoryBytes) / StepShare);
+        var longBytes = SmallPartOf(Math.Min(limits.QuotaBytes, limits.MemoryBytes));
         var excess = root.CompactableBytes - longBytes;
         var isCrowded = root.Tables.Alarms.StopsPuts
             || all.Any(static shares => 3 * shares.HistoryOf(Unlimited) >= shares.Capacity - shares.UsedBytes);

@@ -50,8 +50,11 @@ internal sealed record SpaceUsage(SpaceBudget Budget, ClusterVitals Cluster, Nod
     /// <summary>This member's memory alarm threshold.</summary>
     public long MemoryLimitBytes { get; init; } = long.MaxValue;
 
-    /// <summary>The disk space that a majority has left; unlimited while a compaction is still freeing some.</summary>
-    public long DiskHeadroomBytes { get; init; } = long.MaxValue;
+    /// <summary>This member's disk; null if it has none, or while the last compaction may still free some.</summary>
+    public DiskUsage? Disk { get; init; }
+
+    /// <summary>The member whose quota applies.</summary>
+    public NodeId SmallestQuota => Cluster.All.MinBy(static report => report.QuotaBytes)!.Member;
 
     /// <summary>The revision up to which history is older than the retention.</summary>
     public long ExpiredRevision { get; init; }

@@ -40,24 +40,31 @@ public sealed class EarlyCompactionTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Low_disk_space_compacts_early_unless_retention_is_set_explicitly(bool isSet)
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(3, false)]
+    public void One_members_low_disk_compacts_early_unless_retention_is_set_explicitly(int members, bool isSet)
     {
+        const long DiskBytes = 48 << 20;
         using var cluster = new TestCluster();
-        StartMember[] list = [new("n1", [TestCluster.UrlOf(1)])];
-        var node = cluster.Add(1, list);
-        node.Room = new DiskRoom(400 << 20, 500 << 20);
-        node.Options = new()
+        var numbers = Enumerable.Range(1, members).ToList();
+        var list = numbers.ConvertAll(static number => new StartMember($"n{number}", [TestCluster.UrlOf(number)]));
+        foreach (var node in numbers.ConvertAll(number => cluster.Add(number, [.. list])))
         {
-            Name = node.Name,
-            DataDirectory = TestNode.Path,
-            InitialCluster = list,
-            SegmentBytes = 1 << 20,
-            History = new HistoryKept(TimeSpan.FromHours(1)),
-            HasDefaultHistory = !isSet,
-        };
-        node.Start();
+            node.Room = new DiskRoom(400 << 20, 500 << 20);
+            node.Options = new()
+            {
+                Name = node.Name,
+                DataDirectory = TestNode.Path,
+                InitialCluster = list,
+                SegmentBytes = 1 << 20,
+                History = new HistoryKept(TimeSpan.FromHours(1)),
+                HasDefaultHistory = !isSet,
+            };
+            node.Start();
+        }
+
+        var leader = cluster.UntilLed();
         cluster.Tick(300);
         for (var count = 0; count < 60; count++)
         {
@@ -65,11 +72,11 @@ public sealed class EarlyCompactionTests
         }
 
         cluster.Tick(300);
-        Assert.Equal(Revision.NeverCompacted, node.Host.Status.CompactRevision);
-        node.Room = new DiskRoom(20 << 20, 500 << 20);
+        Assert.Equal(Revision.NeverCompacted, leader.Host.Status.CompactRevision);
+        (members == 1 ? leader : cluster.Follower).Room = new DiskRoom(DiskBytes / 4, DiskBytes);
         cluster.Tick(600);
 
-        Assert.InRange(node.Host.Status.StateBytes, isSet ? 6_000_000 : 2_000_000, isSet ? 7_000_000 : 4_000_000);
+        Assert.InRange(leader.Host.Status.StateBytes, isSet ? 6_000_000 : 2_000_000, isSet ? 7_000_000 : 4_000_000);
     }
 
     [Theory]

@@ -31,7 +31,7 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
     [InlineData(90, 8, 0, "")]
     [InlineData(60, 39, 2, "all: 7 for Quota")]
     [InlineData(98, 1, 5, "")]
-    public void History_goes_only_for_a_write_that_then_fits_and_at_most_a_step_more(
+    public void Waiting_write_that_then_fits_frees_its_need_and_at_most_a_step_more(
         int live, int history, int write, string expected)
     {
         Fill("data/", live);
@@ -39,9 +39,104 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
 
         Assert.Equal(expected, Decide(usage => usage with
         {
-            HasGrownByPuts = true,
+            Leads = false,
             Waiting = [new(null, Resource.Quota, Math.Max(1, write * Unit))],
         }));
+    }
+
+    [Theory]
+    [InlineData(1, 68, "")]
+    [InlineData(1, 71, "all: 35 for Quota")]
+    [InlineData(77, 6, "")]
+    [InlineData(77, 9, "all: 2 for Quota")]
+    public void Quota_takes_the_older_half_from_its_mark_but_leaves_a_small_history(
+        int live, int history, string expected)
+    {
+        Fill("data/", live);
+        Overwrite("data/0", history);
+
+        Assert.Equal(expected, Decide(static usage => usage));
+    }
+
+    [Theory]
+    [InlineData("delete", "all: 2 for Quota")]
+    [InlineData("pin", "all: 2 for Quota")]
+    [InlineData("retention", "")]
+    public void Precaution_stops_at_a_mass_delete_at_a_pin_and_for_a_set_retention(string obstacle, string expected)
+    {
+        _limits = _limits with { CompactsEarly = obstacle != "retention" };
+        Fill("orders/", 8);
+        Overwrite("data/0", 3);
+        Apply(obstacle == "pin"
+            ? new ClaimCommand(1, Revision.None, 9000, "", [])
+            : new DeleteRangeCommand(Bytes("orders/"), Bytes("orders0")));
+        Overwrite("data/0", 85);
+
+        Assert.Equal(expected, Decide(static usage => usage));
+    }
+
+    [Theory]
+    [InlineData(2, "all: 41 for Quota")]
+    [InlineData(8, "all: 2 for Quota")]
+    public void Quota_keeps_many_keys_that_were_deleted_one_by_one_beside_a_heartbeat(int keys, string expected)
+    {
+        Fill("orders/", keys);
+        Overwrite("data/0", 3);
+        foreach (var key in Enumerable.Range(0, keys))
+        {
+            Apply(new DeleteRangeCommand(Bytes($"orders/{key}")));
+            Overwrite("alive", count: 1, valueBytes: 0);
+        }
+
+        Overwrite("data/0", 79);
+
+        Assert.Equal(expected, Decide(static usage => usage));
+    }
+
+    [Theory]
+    [InlineData(false, "cache/: 11 for Quota")]
+    [InlineData(true, "")]
+    public void Tenant_within_its_limit_pays_for_a_precaution_but_keeps_its_mass_delete(bool deletes, string expected)
+    {
+        Apply(PolicyCommand.ForPrefix(Bytes("cache/"), maxBytes: 30 * Unit));
+        Fill("data/", 55);
+        Overwrite("data/0", 3);
+        if (deletes)
+        {
+            Fill("cache/", 20);
+            Apply(new DeleteRangeCommand(Bytes("cache/"), Bytes("cache0")));
+        }
+        else
+        {
+            Overwrite("cache/0", 21);
+        }
+
+        Assert.Equal(expected, Decide(static usage => usage));
+    }
+
+    // The disk has 200 units, and the member is a follower.
+    [Theory]
+    [InlineData(41, 81, "")]
+    [InlineData(41, 79, "all: 20 for Disk")]
+    [InlineData(12, 0, "")]
+    public void Disk_takes_the_older_half_from_its_mark_but_never_a_small_history(
+        int history, int headroom, string expected)
+    {
+        Overwrite("data/0", history + 1);
+        var disk = new DiskUsage(200 * Unit, FreeBytes: 0, headroom * Unit);
+
+        Assert.Equal(expected, Decide(usage => usage with { Leads = false, Disk = disk }));
+    }
+
+    [Theory]
+    [InlineData(50, "")]
+    [InlineData(10, "all: 30 for Disk")]
+    public void Disk_takes_a_mass_delete_only_when_it_is_about_to_run_out(int headroom, string expected)
+    {
+        Fill("orders/", 30);
+        Apply(new DeleteRangeCommand(Bytes("orders/"), Bytes("orders0")));
+
+        Assert.Equal(expected, Decide(usage => usage with { Disk = new(200 * Unit, FreeBytes: 0, headroom * Unit) }));
     }
 
     [Fact]
@@ -111,6 +206,19 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
         }
 
         Assert.Equal(expected, Decide(usage => usage with { MemoryBytes = percent * 200, MemoryLimitBytes = 20_000 }));
+    }
+
+    [Fact]
+    public void Leases_count_toward_memory_and_request_ids_do_not()
+    {
+        var before = Budget().Root.Tables.MemoryBytes;
+
+        Apply(new PutCommand(Bytes("k"), default), new CommandHead(Session: 1, Request: 1));
+        Assert.Single(Budget().Root.Tables.Sessions.Indexes);
+        Assert.Equal(before, Budget().Root.Tables.MemoryBytes);
+
+        Apply(new LeaseGrantCommand(1, TimeToLive: 60));
+        Assert.InRange(Budget().Root.Tables.MemoryBytes - before, 100, 1000);
     }
 
     [Fact]
@@ -222,7 +330,7 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
         }
     }
 
-    private void Apply(Command command) => _store.ApplyBatch(
-        [new(new(1, _store.Applied.Index + 1), CommittedKind.Command, CommandCodec.ToBytes(command), true)],
+    private void Apply(Command command, CommandHead head = default) => _store.ApplyBatch(
+        [new(new(1, _store.Applied.Index + 1), CommittedKind.Command, CommandCodec.ToBytes(command, head), true)],
         this);
 }

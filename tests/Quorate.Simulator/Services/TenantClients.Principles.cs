@@ -26,12 +26,13 @@ internal sealed partial class TenantClients
             RequireLowDiskRejectsNothing(node);
         }
 
-        Complete(node, NewPin());
         if (HasDefaultHistory)
         {
+            RequirePrecaution(node);
             RequireBoundedSteps(node);
         }
 
+        Complete(node, NewPin());
         RequireFullStoreRecovers(node);
     }
 
@@ -88,10 +89,29 @@ internal sealed partial class TenantClients
         _smallHeadroomBytes = usual;
     }
 
+    // Overwrites cost no history below 70% of the quota, and do not take the store to the warning at 80%.
+    private void RequirePrecaution(SimNode node)
+    {
+        DiscardHistory(node);
+        for (var left = 40; left > 0; left--)
+        {
+            var before = RootOf(node);
+            Write(node, Put(Unlimited, LargeBytes));
+            cluster.RunFor(cluster.Plan.ElectionTimeoutUs / 2);
+            var after = RootOf(node);
+            var isPastMark = before.SizeBytes + LargeBytes + 200 >= QuotaBytes / 100 * 70;
+            Require(isPastMark || after.CompactRevision == before.CompactRevision, "history went below the mark");
+            Require(after.SizeBytes < 0.8 * QuotaBytes, $"overwrites have grown the store to {after.SizeBytes} bytes");
+        }
+    }
+
+    // A pin stops the precaution, so history goes only for the first write that does not fit.
     private void RequireBoundedSteps(SimNode node)
     {
+        DiscardHistory(node);
+        Complete(node, NewPin());
         var write = LargeBytes + 200;
-        for (var left = 40; left > 0; left--)
+        for (var pinned = RootOf(node).CompactRevision; RootOf(node).CompactRevision == pinned;)
         {
             var before = RootOf(node);
             Write(node, Put(Unlimited, LargeBytes));

@@ -23,8 +23,11 @@ internal sealed class ReplicatedTables
 
     public int Count => _tables.Length;
 
-    /// <summary>An estimate of the managed memory that the tables take.</summary>
-    public long MemoryBytes => Auth.EstimatedBytes + _tables.Sum(static table => table.Rows * RowMemoryBytes);
+    /// <summary>
+    /// An estimate of the managed memory that the tables take. It omits request ids and write ids, which are bounded.
+    /// </summary>
+    public long MemoryBytes => Auth.EstimatedBytes
+        + ((_tables.Sum(static table => table.Rows) - Sessions.Rows - WriteSlots.Rows) * RowMemoryBytes);
 
     public ReplicatedTable this[int at] => _tables[at];
 

@@ -190,14 +190,14 @@ internal sealed class StoreQuota(
 
     private Verdict CheckQuota(long cost, StoreRoot root, SpaceMonitor? space)
     {
-        var size = root.SizeBytes + cost;
-        if (space?.Limits is { } limits && size >= limits.QuotaBytes && SpacePolicy.CanFreeQuota(root, limits, cost))
+        var verdict = SpacePolicy.CheckQuota(root, space?.Limits, QuotaBytes, cost);
+        if (verdict == QuotaVerdict.Wait)
         {
-            space.OnWaiting(new SpaceRequest(Prefix: null, Resource.Quota, cost));
+            space!.OnWaiting(new SpaceRequest(Prefix: null, Resource.Quota, cost));
             return Verdict.Waits;
         }
 
-        return size >= QuotaBytes ? Verdict.OverQuota : Verdict.Fits;
+        return verdict == QuotaVerdict.RaiseAlarm ? Verdict.OverQuota : Verdict.Fits;
     }
 
     // Reserves quota for a write, if it fits. Earlier reservations always count toward the quota: in _reserved until

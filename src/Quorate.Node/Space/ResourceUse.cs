@@ -1,0 +1,57 @@
+namespace Quorate.Node;
+
+/// <summary>Describes the quota, the memory or a disk in the same terms, for <see cref="SpacePolicy"/>.</summary>
+/// <param name="Resource">What is described.</param>
+/// <param name="Capacity">The bytes that the store may use.</param>
+/// <param name="Used">The bytes that it uses.</param>
+/// <param name="Mark">The use from which history goes as a precaution. It is below the resource's warning.</param>
+internal readonly record struct ResourceUse(Resource Resource, long Capacity, long Used, long Mark)
+{
+    // The store is measured after each step of growth, and one more step still stays below the warning at 80%.
+    private const int QuotaMarkPercent = 70;
+
+    // The process is much larger than its store, and shrinks only slowly. This mark comes from measurements.
+    private const int MemoryMarkPercent = 47;
+    private const int MemoryNeedPercent = 90;
+
+    // Twice the headroom at which `status --check` and the alert warn.
+    private const int DiskMarkPercent = 40;
+    private const long DiskMarkBytesMax = 10L << 30;
+
+    // Two WAL segments, which are allocated whole.
+    private const long DiskNeedBytes = 64 << 20;
+
+    /// <summary>
+    /// The bytes that must be freed before the resource runs out; 0 or less if it is not about to. Writes can wait for
+    /// the quota instead, but memory and disk space return only some time after a compaction.
+    /// </summary>
+    public long Need { get; private init; }
+
+    /// <summary>The size of the whole resource, including what other programs use.</summary>
+    public long Size { get; private init; } = Capacity;
+
+    public static ResourceUse OfQuota(SpaceBudget budget)
+    {
+        var quota = budget.Limits.QuotaBytes;
+        return new(Resource.Quota, quota, budget.Root.SizeBytes, Percent(QuotaMarkPercent, quota));
+    }
+
+    public static ResourceUse OfMemory(long used, long threshold) =>
+        new(Resource.Memory, threshold, used, Percent(MemoryMarkPercent, threshold))
+        {
+            Need = used - Percent(MemoryNeedPercent, threshold),
+        };
+
+    public static ResourceUse OfDisk(SpaceBudget budget, DiskUsage disk)
+    {
+        var capacity = budget.Root.SizeBytes + disk.HeadroomBytes;
+        var headroomAtMark = Math.Min(DiskMarkBytesMax, Percent(DiskMarkPercent, disk.SizeBytes));
+        return new(Resource.Disk, capacity, budget.Root.SizeBytes, capacity - headroomAtMark)
+        {
+            Need = Math.Min(DiskNeedBytes, budget.Storage.FreeableBytes) - disk.HeadroomBytes,
+            Size = disk.SizeBytes,
+        };
+    }
+
+    private static long Percent(int percent, long bytes) => bytes / 100 * percent;
+}
