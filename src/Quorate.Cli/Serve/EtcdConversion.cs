@@ -23,6 +23,8 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
 
     private string MoveAside => ShellLine.Of("mv", [Member, Unused(Path.Join(_source, ".etcd-member"))]);
 
+    private string ListMembers => ShellLine.Of(called, ["snapshot", "members", Saved, "--name", settings.Name]);
+
     public string Explain() => string.Join(Environment.NewLine, DirectoryChecks.IsInitialized(_target)
         ?
         [
@@ -30,7 +32,7 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
                 + "directory, and start again for the next steps. To use Quorate's, as after a conversion, run:",
             Chain(MoveAside),
         ]
-        : Steps(EtcdDirectory.Inspect(_source, _wal)));
+        : Steps());
 
     private static string Unused(string name) =>
         Enumerable.Range(1, int.MaxValue).Select(n => n == 1 ? name : $"{name}-{n}").First(one => !Path.Exists(one));
@@ -39,25 +41,19 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
 
     private static string[] Flag(string name, string? value) => value is null ? [] : [name, value];
 
-    private IEnumerable<string> Steps(EtcdState state)
+    private IEnumerable<string> Steps()
     {
         const string login = "If authentication is on, add --user root to the commands that connect.";
         yield return $"{_source} is an etcd data directory, which must be converted first. Run these commands as its "
             + "owner, then start this node again with the same settings. They keep etcd's files.";
-        var members = FindMembers(out var doubt);
-        if (members is null)
-        {
-            yield return $"Cannot determine the cluster's members: {doubt}. Set the variable MEMBERS to "
-                + "NAME=PEER_URL,... with every member that `etcdctl member list` shows at a working member.";
-        }
-
+        var (state, members) = Inspect();
         if (state == EtcdState.Unknown)
         {
             yield return "Stop the clients. Keep etcd running, or start its members again, because the database file "
                 + $"alone may lack the latest writes. {login} On one member, run:";
-            yield return Chain(Save(ClientFlags()));
-            yield return "Stop all etcd members. If there are several, copy that snapshot to the same place on each, "
-                + "and restore it with the same --initial-cluster.";
+            yield return Chain($"{Save(ClientFlags())} --with-members", ListMembers);
+            yield return "Stop all etcd members. If there are several, copy that snapshot to the same place on each. "
+                + "The restore takes the members from it, unless the variable MEMBERS lists them as NAME=PEER_URL,...";
         }
         else if (state == EtcdState.NeedsReplay)
         {
@@ -78,8 +74,8 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
 
         string[] file =
             state == EtcdState.Complete ? [EtcdDirectory.DatabaseIn(_source), "--skip-hash-check"] : [Saved];
-        string[] guard = members is null ? [": \"${MEMBERS:?must list every member}\""] : [];
-        yield return Chain([.. guard, .. MoveWal(file[0]), Restore(file, members), MoveAside]);
+        string[] listing = members is null ? [$"etcd_members=${{MEMBERS:-$({ListMembers})}}"] : [];
+        yield return Chain([.. listing, .. MoveWal(file[0]), Restore(file, members), MoveAside]);
     }
 
     // A failed save must not leave an earlier snapshot to restore. The read makes a lagging member catch up.
@@ -120,18 +116,16 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
     }
 
     // A lone member takes its name and any certain URL from the settings, which may have changed since a restore.
-    private List<StartMember>? FindMembers(out string doubt)
+    private (EtcdState State, List<StartMember>? Members) Inspect()
     {
-        var members = EtcdMembers.Read(_source, _wal, out doubt);
-        if (members is { Count: > 1 } && !members.Exists(member => member.Name == settings.Name))
+        var (state, members) = EtcdDirectory.Inspect(_source, _wal);
+        if (members is [var only])
         {
-            doubt = "none of them has this node's name";
-            return null;
+            var urls = _node.PeerHostIsAssumed ? only.PeerUrls : _node.AdvertisePeerUrls;
+            return (state, [new StartMember(settings.Name, urls)]);
         }
 
-        return members is [var only]
-            ? [new StartMember(settings.Name, _node.PeerHostIsAssumed ? only.PeerUrls : _node.AdvertisePeerUrls)]
-            : members;
+        return members?.Exists(one => one.Name == settings.Name) == true ? (state, members) : (EtcdState.Unknown, null);
     }
 
     // The cluster token keeps its default. It is part of the cluster id, and etcd's members need not agree on theirs.
@@ -145,6 +139,6 @@ internal sealed class EtcdConversion(string path, ServeSettings settings, string
             "--initial-cluster",
         ];
         return $"{ShellLine.Of(called, arguments)} "
-            + (list is null ? "\"$MEMBERS\"" : ShellLine.Quoted(string.Join(',', list)));
+            + (list is null ? "\"$etcd_members\"" : ShellLine.Quoted(string.Join(',', list)));
     }
 }

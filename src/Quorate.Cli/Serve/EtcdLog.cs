@@ -32,7 +32,7 @@ internal static class EtcdLog
     public static (ulong Number, ByteString Bytes) Find(ByteString message, int field) =>
         FindAll(message, field).FirstOrDefault((0UL, ByteString.Empty));
 
-    public static IEnumerable<(ulong Number, ByteString Bytes)> FindAll(ByteString message, int field)
+    private static IEnumerable<(ulong Number, ByteString Bytes)> FindAll(ByteString message, int field)
     {
         using var input = message.CreateCodedInput();
         while (input.ReadTag() is > 0 and var tag)

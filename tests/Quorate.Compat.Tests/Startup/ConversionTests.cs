@@ -83,6 +83,38 @@ public sealed class ConversionTests
         Assert.True(output.Contains("peer: http://127.0.0.9:2380, old: value"), output);
     }
 
+    // The commands are printed before the change, when etcd's files cannot show it, whatever its version.
+    [FactNeeding(Needs.Etcd, Needs.Namespaces)]
+    public async Task Members_come_from_the_running_etcd_in_a_snapshot_that_it_can_restore_too()
+    {
+        var output = await Sandbox.RunAsync($$"""
+            start etcd --data-dir d; etcdctl put old value
+            {{Sandbox.Serve}} --data-dir d 2>advice || grep '^    ' advice >commands
+            etcdctl member update $(etcdctl member list | cut -d, -f1) --peer-urls http://127.0.0.9:2380
+            sh -c "$(head -n 1 commands)"; stop
+            etcdctl snapshot restore d/member/final-snapshot --data-dir back
+            sh -c "$(tail -n 1 commands)"; start etcd --data-dir back
+            echo "old: $(etcdctl get old --print-value-only)"
+            """);
+
+        Assert.Matches("(?s)Restored 1 keys.*--listen-peer-urls http://127.0.0.9:2380.*old: value", output);
+    }
+
+    [FactNeeding(Needs.Etcd, Needs.Namespaces)]
+    public async Task Learner_stops_the_commands_until_the_operator_lists_the_members()
+    {
+        var output = await Sandbox.RunAsync($$"""
+            exec 2>&1; start etcd --data-dir d; etcdctl put old value
+            etcdctl member add late --learner --peer-urls http://127.0.0.2:2380
+            {{Sandbox.Serve}} --data-dir d 2>advice || grep '^    ' advice >commands
+            sh -c "$(head -n 1 commands)" || echo save stopped; stop
+            sh -c "$(tail -n 1 commands)" || echo restore stopped
+            MEMBERS=default=http://localhost:2380 sh -c "$(tail -n 1 commands)"
+            """);
+
+        Assert.Matches("(?s)has never started.*save stopped.*restore stopped.*Restored 1 keys", output);
+    }
+
     [FactNeeding(Needs.Etcd, Needs.Namespaces)]
     public async Task Removed_member_does_not_become_a_cluster_of_its_own()
     {
@@ -95,10 +127,12 @@ public sealed class ConversionTests
             etcd $(flags 2) --data-dir n2 >log2 2>&1 & removed=$!
             start etcd $(flags 1) --strict-reconfig-check=false; pid="$pid $removed"
             etcdctl member remove $(etcdctl member list | grep 127.0.0.2 | cut -d, -f1); wait $removed || :
-            {{Sandbox.Serve}} $(flags 2) --data-dir n2 2>&1 || :
+            {{Sandbox.Serve}} $(flags 1) 2>advice || sh -c "$(grep -m 1 '^    ' advice)"
+            cp n1.etcd/member/final-snapshot n2/member
+            {{Sandbox.Serve}} $(flags 2) --data-dir n2 2>advice || sh -c "$(tail -n 1 advice)" 2>&1 || ls n2
             """);
 
-        Assert.Matches("(?s)Cannot determine the cluster's members.*\"\\$MEMBERS\"", output);
+        Assert.Matches("'n2' is not a member of the saved cluster.*\nmember$", output);
     }
 
     [FactNeeding(Needs.Etcd, Needs.Namespaces)]
@@ -109,9 +143,9 @@ public sealed class ConversionTests
             etcdctl member add late --peer-urls http://127.0.0.2:2380; stop KILL
             {{Sandbox.Serve}} --data-dir d --wal-dir fast 2>advice || cat advice
             cp d/member/snap/db d/member/final-snapshot; find d fast >before
-            sh -c "$(tail -n 1 advice)" || find d fast | diff before - && echo nothing changed
+            sh -c "$(tail -n 1 advice)" 2>&1 || find d fast | diff before - && echo nothing changed
             """);
 
-        Assert.Matches("(?s)may never have started.*MEMBERS: must list every member.*nothing changed", output);
+        Assert.Matches("(?s)Keep etcd running.*has no member list.*nothing changed", output);
     }
 }

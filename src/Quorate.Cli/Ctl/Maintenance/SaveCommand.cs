@@ -25,6 +25,11 @@ internal static class SaveCommand
     {
         var (file, options) = (FileArgument(), new ClientOptions(context, UsualTimeout) { FailsOverEarly = true });
         var command = new Command("save", "Save a snapshot from one running member; *.gz is compressed.") { file };
+        var withMembers = new Option<bool>("--with-members")
+        {
+            Description = "Also save the member list, for `quorate snapshot members`.",
+        };
+        command.Options.Add(withMembers);
         options.AddTo(command);
         ClientCommand.SetBody(command, options, context, async (parsed, call, cancellationToken) =>
         {
@@ -41,7 +46,11 @@ internal static class SaveCommand
 
                 // Do not intercept signals when writing to a pipe: there is nothing to clean up, and a write may block.
                 using var stop = output.IsStream ? null : new Interruption(context, cancellationToken);
-                var saved = await SaveAsync(call, endpoint, output, stop?.Token ?? cancellationToken);
+                var token = stop?.Token ?? cancellationToken;
+                var members = parsed.GetValue(withMembers)
+                    ? await call.AskAsync(client => client.Cluster.GetMembersAsync(cancellationToken: token), token)
+                    : null;
+                var saved = await SaveAsync(call, endpoint, output, members, token);
                 Print(call, output.IsStandardOutput ? context.Error : context.Out, path, saved);
                 return ExitCodes.Ok;
             }
@@ -64,7 +73,8 @@ internal static class SaveCommand
     }
 
     private static async Task<SavedSnapshot> SaveAsync(
-        ClientCall call, string endpoint, SnapshotOutput output, CancellationToken cancellationToken)
+        ClientCall call, string endpoint, SnapshotOutput output, MembersAnswer? members,
+        CancellationToken cancellationToken)
     {
         using var progress = new ProgressDisplay(call.Context);
         var (hasBegun, totalBytes) = (false, 0L);
@@ -76,10 +86,12 @@ internal static class SaveCommand
             {
                 SavedSnapshot saved = default!;
                 output.Write(
-                    target => saved = client.Maintenance.SaveSnapshotAsync(endpoint, target, Report, cancellationToken)
-                        .GetAwaiter().GetResult(),
+                    members is null ? Download : target => SavedMembers.Write(target, Download, members.Members),
                     () => totalBytes, cancellationToken);
                 return saved;
+
+                void Download(Stream target) => saved = client.Maintenance
+                    .SaveSnapshotAsync(endpoint, target, Report, cancellationToken).GetAwaiter().GetResult();
             }
             catch (QuorateException fault) when (hasBegun && output.IsStream)
             {

@@ -32,12 +32,15 @@ internal sealed class SnapshotInput(CliContext context, string source, string? d
     /// Opens the snapshot and passes it to <c>use</c>. If the content is invalid, the error says where the snapshot was
     /// read from.
     /// </summary>
-    public int Use(Func<BackupFile, int> use)
+    public int Use(Func<BackupFile, int> use) => UseFile(file => use(new BackupFile(file)));
+
+    /// <summary>Like <see cref="Use"/>, but passes the uncompressed file.</summary>
+    public int UseFile(Func<IFile, int> use)
     {
         try
         {
             using var file = Open();
-            return use(new BackupFile(file));
+            return use(file);
         }
         catch (Exception fault) when (fault is InvalidDataException or StateFormatException)
         {
