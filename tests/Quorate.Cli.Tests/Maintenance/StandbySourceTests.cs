@@ -141,6 +141,34 @@ public sealed class StandbySourceTests : StandbyFixture
         Assert.Equal(100, await Destination.CountAsync("p/0"));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("p/0097")]
+    [InlineData("p/stray")]
+    public async Task Compaction_during_the_comparison_causes_a_repair_only_for_another_clients_write(string? foreign)
+    {
+        await FillAsync(From, "p/", 100);
+        await SyncAsync();
+        await To.PutAsync(foreign ?? "outside", "other");
+        using var link = new FaultyLink(Destination.Endpoint);
+
+        // The second of three pages starts after this key.
+        var (isStalled, isCompacted) = (false, false);
+        link.CreateStallRule = () => bytes =>
+            !Volatile.Read(ref isCompacted) && bytes.AsSpan().IndexOf("p/0015\0"u8) >= 0 && (isStalled = true);
+        using var mirror = StartBetween(Source.Endpoint, link.Endpoint);
+        await Wait.UntilAsync(() => Volatile.Read(ref isStalled));
+        await PlayAsync(From, "0001=2 0002 0098=2 0099 new=1 compact");
+        Volatile.Write(ref isCompacted, true);
+        link.Reconnect(Destination.Endpoint);
+
+        await mirror.AwaitAsync(Following);
+        await AwaitEqualAsync();
+
+        // A second pass over the keys would end at a later revision.
+        Assert.Contains(foreign is null ? "updated 0 as of revision 2;" : "updated 1", (await mirror.StopAsync()).Out);
+    }
+
     [Fact]
     public async Task Position_that_is_ahead_after_a_premature_notification_is_repaired()
     {

@@ -18,11 +18,13 @@ internal sealed class SourceCheck(MirrorPair pair, StandbyPosition position)
     // A larger jump suggests --bump-revision, for which etcd recommends ten times as much.
     private const long GapRevisionsMax = 100_000_000;
 
+    // Keys that only the standby has, which is right if the source deleted them during the comparison.
+    private readonly List<Bytes> _extraKeys = [];
     private long _copies, _deletes;
     private bool _hasUnknownKey;
 
-    /// <summary>The revision at which the comparison found no difference; 0 if there is none.</summary>
-    public long EqualAt { get; private set; }
+    /// <summary>Whether the standby equals the source at the revision after which the backlog starts.</summary>
+    public bool IsEqual { get; private set; } = true;
 
     /// <summary>How many keys of the source were compared.</summary>
     public long Keys { get; private set; }
@@ -30,7 +32,8 @@ internal sealed class SourceCheck(MirrorPair pair, StandbyPosition position)
     /// <summary>The position, updated with the newest of those keys.</summary>
     public StandbyPosition Updated { get => field ?? position; private set; }
 
-    private long Verified => position.Verified > 0 ? position.Verified : position.Revision;
+    /// <summary>The last revision of the source that the standby is known to have been equal to.</summary>
+    public long Verified => position.Verified > 0 ? position.Verified : position.Revision;
 
     /// <summary>Checks the cluster id, the revision and the newest key.</summary>
     public async Task<string?> CheckIdentityAsync(CancellationToken stop)
@@ -44,19 +47,25 @@ internal sealed class SourceCheck(MirrorPair pair, StandbyPosition position)
             : null;
     }
 
-    /// <summary>Compares all keys, at the standby's last verified revision if the source still has it.</summary>
+    /// <summary>Compares all keys at the start of a backlog, and at a later revision once that is compacted.</summary>
+    /// <param name="backlog">Starts after <see cref="Verified"/> if the source still has that revision.</param>
     /// <param name="onPage">Runs after each page.</param>
     /// <param name="stop">Cancels the comparison.</param>
-    public async Task<string?> CompareAsync(Func<Task> onPage, CancellationToken stop)
+    public async Task<string?> CompareAsync(ChangeBacklog backlog, Func<Task> onPage, CancellationToken stop)
     {
-        var (after, revision, isEqual) = (default(Bytes?), Verified, true);
+        Bytes? after = null;
+        var revision = backlog.StartsAfter;
         while (true)
         {
             var page = await pair.TryCompareAsync(after, revision, new LeaseId(position.Lease), stop);
             await onPage();
+            await backlog.ReadAheadAsync();
             if (page is null)
             {
-                (revision, isEqual) = ((await pair.Source.ReadHeaderAsync(stop)).Revision, after is null);
+                // The earlier value of a key that has changed can no longer be compared. Only the position shows
+                // that the standby has it.
+                IsEqual &= position.Consistent && backlog.StartsAfter == Verified;
+                revision = (await pair.Source.ReadHeaderAsync(stop)).Revision;
                 continue;
             }
 
@@ -65,13 +74,25 @@ internal sealed class SourceCheck(MirrorPair pair, StandbyPosition position)
                 return loss;
             }
 
-            (after, Keys, isEqual) = (page.Next, Keys + page.Keys, isEqual && page.Repairs.Count == 0);
-            Updated = Updated.WithNewest(page.Originals);
+            Add(page, revision, backlog.StartsAfter);
+            after = page.Next;
             if (after is null)
             {
-                EqualAt = isEqual ? revision : 0;
+                IsEqual = IsEqual && await backlog.IncludesAsync(_extraKeys, upTo: revision);
                 return await CheckDeletesAsync(revision, stop);
             }
+        }
+    }
+
+    // A difference needs no repair if it is one of the changes in the backlog.
+    private void Add(MirrorPair.Page page, long readAt, long backlogStart)
+    {
+        Keys += page.Keys;
+        Updated = Updated.WithNewest(page.Originals);
+        IsEqual &= page.Repairs.TrueForAll(repair => (repair.Source?.ModRevision ?? readAt) > backlogStart);
+        if (IsEqual)
+        {
+            _extraKeys.AddRange(from repair in page.Repairs where repair.Source is null select repair.Key);
         }
     }
 

@@ -7,9 +7,10 @@ namespace Quorate.Cli.Ctl.Mirroring;
 
 /// <summary>The mirror with <c>--standby</c>: keeps the destination equal to the source, through any failure.</summary>
 /// <remarks>
-/// Each connection to the source starts with a <see cref="SourceCheck"/>. A scan makes the initial copy and repairs the
-/// differences, but only while that connection lasts. It alternates with the changes, and reads each page at the
-/// revision that they have reached. So it may take longer than the source keeps its history.
+/// Each connection to the source starts with a <see cref="SourceCheck"/>, during which the changes wait in a backlog. A
+/// scan makes the initial copy and repairs the differences, but only while that connection lasts. It alternates with
+/// the changes, and reads each page at the revision that they have reached. So both may take longer than the source
+/// keeps its history.
 /// </remarks>
 internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus status, bool isForced)
 {
@@ -23,6 +24,7 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
     // The position to store with the next write.
     private StandbyPosition _position = new() { Revision = 0, SourcePrefix = "" };
     private Scan _scan = new();
+    private ChangeBacklog? _backlog;
     private Task _connection = Task.CompletedTask;
     private long _savedAt, _checkedAt, _renewedAt;
     private bool _hasStarted;
@@ -81,6 +83,7 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
                 {
                     var cause = e is CommandException ? "too large for the source to send" : "compacted";
                     status.Print($"A revision after {_position.Revision} is {cause}; comparing all keys");
+                    await DiscardBacklogAsync();
                     revision = await StartScanAsync(stop);
                 }
             }
@@ -88,6 +91,7 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
         finally
         {
             await connected.CancelAsync();
+            await DiscardBacklogAsync();
             await _connection.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -107,31 +111,54 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
             return await StartOverAsync("Starting a new standby", stop);
         }
 
-        if (problem is null)
-        {
-            var hasChanges = await pair.Source.HasRevisionAsync(stored.Revision, stop);
-            status.Print(
-                $"{(hasChanges ? "Resuming after" : "The source has compacted")} revision {stored.Revision}; "
-                + "comparing all keys");
-            problem = await check.CompareAsync(() => CheckPositionAsync(stop), stop);
-        }
-
+        problem ??= await CompareAsync(check, stop);
         if (problem is not null)
         {
+            await DiscardBacklogAsync();
+
             // A flag that stays in a service's command line is not a decision about this source.
             await (isForced && stored.Forced == false && _savedAt == 0 ? Task.CompletedTask : HaltAsync(problem, stop));
             return await StartOverAsync("Overwriting the standby because of --force", stop);
         }
 
-        _position = check.EqualAt > 0 ? check.Updated with { Verified = check.EqualAt } : check.Updated;
-        if (check.EqualAt > 0 && await pair.Source.HasRevisionAsync(check.EqualAt, stop))
+        // After a lost connection, the backlog may be from another source than the one that was checked.
+        var start = _backlog!.StartsAfter;
+        if (!check.IsEqual || _backlog.HasFailed || _connection.IsCompleted)
+        {
+            await DiscardBacklogAsync();
+        }
+
+        _position = check.IsEqual ? check.Updated with { Verified = start } : check.Updated;
+        if (check.IsEqual && (_backlog is not null || await pair.Source.HasRevisionAsync(start, stop)))
         {
             _scan = new Scan { IsDone = true, Keys = check.Keys };
-            return check.EqualAt;
+            return start;
         }
 
         var current = await StartScanAsync(stop);
         return await pair.Source.HasRevisionAsync(stored.Revision, stop) ? stored.Revision : current;
+    }
+
+    // Returns why the source must not be followed, or null.
+    private async Task<string?> CompareAsync(SourceCheck check, CancellationToken stop)
+    {
+        var hasChanges = await pair.Source.HasRevisionAsync(check.Verified, stop);
+        var start = hasChanges ? check.Verified : (await pair.Source.ReadHeaderAsync(stop)).Revision;
+        _backlog = new ChangeBacklog(pair, store.Writer, start, stop);
+        await _backlog.OpenAsync();
+        status.Print(hasChanges
+            ? $"Resuming after revision {_position.Revision}; comparing all keys"
+            : $"The source has compacted revision {check.Verified}; comparing all keys");
+        return await check.CompareAsync(_backlog, () => CheckPositionAsync(stop), stop);
+    }
+
+    private async Task DiscardBacklogAsync()
+    {
+        if (_backlog is { } backlog)
+        {
+            _backlog = null;
+            await backlog.DisposeAsync();
+        }
     }
 
     private async Task<long> StartOverAsync(string reason, CancellationToken stop)
@@ -162,6 +189,7 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
     // Waits for an operator. It ends only with an exception, for example after a promotion or a takeover.
     private async Task HaltAsync(string problem, CancellationToken stop)
     {
+        await DiscardBacklogAsync();
         status.IsHalted = true;
         status.Lag.OnMirrored(0);
         await SaveAsync([], store.Position! with { Halted = problem, Forced = isForced }, stop);
@@ -178,8 +206,8 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
 
     private async Task FollowAsync(long revision, CancellationToken stop)
     {
-        await using var feed = new ChangeFeed(pair, store.Writer, revision, detectsRollback: true, stop);
-        await feed.OpenAsync();
+        var backlog = _backlog ??= new ChangeBacklog(pair, store.Writer, revision, stop);
+        await backlog.OpenAsync();
 
         // From here on, a change of the source ends the watch.
         if (await new SourceCheck(pair, _position).CheckIdentityAsync(stop) is { } problem)
@@ -201,19 +229,14 @@ internal sealed class Standby(MirrorPair pair, StandbyStore store, MirrorStatus 
 
         while (true)
         {
-            var (changes, events) = await feed.ReadAsync(skipsVersions: true);
-            if (feed.IsQuiet && status.Lag.Read().SourceRevision > feed.Revision)
-            {
-                // Revisions that change only other prefixes produce no events.
-                await pair.Source.Call.Client.Watch.RequestProgressAsync(stop);
-            }
-
-            _position = _position.WithNewest(changes.Select(static change => change.Source));
-            await ApplyAsync(changes, feed.Revision, events, stop);
+            var batch = await backlog.ReadAsync();
+            await backlog.RequestProgressAsync(status.Lag.Read().SourceRevision);
+            _position = _position.WithNewest(batch.Changes.Select(static change => change.Source));
+            await ApplyAsync(batch.Changes, batch.Revision, batch.Events, stop);
             await MaintainAsync(stop);
             if (_scan.IsDone || !await TryScanPageAsync(stop))
             {
-                await feed.WaitAsync();
+                await backlog.WaitAsync();
             }
         }
     }
