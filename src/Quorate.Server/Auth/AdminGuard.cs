@@ -46,14 +46,17 @@ internal sealed class AdminGuard(IHostedMember member, bool isOpen, bool allowsR
             + "--insecure-admin to allow any host");
     }
 
-    /// <summary>Whether a member's peer URL has this address.</summary>
+    /// <summary>Whether a member's machine has this address.</summary>
     public async ValueTask<bool> IsMemberAsync(IPAddress source, CancellationToken cancellationToken)
     {
-        var lookups = member.Status.Members.SelectMany(static info => info.PeerUrls)
-            .Select(url => PeerAddress.ResolveAsync(url, cancellationToken));
+        var status = member.Status;
+        var lookups =
+            from info in status.Members
+            from url in info.PeerUrls
+            select PeerAddress.IsOfHostAsync(source, url, status.ClientUrlsOf(info.Id), cancellationToken);
         await foreach (var lookup in Task.WhenEach(lookups))
         {
-            if ((await lookup).Any(address => address.MapToIPv6().Equals(source.MapToIPv6())))
+            if (await lookup)
             {
                 return true;
             }

@@ -19,6 +19,9 @@ internal sealed class NodeProcess : IAsyncDisposable
         _runner = HostRunner.Start(host, settings, TimeProvider.System);
     }
 
+    /// <inheritdoc cref="Dialer.PrefersIPv4"/>
+    public bool PrefersIPv4 => _transport.PrefersIPv4;
+
     /// <summary>Owns the running member, and replaces it when the node's identity changes.</summary>
     public NodeHost Host { get; }
 

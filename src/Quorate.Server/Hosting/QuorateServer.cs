@@ -201,7 +201,7 @@ public sealed class QuorateServer : INodeControl, IAsyncDisposable
     string INodeControl.JoinResponse => _asker?.LastResponse ?? "";
 
     /// <inheritdoc/>
-    OutgoingConnections INodeControl.Outgoing => new(_tls);
+    OutgoingConnections INodeControl.Outgoing => new(_tls, _node.PrefersIPv4);
 
     /// <inheritdoc/>
     Supervisor INodeControl.Supervisor => _supervisor;

@@ -17,7 +17,7 @@ internal static class PeerAddress
     /// <summary>Formats an IP address as the host of a URL.</summary>
     public static string HostOf(IPAddress address)
     {
-        var plain = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+        var plain = Unmap(address);
         return plain.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{plain}]" : plain.ToString();
     }
 
@@ -39,6 +39,27 @@ internal static class PeerAddress
         return one.IsUnix || both[0].Intersect(both[1]).Any();
     }
 
+    /// <summary>Whether an address belongs to the host of a peer URL, in either IP version.</summary>
+    /// <remarks>
+    /// A client URL may name a proxy, so it adds its addresses of one IP version only if those of the other version are
+    /// the peer URL's.
+    /// </remarks>
+    public static async Task<bool> IsOfHostAsync(
+        IPAddress address, string peerUrl, IEnumerable<string> clientUrls, CancellationToken cancellationToken)
+    {
+        var source = Unmap(address);
+        var peer = Array.ConvertAll(await ResolveAsync(peerUrl, cancellationToken), Unmap);
+        if (Array.Exists(peer, one => one.AddressFamily == source.AddressFamily))
+        {
+            return peer.Contains(source);
+        }
+
+        var hosts = await Task.WhenAll(clientUrls.Select(url => ResolveAsync(url, cancellationToken)));
+        return hosts.Any(host => host.Contains(source)
+            && host.Where(one => one.AddressFamily != source.AddressFamily).ToList() is [_, ..] others
+            && others.TrueForAll(peer.Contains));
+    }
+
     /// <summary>The addresses of a URL's host; none for an invalid URL, an unknown name or a socket file.</summary>
     public static async Task<IPAddress[]> ResolveAsync(string text, CancellationToken cancellationToken)
     {
@@ -53,4 +74,6 @@ internal static class PeerAddress
             return [];
         }
     }
+
+    private static IPAddress Unmap(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 }

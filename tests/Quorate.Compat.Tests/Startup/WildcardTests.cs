@@ -43,6 +43,25 @@ public sealed class WildcardTests
             grep -o 'Port .* accepts only IPv4' log
             """));
 
+    // A call to a local address comes from that address. The second name has the addresses of a proxy.
+    [TheoryNeeding(Needs.Etcd, Needs.Namespaces, Needs.IPv6)]
+    [InlineData("192.0.2.1")]
+    [InlineData("[2001:db8::1]")]
+    public async Task Admin_calls_may_come_from_both_addresses_of_a_member_but_not_from_its_proxy(string peer) =>
+        Assert.Equal("192.0.2.1 allowed\n[2001:db8::1] allowed", await Sandbox.RunAsync($$"""
+            for i in 1 2; do
+              ip addr add 192.0.2.$i dev lo; ip addr add 2001:db8::$i dev lo nodad
+              printf '%s\n' "192.0.2.$i host$i" "2001:db8::$i host$i" >>hosts
+            done
+            start {{Sandbox.Serve}} {{Wildcards}} --initial-advertise-peer-urls 'http://{{peer}}:2380' \
+              --advertise-client-urls http://host1:2379,http://host2:2379
+            until etcdctl member list | grep -q host2; do kill -0 $pid; done
+            for host in 192.0.2.1 '[2001:db8::1]' 192.0.2.2 '[2001:db8::2]'; do
+              "$QUORATE_CALLED_AS" top --endpoints "$host:2379" >out 2>&1 && echo "$host allowed" ||
+                grep -q 'only from loopback' out || cat out
+            done
+            """));
+
     [FactNeeding(Needs.Etcd, Needs.Namespaces)]
     public async Task Node_without_ipv6_listens_on_ipv4() => Assert.Equal(
         "0.0.0.0:2379 0.0.0.0:2380",

@@ -15,6 +15,9 @@ internal static class NameLookups
     /// <summary>Resolves and dials host names. It remembers their addresses for when DNS is slow or down.</summary>
     public static Dialer Dialer { get; } = new();
 
+    /// <summary>Like <see cref="Dialer"/>, for the calls of a member whose peer connections prefer IPv4.</summary>
+    public static Dialer IPv4Dialer { get; } = new() { PrefersIPv4 = true };
+
     /// <summary>Asks the system's resolver, which also reads the hosts file, for the names of an address.</summary>
     public static async Task<string[]> ReverseAsync(IPAddress address, CancellationToken cancellationToken)
     {

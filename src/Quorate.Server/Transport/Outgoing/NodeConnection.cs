@@ -13,14 +13,18 @@ internal sealed class NodeConnection : IDisposable
     private readonly NodeUrl _target;
     private readonly string _root;
     private readonly NodeTls? _tls;
+    private readonly Dialer _dialer;
     private readonly HttpClient _http;
 
     /// <summary>Call <see cref="OutgoingConnections.Open"/> instead of using this constructor directly.</summary>
-    public NodeConnection(NodeUrl target, string root, NodeTls? tls, TimeSpan timeout, int responseBytesMax)
+    public NodeConnection(
+        NodeUrl target, string root, NodeTls? tls, Dialer dialer, TimeSpan timeout, int responseBytesMax)
     {
         (_target, _root, _tls) = (target, root, tls);
+        _dialer = dialer;
         var outgoing = new OutgoingHttp
         {
+            Dialer = dialer,
             DialTimeout = DialTimeout,
             SocketPath = target.IsUnix ? target.SocketPath : null,
             Handshake = target.IsTls ? HandshakeAsync : null,
@@ -41,7 +45,7 @@ internal sealed class NodeConnection : IDisposable
         {
             await (_target.IsUnix
                 ? Task.CompletedTask
-                : NameLookups.Dialer.ResolveAsync(_target.Host, cancellationToken));
+                : _dialer.ResolveAsync(_target.Host, cancellationToken));
         }
         catch (DialException fault)
         {

@@ -6,8 +6,11 @@ namespace Quorate.Server;
 /// Opens this node's HTTP and gRPC connections to the client URLs of other nodes (http, https, unix or unixs).
 /// </summary>
 /// <param name="tls">The node's certificates and trusted CAs; null if it can only use plaintext.</param>
-internal sealed class OutgoingConnections(NodeTls? tls)
+/// <param name="prefersIPv4">Whether the peer transport does, so that all calls have the same source address.</param>
+internal sealed class OutgoingConnections(NodeTls? tls, bool prefersIPv4 = false)
 {
+    private readonly Dialer _dialer = prefersIPv4 ? NameLookups.IPv4Dialer : NameLookups.Dialer;
+
     /// <summary>Whether <see cref="Open"/> accepts a client URL.</summary>
     public static bool IsValid(string url) => Parse(url) is not null;
 
@@ -17,7 +20,7 @@ internal sealed class OutgoingConnections(NodeTls? tls)
     /// <param name="responseBytesMax">The maximum size of a buffered HTTP response.</param>
     public NodeConnection? Open(string url, TimeSpan timeout, int responseBytesMax = int.MaxValue) =>
         Parse(url) is var (target, root) && (tls is not null || !target.IsTls)
-            ? new NodeConnection(target, root, tls, timeout, responseBytesMax)
+            ? new NodeConnection(target, root, tls, _dialer, timeout, responseBytesMax)
             : null;
 
     /// <summary>

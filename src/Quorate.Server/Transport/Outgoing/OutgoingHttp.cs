@@ -12,6 +12,8 @@ internal sealed class OutgoingHttp
     // Bounds the steps that have no time limit of their own: a proxy's tunnel and the HTTP handler's TLS handshake.
     private static readonly TimeSpan SetupTimeout = TimeSpan.FromMinutes(1);
 
+    public Dialer Dialer { get; init; } = NameLookups.Dialer;
+
     /// <summary>The socket file to connect to instead of the request's host.</summary>
     public string? SocketPath { get; init; }
 
@@ -67,8 +69,8 @@ internal sealed class OutgoingHttp
         try
         {
             return SocketPath is null
-                ? await NameLookups.Dialer.ConnectAsync(target.Host, target.Port, DialTimeout, cancellationToken)
-                : await NameLookups.Dialer.ConnectUnixAsync(SocketPath, DialTimeout, cancellationToken);
+                ? await Dialer.ConnectAsync(target.Host, target.Port, DialTimeout, cancellationToken)
+                : await Dialer.ConnectUnixAsync(SocketPath, DialTimeout, cancellationToken);
         }
         finally
         {

@@ -36,6 +36,9 @@ public sealed class TcpPeerTransport : IPeerTransport, IAsyncDisposable
         };
     }
 
+    /// <inheritdoc cref="Dialer.PrefersIPv4"/>
+    internal bool PrefersIPv4 => _dialer.PrefersIPv4;
+
     /// <summary>Gets the bound TCP addresses, with the port that the system chose for port 0.</summary>
     public IReadOnlyList<IPEndPoint> BoundTo =>
         [.. _listeners.Select(static listener => listener.Socket.LocalEndPoint).OfType<IPEndPoint>()];
