@@ -264,6 +264,16 @@ def test_only_an_empty_volume_waits_for_the_added_pods_after_a_restart_of_all(ku
     assert_waiting(kube, "unconfigured", "quorate-0")
 
 
+def test_an_empty_volume_does_not_wait_for_a_dead_pod_if_another_has_data(kube):
+    install_plain(kube, "initialMembers=2,replicas=3")
+    kube.wait_for("readiness", "quorate-0", "quorate-1")
+    kube.delete("quorate-2")
+
+    kube.lose_volumes("quorate-0")
+
+    assert_waiting(kube, "unconfigured", "quorate-0")
+
+
 @pytest.mark.parametrize(("size", "stopped"), [(2, []), (5, ["quorate-3", "quorate-4"])])
 def test_the_guide_deletes_no_volume_that_the_quorum_needs(kube, size, stopped):
     install_plain(kube, f"initialMembers={size},replicas={size}")

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs quorate with the given arguments, but never lets an empty volume bootstrap a second cluster.
-# Bootstrap itself consults only the initial members, so this checks the pods that were added after them.
+# Bootstrap itself waits for the initial members, so this waits only for the pods that were added after them.
 set -eu
 trap 'exit 1' TERM
 
@@ -9,24 +9,37 @@ is_initial() {
   return 1
 }
 
-cluster_exists() {
-  number=0
-  while is_initial "${POD_NAME%-*}-$number"; do number=$((number + 1)); done
+# Succeeds if a pod from number $1 on has data. Otherwise "unknown" names an added pod that did not respond, if any.
+find_data() {
+  number=$1 unknown=
   while true; do
     pod=${POD_NAME%-*}-$number
     url=$SCHEME://$pod.$DOMAIN:2379
     status=$(quorate status --cluster=false --json --user= --endpoints "$url" 2>&1) || true
     case $status in
-      *'"nodeState":"unconfigured"'* | *'"nodeState":"first_start"'*) number=$((number + 1)) ;;
+      *'"nodeState":"unconfigured"'* | *'"nodeState":"first_start"'*) ;;
       # Only a node with data requires a login.
       *'"nodeState":'* | *'"code":"unauthenticated"'* | *'"code":"forbidden"'*) return 0 ;;
       *)
         # POD_COUNT is too low after kubectl scale, so further pods are queried too, but not waited for.
         [ "$number" -lt "${POD_COUNT:-0}" ] || return 1
-        echo "This volume is empty. Waiting for $pod to report whether a cluster already exists: $status"
-        sleep 2
+        is_initial "$pod" || unknown=$pod error=$status
         ;;
     esac
+    number=$((number + 1))
+  done
+}
+
+cluster_exists() {
+  first=0
+  while is_initial "${POD_NAME%-*}-$first"; do first=$((first + 1)); done
+  until find_data "$first"; do
+    [ -n "$unknown" ] || return 1
+    echo "This volume is empty. Waiting for $unknown to report whether a cluster already exists: $error"
+    sleep 2
+
+    # An initial member with data ends the wait too.
+    first=0
   done
 }
 
