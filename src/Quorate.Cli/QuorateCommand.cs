@@ -61,13 +61,15 @@ internal static class QuorateCommand
             return Reject(at, faults, context);
         }
 
-        return parsed.Invoke(new InvocationConfiguration
+        var exitCode = parsed.Invoke(new InvocationConfiguration
         {
             Output = context.Out,
             Error = context.Error,
             EnableDefaultExceptionHandler = false,
             ProcessTerminationTimeout = null,
         });
+        context.FlushWarnings();
+        return exitCode;
     }
 
     /// <summary>Rewrites the arguments as they were typed into those that the parser reads.</summary>

@@ -61,7 +61,7 @@ internal sealed record CommandError(string Code, string Message)
     {
         var message = context.ToCopy(Message);
         context.Error.WriteLine(
-            context.ErrorsAreJson ? ToJson(message) : TerminalText.Escape($"{speaker}: {message}"));
+            context.ErrorsAreJson ? ToJson(message, context) : TerminalText.Escape($"{speaker}: {message}"));
     }
 
     /// <summary>Prints the errors from several nodes: one line each, or a single combined JSON object.</summary>
@@ -79,29 +79,36 @@ internal sealed record CommandError(string Code, string Message)
         }
     }
 
-    private string ToJson(string message)
+    /// <summary>Formats a JSON object for standard error.</summary>
+    public static string FormatObject(Action<Utf8JsonWriter> writeFields)
     {
         var buffer = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(buffer, Readable))
         {
             json.WriteStartObject();
-            json.WriteStartObject("error");
-            json.WriteString("code", Code);
-            json.WriteString("message", message);
-            WriteLeader(json);
-            json.WriteBoolean("retryable", Retryable);
-            json.WriteString("outcome", Outcome);
-            if (Refusal is not null)
-            {
-                json.WriteString("refusal", Refusal);
-            }
-
-            json.WriteEndObject();
+            writeFields(json);
             json.WriteEndObject();
         }
 
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
+
+    private string ToJson(string message, CliContext context) => FormatObject(json =>
+    {
+        json.WriteStartObject("error");
+        json.WriteString("code", Code);
+        json.WriteString("message", message);
+        WriteLeader(json);
+        json.WriteBoolean("retryable", Retryable);
+        json.WriteString("outcome", Outcome);
+        if (Refusal is not null)
+        {
+            json.WriteString("refusal", Refusal);
+        }
+
+        json.WriteEndObject();
+        context.WriteWarnings(json);
+    });
 
     private void WriteLeader(Utf8JsonWriter json)
     {

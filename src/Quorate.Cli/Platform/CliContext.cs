@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
@@ -54,6 +55,9 @@ internal sealed record CliContext
 
     /// <summary>Whether errors are printed as JSON.</summary>
     public bool ErrorsAreJson { get; init; }
+
+    /// <summary>The warnings that wait to be printed as part of the JSON object on standard error.</summary>
+    public ConcurrentQueue<string> PendingWarnings { get; } = [];
 
     /// <summary>The name of this machine; null when it cannot be looked up.</summary>
     public Func<string?> HostName { get; init; } = LookUpHostName;

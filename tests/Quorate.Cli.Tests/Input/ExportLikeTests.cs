@@ -18,6 +18,8 @@ public sealed class ExportLikeTests(RealNode node) : InputFixture(node)
     [InlineData("""{"a":1}""", "put p/a auto", """{"a":"auto"}""", "no longer fit")]
     [InlineData("""{"a":1}""", "put p/a 1.10", """{"a":1.10}""", "may respell")]
     [InlineData("""{"a":1}""", "put p/a/b x", """{"a":1,"a/b":"x"}""", "keep a slash")]
+    [InlineData("""{"a":[{"b":{},"n":1}]}""", "put p/a/0/c x", """{"a":[{"b":{},"n":1,"c":"x"}]}""", "\"a/0/b\"")]
+    [InlineData("""{"a":null,"b":1}""", "put p/c x", """{"a":null,"b":1,"c":"x"}""", "beside new settings: \"a\"")]
     [InlineData("""{"a":[1,2]}""", "del p/a/0", """{"a":[2]}""", "move up")]
     [InlineData("""{"a":["x"]}""", "put p/a/b y", """{"a":{"0":"x","b":"y"}}""", "no longer fit")]
     public async Task Values_come_from_the_store_and_their_form_from_the_file(

@@ -33,6 +33,8 @@ public sealed class FolderEditTests(RealNode node) : InputFixture(node)
     [InlineData("del app- --prefix")]
     [InlineData("del app-billing --prefix")]
     [InlineData("del job --prefix")]
+    [InlineData("del app-bill --prefix")]
+    [InlineData("mv app-bill bill --prefix")]
     [InlineData("del app b")]
     [InlineData("import FILE --prefix old")]
     [InlineData("import FILE --strip-prefix old/ --prefix shop/")]
@@ -118,6 +120,30 @@ public sealed class FolderEditTests(RealNode node) : InputFixture(node)
 
         Assert.Contains(Neighbor, run.Error);
         Assert.DoesNotContain("app", await StoreAsync());
+    }
+
+    [Theory]
+    [InlineData("del app --prefix --json", false)]
+    [InlineData("role grant-permission nobody read app --prefix --json", true)]
+    public async Task Json_output_has_one_object_on_standard_error(string line, bool fails)
+    {
+        await FillAsync();
+
+        var printed = JsonNode.Parse((await RunAsync([], WordsOf(line))).Error)!;
+
+        Assert.Contains(Neighbor, (string)printed["warnings"]![0]!);
+        Assert.Equal(fails, printed["error"] is not null);
+    }
+
+    [Fact]
+    public async Task Copy_asks_even_if_it_would_change_only_the_neighbor()
+    {
+        await ShellAsync($"{Keys}; put shop/color 1");
+
+        var run = await AtTerminalAsync("cp app shop --prefix --overwrite", response: "n\n");
+
+        Assert.Contains(Neighbor, run.Error);
+        Assert.Equal(1, run.ExitCode);
     }
 
     [Fact]

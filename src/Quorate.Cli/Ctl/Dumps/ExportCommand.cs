@@ -159,13 +159,9 @@ internal sealed class ExportCommand
     private static void Report(ClientCall call, DumpWriter writer, ExportNotes notes, string? name, long revision)
     {
         string[] warnings = [.. notes.Warnings];
-        if (!call.Context.ErrorsAreJson)
+        if (name is null || !call.Context.ErrorsAreJson)
         {
-            Array.ForEach(warnings, warning => call.Context.Error.WriteLine($"warning: {warning}"));
-        }
-        else if (name is null && warnings is not [])
-        {
-            call.Context.Error.WriteLine(EtcdJson.Object(json => EtcdJson.WriteTexts(json, "warnings", warnings)));
+            Array.ForEach(warnings, call.Context.Warn);
         }
 
         var (leased, example) = writer.Leased;

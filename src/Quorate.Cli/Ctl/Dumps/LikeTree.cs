@@ -10,6 +10,7 @@ namespace Quorate.Cli.Ctl.Dumps;
 internal sealed class LikeTree(DumpFormat format, GuessedTree guess, ExportNotes notes)
 {
     private const string TypeChanged = "settings no longer fit their type in the --like file, and have another type";
+    private const string MayBeReplaced = "empty entries of the --like file are restored beside new settings";
 
     public SettingNode Build(YamlNode like, List<ExportedSetting> settings) =>
         Build(like, settings, new Place(Start: 0, Depth: 0, IsNew: false)) ?? new SettingNode.Map([]);
@@ -114,6 +115,12 @@ internal sealed class LikeTree(DumpFormat format, GuessedTree guess, ExportNotes
             if (Build(like, [.. parts[parts.Contains(true)]], inner) is { } node)
             {
                 entries.Add((Spelled(key, key.Text!) with { AllowsBlock = false }, node));
+
+                // The store cannot show whether the new settings have replaced this entry, or were added beside it.
+                if (!owned.Contains(at) && owned[-1].FirstOrDefault() is { Name: { } added })
+                {
+                    notes.Warn(MayBeReplaced, added[..place.Start] + key.Text, "remove any that were replaced");
+                }
             }
 
             entries.AddRange(parts.Contains(true) ? parts[false].Select(one => guess.Unnested(one, place.Start)) : []);

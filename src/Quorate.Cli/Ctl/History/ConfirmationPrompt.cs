@@ -2,7 +2,6 @@ using System.CommandLine;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Platform;
-using Quorate.Cli.Text;
 
 namespace Quorate.Cli.Ctl.History;
 
@@ -31,7 +30,7 @@ internal sealed class ConfirmationPrompt(Func<bool> isInteractive, Func<string, 
     {
         foreach (var warning in warnings)
         {
-            call.Context.Error.WriteLine($"warning: {TerminalText.Escape(warning)}");
+            call.Context.Warn(warning);
         }
 
         if (warnings.Count > 0 && !isConfirmed)

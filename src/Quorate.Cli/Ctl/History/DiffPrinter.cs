@@ -1,3 +1,4 @@
+using Quorate.Cli.Errors;
 using Quorate.Cli.Parsing;
 using Quorate.Cli.Terminal;
 using Quorate.Cli.Text;
@@ -62,7 +63,7 @@ internal sealed class DiffPrinter(ClientCall call)
         }
         else if (warning is not null)
         {
-            call.Context.Error.WriteLine($"warning: {Quote(key)}: {warning}");
+            call.Context.Warn($"{Quote(key)}: {warning}");
         }
     }
 

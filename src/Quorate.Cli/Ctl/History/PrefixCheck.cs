@@ -19,7 +19,12 @@ internal static class PrefixCheck
     public static List<string> OfPlan(Mvcc.KeyEdit edit, EditAnswer plan)
     {
         var keys = plan.Differences.ToLookup(static one => one.After is not null, static one => one.Key.Memory);
-        return FolderPrefix.Check(edit, puts: keys[true], deletes: keys[false]);
+
+        // Only the server knows about a folder that the plan does not change.
+        return [.. Check(foldersExist: false).Union(Check(foldersExist: true).Intersect(plan.Warnings))];
+
+        List<string> Check(bool foldersExist) =>
+            FolderPrefix.Check(edit, puts: keys[true], deletes: keys[false], _ => foldersExist);
     }
 
     /// <summary>Returns a warning if a range is a prefix with keys outside its folder.</summary>

@@ -144,6 +144,7 @@ internal sealed class MirrorCommand(CliContext context)
         var warnings = await pair.CheckPrefixesAsync(parsed.GetValue(_standby), cancellationToken);
         await ConfirmationPrompt.At(context)
             .WarnAsync(pair.Source.Call, warnings, parsed.GetValue(_yes), cancellationToken);
+        context.FlushWarnings();
         using var listener = parsed.GetValue(_metrics) is { } address
             ? await new MetricsListener(status).StartAsync(address, cancellationToken)
             : null;

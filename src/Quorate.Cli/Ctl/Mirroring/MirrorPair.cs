@@ -18,8 +18,7 @@ internal sealed record MirrorPair(MirrorSide Source, MirrorSide Destination)
         var key = Destination.KeyOf(Source.NameOf(kv.Key));
         if (key.IsEmpty)
         {
-            Source.Call.Context.Error.WriteLine(
-                $"warning: skipping {Quote(kv.Key)}: the key is empty without its prefix");
+            Source.Call.Context.WarnNow($"skipping {Quote(kv.Key)}: the key is empty without its prefix");
         }
         else if (!StandbyPosition.IsKey(kv.Key) && !StandbyPosition.IsKey(key))
         {
@@ -83,13 +82,22 @@ internal sealed record MirrorPair(MirrorSide Source, MirrorSide Destination)
     public async Task<List<string>> CheckPrefixesAsync(bool isStandby, CancellationToken stop)
     {
         var (from, to) = (Source.Prefix.Memory, Destination.Prefix.Memory);
+        if (!FolderPrefix.EndsInName(from.Span) && !FolderPrefix.EndsInName(to.Span))
+        {
+            return [];
+        }
+
         try
         {
-            return !FolderPrefix.EndsInName(from.Span) && !FolderPrefix.EndsInName(to.Span) ? [] :
+            var keys = await SampleAsync(Source);
+            return
             [
-                .. FolderPrefix.CheckCopy(from, to, await SampleAsync(Source)),
-                .. isStandby ? FolderPrefix.CheckSelection(to, await SampleAsync(Destination)) : [],
+                .. FolderPrefix.CheckCopy(from, to, keys),
+                .. isStandby ? FolderPrefix.CheckSelection(to, await SampleAsync(Destination), MayBeCopied) : [],
             ];
+
+            bool MayBeCopied(ReadOnlyMemory<byte> folder) =>
+                keys is [] || FolderPrefix.Under(FolderPrefix.Rename(folder, to, from), keys).Any();
         }
         catch (QuorateException) when (isStandby)
         {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Cli.Errors;
 using Quorate.Cli.Platform;
 using Quorate.Cli.Terminal;
 using Quorate.Cli.Text;
@@ -73,7 +74,7 @@ internal sealed class MirrorStatus(CliContext context) : IDisposable
         lock (_gate)
         {
             _display.Dispose();
-            context.Error.WriteLine($"warning: {TerminalText.Escape(message)}");
+            context.WarnNow(message);
         }
     }
 

@@ -41,7 +41,7 @@ internal static class PolicyCommand
             PolicyPrinter.PrintChange(call, response, $"Policy for {subject} updated");
             if (subject.Warning is { } warning)
             {
-                call.Context.Error.WriteLine($"warning: {warning}");
+                call.Context.Warn(warning);
             }
         });
     }
@@ -143,8 +143,8 @@ internal static class PolicyCommand
             var (before, after) = (SpellOut(current), SpellOut(retention));
             if (!call.Context.IsInteractive || call.WantsJson)
             {
-                call.Context.Error.WriteLine(
-                    $"warning: shortening the retention of {subject} from {before} to {after}, which permanently "
+                call.Context.Warn(
+                    $"shortening the retention of {subject} from {before} to {after}, which permanently "
                     + "discards the older history");
                 return;
             }

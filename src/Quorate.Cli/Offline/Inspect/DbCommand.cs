@@ -78,7 +78,7 @@ internal static class DbCommand
         var survey = DirectorySurvey.Read(directory);
         foreach (var warning in survey.Warnings)
         {
-            context.Error.WriteLine($"warning: {TablePrinter.Printable(warning)}");
+            context.Warn(TablePrinter.Printable(warning));
         }
 
         // Loading the state does not verify the stored values. They are verified as they are read below.

@@ -135,12 +135,18 @@ internal sealed class EditCalls(KvCalls kv, HistoryCalls history)
             SkippedCount = plan.SkippedCount,
             Warnings =
             [
-                .. FolderPrefix.Check(edit, puts: keys[true], deletes: keys[false])
+                .. FolderPrefix.Check(edit, puts: keys[true], deletes: keys[false], folder => HasKeys(view, folder))
                     .Select(static message => (FolderPrefix.WarningCode, message)),
                 .. plan.Warnings.Select(HistoryFailures.Describe),
             ],
             Resolved = (plan.Resolved, plan.ResolvedMs),
         };
+    }
+
+    private static bool HasKeys(ReadView view, ReadOnlyMemory<byte> prefix)
+    {
+        var first = new RangeQuery(prefix, KeyRange.PrefixEnd(prefix.Span)) { Limit = 1 };
+        return view.Range(first with { KeysOnly = true, NoCount = true }).Kvs.Count > 0;
     }
 
     private EditPlan CreatePlan(ReadView view, KeyEdit edit, ReadOnlyMemory<byte> preview, EditAttempts? attempts) =>

@@ -7,7 +7,8 @@ namespace Quorate.Server.Services;
 
 /// <summary>
 /// Describes what a missing slash does to an edit: the prefix <c>app</c> also selects <c>app-billing/</c>, and a copy
-/// from <c>app/</c> to <c>shop</c> writes <c>shopcolor</c>. A prefix that ends in other punctuation is taken as meant.
+/// from <c>app/</c> to <c>shop</c> writes <c>shopcolor</c>. A prefix that ends in other punctuation is taken as meant,
+/// and so is one that names no folder, such as <c>log/2025</c> for <c>log/2025-01/</c>.
 /// </summary>
 internal static class FolderPrefix
 {
@@ -20,29 +21,37 @@ internal static class FolderPrefix
     public static bool EndsInName(ReadOnlySpan<byte> prefix) => prefix is [.., var last] && IsInName(last)
         && Utf8.IsValid(prefix) && !prefix.ContainsAnyInRange((byte)0, (byte)0x1F);
 
-    /// <summary>Returns the warnings for an edit, given the keys that it puts and those that it deletes.</summary>
-    public static List<string> Check(KeyEdit edit, IEnumerable<Name> puts, IEnumerable<Name> deletes) => edit switch
-    {
-        KeyEdit.Copy { IsPrefix: true, Source: var source, Destination: var destination } =>
-        [
-            .. CheckCopy(
-                source, destination,
-                puts.Select(key => Rename(key, destination, source)).Concat(Under(source, deletes))),
-            .. CheckSelection(destination, Under(destination, deletes)),
-        ],
-        { Reads: [var keys] } when keys.RangeEnd.Span.SequenceEqual(KeyRange.PrefixEnd(keys.Key.Span)) =>
-            edit is KeyEdit.Delete
-                ? CheckSelection(keys.Key, deletes)
-                : FindNeighbor(keys.Key, puts.Concat(deletes), "the prefix"),
-        _ => [],
-    };
+    /// <summary>Returns the warnings for an edit.</summary>
+    /// <param name="edit">The edit.</param>
+    /// <param name="puts">The keys that it puts.</param>
+    /// <param name="deletes">The keys that it deletes.</param>
+    /// <param name="exists">Whether the store has a folder, even if the edit changes nothing in it.</param>
+    public static List<string> Check(
+        KeyEdit edit, IEnumerable<Name> puts, IEnumerable<Name> deletes, Predicate<Name> exists) => edit switch
+        {
+            KeyEdit.Copy { IsPrefix: true, Source: var source, Destination: var destination } =>
+            [
+                .. CheckCopy(
+                    source, destination,
+                    puts.Select(key => Rename(key, destination, source)).Concat(Under(source, deletes)), exists),
+                .. CheckSelection(
+                    destination, Under(destination, deletes), folder => Under(folder, puts).Any() || exists(folder)),
+            ],
+            { Reads: [var keys] } when keys.RangeEnd.Span.SequenceEqual(KeyRange.PrefixEnd(keys.Key.Span)) =>
+                CheckSelection(keys.Key, puts.Concat(deletes), exists),
+            _ => [],
+        };
 
-    /// <summary>Returns a warning if some of the keys with a prefix are outside its folder.</summary>
-    public static List<string> CheckSelection(Name prefix, IEnumerable<Name> keys) =>
-        UsesFolders(prefix, keys) ? FindNeighbor(prefix, keys, "the prefix") : [];
+    /// <summary>Returns a warning if a prefix names a folder, and some of the keys are outside it.</summary>
+    /// <param name="prefix">The prefix.</param>
+    /// <param name="keys">The keys that it selects.</param>
+    /// <param name="exists">Whether a folder exists although none of those keys is in it.</param>
+    public static List<string> CheckSelection(Name prefix, IEnumerable<Name> keys, Predicate<Name>? exists = null) =>
+        FindNeighbor(prefix, keys, exists, "the prefix");
 
     /// <summary>Returns the warnings for replacing the prefix of some keys.</summary>
-    public static List<string> CheckCopy(Name source, Name destination, IEnumerable<Name> keys)
+    public static List<string> CheckCopy(
+        Name source, Name destination, IEnumerable<Name> keys, Predicate<Name>? exists = null)
     {
         var (isJoined, isDoubled) =
             (IsFolder(source) && EndsInName(destination.Span), EndsInName(source.Span) && IsFolder(destination));
@@ -50,7 +59,7 @@ internal static class FolderPrefix
             .Where(key => key.Length > source.Length && IsSeparator(key.Span[source.Length]) == isDoubled);
         return
         [
-            .. UsesFolders(source, keys) ? FindNeighbor(source, keys, "both prefixes") : [],
+            .. FindNeighbor(source, keys, exists, "both prefixes"),
             .. from key in misnamed.Take(1)
                select $"{Quote(key.Span)} becomes {Quote(Rename(key, source, destination).Span)}, because "
                    + $"{Quote((isJoined ? destination : source).Span)} does not end with a separator",
@@ -61,26 +70,25 @@ internal static class FolderPrefix
     public static Name Rename(Name key, Name source, Name destination) =>
         (byte[])[.. destination.Span, .. key.Span[source.Length..]];
 
-    // Flat names such as job1 and job2 are selected by a prefix without a slash on purpose.
-    private static bool UsesFolders(Name prefix, IEnumerable<Name> keys) =>
-        EndsInName(prefix.Span) && keys.Any(key => key.Span[prefix.Length..].ContainsAny("/:"u8));
+    /// <summary>The keys that start with a prefix.</summary>
+    public static IEnumerable<Name> Under(Name prefix, IEnumerable<Name> keys) =>
+        keys.Where(key => key.Span.StartsWith(prefix.Span));
 
-    private static List<string> FindNeighbor(Name prefix, IEnumerable<Name> keys, string what)
+    private static List<string> FindNeighbor(Name prefix, IEnumerable<Name> keys, Predicate<Name>? exists, string what)
     {
-        var longer = EndsInName(prefix.Span) ? keys.Where(key => key.Length > prefix.Length) : [];
-        var separator = !longer.Any(key => Next(key) == '/') && longer.Any(key => Next(key) == ':') ? ':' : '/';
+        var folders =
+            from separator in EndsInName(prefix.Span) ? "/:" : ""
+            let folder = (byte[])[.. prefix.Span, (byte)separator]
+            where Under(folder, keys).Any() || exists?.Invoke(folder) == true
+            select folder;
         return
         [
-            .. from key in longer.Where(key => Next(key) != separator).Take(1)
+            .. from folder in folders.Take(1)
+               from key in keys.Where(key => key.Length > prefix.Length && !key.Span.StartsWith(folder)).Take(1)
                select $"the prefix {Quote(prefix.Span)} also selects {Quote(key.Span)}; for only the folder, end "
-                   + $"{what} with \"{separator}\"",
+                   + $"{what} with \"{(char)folder[^1]}\"",
         ];
-
-        byte Next(Name key) => key.Span[prefix.Length];
     }
-
-    private static IEnumerable<Name> Under(Name prefix, IEnumerable<Name> keys) =>
-        keys.Where(key => key.Span.StartsWith(prefix.Span));
 
     private static bool IsFolder(Name prefix) => prefix.IsEmpty || IsSeparator(prefix.Span[^1]);
 
