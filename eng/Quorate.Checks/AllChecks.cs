@@ -26,8 +26,9 @@ internal sealed class AllChecks(CheckContext context) : ICheck
                    from options in VariantsOf(command)
                    select (Command: command, Options: options);
 
-        // The soak check keeps the default timeouts in its short form too, so it runs alone.
-        foreach (var group in runs.GroupBy(run => run.Command.Name == "soak" ? 1 : _parallel))
+        // The soak check keeps the default timeouts in its short form too, and the ordinary check tolerates no
+        // warning about a slow member, so they run alone.
+        foreach (var group in runs.GroupBy(run => run.Command.Name is "soak" or "ordinary" ? 1 : _parallel))
         {
             await Parallel.ForEachAsync(
                 group,

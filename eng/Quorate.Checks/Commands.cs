@@ -7,6 +7,7 @@ public static class Commands
     internal static readonly Command[] FaultChecks =
     [
         new("soak", c => new Soak(c), "Run a production setup over slow links, through faults."),
+        new("ordinary", c => new Ordinary(c), "Reach every limit with everyday work, without an error or alert."),
         new("upgrade", c => new Upgrade(c), "Upgrade a cluster from the previous release under load."),
         new("large-store", c => new LargeStore(c), "Serve a store that is larger than memory."),
         new("memory", c => new MemoryBudget(c), "Ask a node for far more memory than it has."),

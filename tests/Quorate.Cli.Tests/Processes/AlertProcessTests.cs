@@ -66,7 +66,7 @@ public sealed class AlertProcessTests : IDisposable
         await writers.StopAsync();
 
         // Even a pending alert fails the test, except for those that a busy test machine can trigger briefly.
-        const string Brief = "Quorate(Slow.*|.*Down|PeerDisconnected|DiskFillingUp|BackupFailing)";
+        const string Brief = PrometheusProcess.BriefAlerts;
         Assert.Empty(await prometheus.QueryAsync("""count_over_time(ALERTS{alertstate="firing"}[5m])"""));
         Assert.Empty(await prometheus.QueryAsync($$"""count_over_time(ALERTS{alertname!~"{{Brief}}"}[5m])"""));
         await prometheus.WaitForAsync("""absent(ALERTS{alertname!~"Quorate(Slow.*|DiskFillingUp)"})""");

@@ -23,6 +23,9 @@ public sealed class ClusterNode(
     /// </summary>
     public string? ListenPeerUrl { get; set; }
 
+    /// <summary>A wildcard URL on which the node listens instead of <see cref="Url"/>.</summary>
+    public string? ListenClientUrl { get; set; }
+
     /// <summary>The client URL that the node advertises instead of <see cref="Url"/>.</summary>
     public string? AdvertisedUrl { get; set; }
 
@@ -46,7 +49,7 @@ public sealed class ClusterNode(
         string[] arguments =
         [
             "--name", Name, "--data-dir", Data,
-            "--listen-client-urls", Url, "--advertise-client-urls", AdvertisedUrl ?? Url,
+            "--listen-client-urls", ListenClientUrl ?? Url, "--advertise-client-urls", AdvertisedUrl ?? Url,
             "--listen-peer-urls", ListenPeerUrl ?? PeerUrl, "--initial-advertise-peer-urls", PeerUrl, .. more,
         ];
 

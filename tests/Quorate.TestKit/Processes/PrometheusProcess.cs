@@ -1,10 +1,14 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 
-namespace Quorate.Cli.Tests.Processes;
+namespace Quorate.TestKit;
 
 /// <summary>A real Prometheus on loopback that scrapes nodes and evaluates the shipped rules, unchanged.</summary>
-internal sealed class PrometheusProcess : IDisposable
+public sealed class PrometheusProcess : IDisposable
 {
+    /// <summary>Matches the alerts that a busy test machine can make pending for a moment.</summary>
+    public const string BriefAlerts = "Quorate(Slow.*|.*Down|PeerDisconnected|DiskFillingUp|BackupFailing)";
+
     public static readonly string Deployed = Path.Combine(Checkout.Root, "deploy", "monitoring");
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
@@ -29,18 +33,25 @@ internal sealed class PrometheusProcess : IDisposable
     }
 
     /// <summary>The labels of each series in the result.</summary>
-    public async Task<string[]> QueryAsync(string query)
-    {
-        var text = await _http.GetStringAsync($"http://{_address}/api/v1/query?query={Uri.EscapeDataString(query)}");
-        return [.. JsonNode.Parse(text)!["data"]!["result"]!.AsArray().Select(one => one!["metric"]!.ToJsonString())];
-    }
+    public async Task<string[]> QueryAsync(string query) =>
+        [.. (await EvaluateAsync(query)).Select(one => one!["metric"]!.ToJsonString())];
+
+    /// <summary>The value of a query that returns one series.</summary>
+    public async Task<double> ReadAsync(string query) =>
+        double.Parse((string)(await EvaluateAsync(query)).Single()!["value"]![1]!, CultureInfo.InvariantCulture);
 
     public Task WaitForAsync(string query) =>
-        TestKit.Cluster.WaitAsync(query, TimeSpan.FromMinutes(1), async () => await QueryAsync(query) is not []);
+        Cluster.WaitAsync(query, TimeSpan.FromMinutes(1), async () => await QueryAsync(query) is not []);
 
     public void Dispose()
     {
         _process.Dispose();
         _http.Dispose();
+    }
+
+    private async Task<JsonArray> EvaluateAsync(string query)
+    {
+        var text = await _http.GetStringAsync($"http://{_address}/api/v1/query?query={Uri.EscapeDataString(query)}");
+        return JsonNode.Parse(text)!["data"]!["result"]!.AsArray();
     }
 }
