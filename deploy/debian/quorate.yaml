@@ -50,8 +50,9 @@ data-dir: /var/lib/quorate/data
 # Bytes per second for sending snapshots to members that catch up.
 #snapshot-send-rate: 128MiB
 
-# How long old revisions are kept.
-#auto-compaction-retention: 1h
+# Keep old revisions for exactly this long, even if space runs out. If it is not set, they are kept for an hour, for up
+# to a week in a quiet store, and for less when space is low. For example:
+#auto-compaction-retention: 24h
 
 # Scheduled backups. For a directory on another disk, add ReadWritePaths=DIR with `systemctl edit quorate`.
 # For s3://BUCKET/PREFIX, add an EnvironmentFile= with the AWS_* variables instead.

@@ -145,14 +145,13 @@ internal static class SettingTable
             (o, v) => o.CompactionMode = v, o => o.CompactionMode),
         Row(RetentionFlag, key: null, Retention,
             "History to keep: a duration (a bare number is hours), or a number of revisions in revision mode; "
-            + "0 keeps everything. Unless it is set, a small history is kept for up to 7 days, and history is "
-            + "compacted early when space or memory runs low.",
-            (o, v) => o.History = v, o => o.History),
+            + "0 keeps everything. A retention that is set is exact. Otherwise history lasts an hour, up to 7 days "
+            + "if it is small, and less when space or memory runs low.",
+            (o, v) => o.History = v),
         Row(flag: null, "History:Revisions", LargeNumber, "Number of revisions to keep; 0 keeps everything.",
             (o, v) => o.History = new(Period: null, v)),
-        Row(flag: null, "History:Period", Duration, "Age of the history to keep; 0 keeps everything.",
-            (o, v) => o.History = o.History with { Period = v == TimeSpan.Zero ? null : v },
-            o => o.History.Period.GetValueOrDefault()),
+        Row(flag: null, "History:Period", Duration, "Exact age of the history to keep; 0 keeps everything.",
+            (o, v) => o.History = o.History with { Period = v == TimeSpan.Zero ? null : v }),
         Row("backup-dir", "Backup:Directory", OptionalText("DIR"),
             "Write verified backups on a schedule, to a directory or to s3://BUCKET/PREFIX.",
             (o, v) => o.Backup = o.Backup with { Directory = v }),
