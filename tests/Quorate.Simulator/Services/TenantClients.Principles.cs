@@ -21,7 +21,9 @@ internal sealed partial class TenantClients
         var isCompacted = node.Member!.Machine.CompactRevision != Revision.NeverCompacted;
         Require(HasDefaultHistory || !isCompacted, "a retention that the operator set was shortened");
         RequireTenantPays(node);
-        if (members.Count > 2)
+
+        // Some members may stay cut off, and the rest must be a majority without the small disk.
+        if (members.Count(member => member.Number != _smallMember) > cluster.Plan.Voters / 2)
         {
             RequireLowDiskRejectsNothing(node);
         }
@@ -105,14 +107,14 @@ internal sealed partial class TenantClients
         }
     }
 
-    // A pin stops the precaution, so history goes only for the first write that does not fit.
+    // A pin at each revision stops the precaution, so history goes only for a write that does not fit.
     private void RequireBoundedSteps(SimNode node)
     {
         DiscardHistory(node);
-        Complete(node, NewPin());
         var write = LargeBytes + 200;
-        for (var pinned = RootOf(node).CompactRevision; RootOf(node).CompactRevision == pinned;)
+        for (var left = 40; left > 0; left--)
         {
+            Complete(node, NewPin());
             var before = RootOf(node);
             Write(node, Put(Unlimited, LargeBytes));
             var after = RootOf(node);
