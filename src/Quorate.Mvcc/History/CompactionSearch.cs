@@ -10,7 +10,7 @@ internal readonly record struct HistoryAmount(
 {
     public static readonly HistoryAmount All = new(long.MaxValue, long.MaxValue);
 
-    /// <summary>Whether a run of revisions that mostly delete counts as one revision.</summary>
+    /// <summary>Whether revisions that together shrink the live data count as one. Only for a precaution.</summary>
     public bool JoinsDeletes { get; init; }
 }
 
@@ -44,13 +44,16 @@ internal static unsafe class CompactionSearch
         // A put frees the key's previous version at its own revision. A tombstone is freed one revision later.
         var (reader, scan, left) = (view.Reader, RecordScan.From(root.Records, found), RecordsMax);
         var (freed, tombstones) = (0L, 0L);
-        var runBytes = 0L;
-        var chosen = (Revision: found, Freed: 0L);
         var record = scan.Next();
-        while (found < upTo && left > 0 && (freed < amount.Least || freed < amount.Most))
+        var chosen = (Revision: found, Freed: 0L);
+        var isEnough = amount is { Least: <= 0, Most: <= 0 };
+
+        // While the live data is below its peak, the scan looks ahead to see whether a mass delete has begun.
+        var atPeak = chosen;
+        var belowPeak = 0L;
+        while (found < upTo && left > 0 && (!isEnough || belowPeak > 0))
         {
             var (revision, bytes) = (record is null ? upTo : Math.Min(upTo, record->ModRevision), tombstones);
-            var written = 0L;
             for (tombstones = 0; record is not null && record->ModRevision == revision; record = scan.Next(), left--)
             {
                 var key = Record.Key(record);
@@ -58,22 +61,29 @@ internal static unsafe class CompactionSearch
                 if (account < 0 || IsUnkept(policies, account, key))
                 {
                     var previous = reader.Previous(record, floor);
-                    bytes += previous is null || previous->IsTombstone ? 0 : SizeOf(previous);
+                    var outdated = previous is null || previous->IsTombstone ? 0 : SizeOf(previous);
+                    bytes += outdated;
                     tombstones += record->IsTombstone && revision >= floor ? SizeOf(record) : 0;
-                    written += record->IsTombstone ? 0 : SizeOf(record);
+                    belowPeak += outdated - (record->IsTombstone ? 0 : SizeOf(record));
                 }
             }
 
-            // Puts count twice, so that overwrites, which free as much as they write, end a run of deletes.
-            runBytes = amount.JoinsDeletes ? Math.Max(0, runBytes + bytes - (2 * written)) : 0;
-            var isLarge = Math.Max(bytes, runBytes) > amount.RevisionMax;
-            if (freed >= amount.Least && (freed + bytes > amount.Most || isLarge))
+            belowPeak = amount.JoinsDeletes ? Math.Max(0, belowPeak) : 0;
+            if (belowPeak > amount.RevisionMax)
             {
+                chosen = atPeak;
                 break;
             }
 
-            (found, freed) = (revision, freed + bytes);
-            chosen = runBytes == 0 ? (found, freed) : chosen;
+            isEnough |= freed >= amount.Least && (freed + bytes > amount.Most || bytes > amount.RevisionMax);
+            found = revision;
+            freed += bytes;
+            if (!isEnough)
+            {
+                chosen = (found, freed);
+                atPeak = belowPeak == 0 ? chosen : atPeak;
+                isEnough = freed >= amount.Least && freed >= amount.Most;
+            }
         }
 
         return chosen.Revision > from && (chosen.Freed > 0 || amount.Least > 0 || left <= 0) ? chosen.Revision : null;

@@ -30,16 +30,24 @@ internal readonly record struct ResourceUse(Resource Resource, long Capacity, lo
     /// <summary>The size of the whole resource, including what other programs use.</summary>
     public long Size { get; private init; } = Capacity;
 
+    /// <summary>A delete that frees more than this stays until its space is needed.</summary>
+    public long MassDeleteBytes { get; private init; } = Used / SpacePolicy.StepShare;
+
     public static ResourceUse OfQuota(SpaceBudget budget)
     {
         var quota = budget.Limits.QuotaBytes;
-        return new(Resource.Quota, quota, budget.Root.SizeBytes, Percent(QuotaMarkPercent, quota));
+        return new(Resource.Quota, quota, budget.Root.SizeBytes, Percent(QuotaMarkPercent, quota))
+        {
+            // Getting close to the quota harms nothing, so it keeps smaller deletes too.
+            MassDeleteBytes = SpacePolicy.SmallPartOf(budget.Root.SizeBytes),
+        };
     }
 
     public static ResourceUse OfMemory(long used, long threshold) =>
         new(Resource.Memory, threshold, used, Percent(MemoryMarkPercent, threshold))
         {
             Need = used - Percent(MemoryNeedPercent, threshold),
+            MassDeleteBytes = threshold / SpacePolicy.StepShare,
         };
 
     public static ResourceUse OfDisk(SpaceBudget budget, DiskUsage disk)

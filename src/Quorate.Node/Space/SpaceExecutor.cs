@@ -7,11 +7,16 @@ namespace Quorate.Node;
 /// <summary>Turns the decisions of <see cref="SpacePolicy"/> into proposals. Owned by the node loop.</summary>
 internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
 {
+    // A search is repeated before its pause has ended if it may free this part more.
+    private const int SearchGrowthShare = 32;
+
     private static readonly CommandHead SystemHead = new(AuthTable.System);
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan SearchPause = TimeSpan.FromSeconds(10);
 
     private readonly PendingProposals _compactions = new(context), _alarms = new(context);
     private readonly List<(string Cause, long UntilTick)> _logged = [];
+    private readonly (long UntilTick, long Bytes)[] _fruitless = new (long, long)[Enum.GetValues<Resource>().Length];
     private long _prefixTick;
 
     /// <summary>Whether compactions are ignored for now, because the last ones have not been applied.</summary>
@@ -33,13 +38,35 @@ internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
 
         foreach (var compact in actions.OfType<SpaceAction.Compact>())
         {
-            if (CompactionSearch.Find(view, compact.Account, compact.UpTo, compact.Amount) is { } revision)
+            if (Find(compact, view) is { } revision)
             {
                 Compact(compact, revision, view, proposals);
             }
         }
 
         return actions;
+    }
+
+    // A mass delete can stop a precaution for an hour, and scanning it in every round would delay the node loop.
+    private long? Find(SpaceAction.Compact compact, ReadView view)
+    {
+        if (compact is not { Cause.Resource: { } resource, Amount: { Least: <= 0, Most: var bytes } })
+        {
+            return Search();
+        }
+
+        var now = context.Clock.Now;
+        ref var last = ref _fruitless[(int)resource];
+        if (now < last.UntilTick && Math.Abs(bytes - last.Bytes) <= bytes / SearchGrowthShare)
+        {
+            return null;
+        }
+
+        var revision = Search();
+        last = revision is null ? (now + context.Options.Ticks(SearchPause), bytes) : default;
+        return revision;
+
+        long? Search() => CompactionSearch.Find(view, compact.Account, compact.UpTo, compact.Amount);
     }
 
     private void Compact(SpaceAction.Compact compact, long revision, ReadView view, Queue<ProposalRequest> proposals)

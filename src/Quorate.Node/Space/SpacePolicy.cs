@@ -73,7 +73,8 @@ internal static class SpacePolicy
     public static bool IsLow(SpaceBudget budget, ResourceUse use) =>
         use.Used >= use.Mark && budget.Of(use.Resource).FreeableBytes >= use.Capacity / StepShare;
 
-    private static long SmallPartOf(long bytes) => Math.Min(LongHistoryBytes, bytes / StepShare);
+    /// <summary>The history that counts as small beside something of this size.</summary>
+    public static long SmallPartOf(long bytes) => Math.Min(LongHistoryBytes, bytes / StepShare);
 
     private static bool CanFreeQuota(StoreRoot root, SpaceLimits limits, long bytes) => limits.CompactsEarly
         && root.SizeBytes + bytes - root.CompactableBytes < limits.QuotaBytes && !root.Tables.Alarms.StopsPuts;
@@ -131,8 +132,8 @@ internal static class SpacePolicy
         }
     }
 
-    // Half of the history goes at once, because frequent small compactions leave the process larger. A large revision
-    // may be a mistaken delete, so it stays until its space is needed.
+    // Half of the history goes at once, because frequent small compactions leave the process larger. A mass delete
+    // may be a mistake, so it stays until its space is needed.
     private static Compact? ForResource(SpaceBudget budget, ResourceUse use, NodeId member)
     {
         var history = budget.Root.CompactableBytes;
@@ -144,10 +145,10 @@ internal static class SpacePolicy
 
         // The same history takes less memory than quota, so convert by proportion.
         var most = (long)((double)budget.Of(use.Resource).FreeableBytes * (history - kept) / history);
-        var amount = new HistoryAmount(Math.Min(use.Need, most), most, RevisionMax: SmallPartOf(use.Used))
+        var amount = new HistoryAmount(Math.Min(use.Need, most), most, use.MassDeleteBytes)
         {
-            // Getting close to the quota harms nothing, so it also waits for keys that were deleted one by one.
-            JoinsDeletes = use.Resource == Resource.Quota,
+            // Waiting would grow the process, so memory does not wait for keys that were deleted one by one.
+            JoinsDeletes = use.Need <= 0 && use.Resource != Resource.Memory,
         };
         return Relieve(budget, amount, new(use.Resource, member));
     }
@@ -168,11 +169,11 @@ internal static class SpacePolicy
             : shares.SurplusOf(at);
     }
 
-    // Users' pins stop only a precaution for all keys. A compaction of one prefix leaves them in place.
+    // Users' pins stop only a precaution. A compaction of one prefix leaves them in place.
     private static Compact Early(SpaceBudget budget, int account, HistoryAmount amount, Shortage cause)
     {
         var compacted = CanCompactPrefix(budget) ? account : Unlimited;
-        var upTo = UpTo(budget.Root, overridesPins: amount.Least > 0 || compacted != Unlimited);
+        var upTo = UpTo(budget.Root, overridesPins: amount.Least > 0);
         var countsValues = budget.Of(cause.Resource ?? Resource.Quota).CountsValues;
         return new(compacted, upTo, amount with { CountsValues = countsValues }, cause);
     }

@@ -136,6 +136,14 @@ public sealed class FolderEditTests(RealNode node) : InputFixture(node)
     }
 
     [Fact]
+    public async Task Key_beside_a_longer_folder_warns()
+    {
+        await ShellAsync("put app 1; put app-billing/account 2");
+
+        Assert.Contains(Neighbor, (await RunAsync([], "del", "app", "--prefix")).Error);
+    }
+
+    [Fact]
     public async Task Copy_asks_even_if_it_would_change_only_the_neighbor()
     {
         await ShellAsync($"{Keys}; put shop/color 1");

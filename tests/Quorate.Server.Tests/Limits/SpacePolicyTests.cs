@@ -76,21 +76,48 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
     }
 
     [Theory]
-    [InlineData(2, "all: 41 for Quota")]
-    [InlineData(8, "all: 2 for Quota")]
-    public void Quota_keeps_many_keys_that_were_deleted_one_by_one_beside_a_heartbeat(int keys, string expected)
+    [InlineData(2, true, "all: 38 for Quota")]
+    [InlineData(8, true, "all: 2 for Quota")]
+    [InlineData(8, false, "all: 2 for Disk")]
+    public void Precaution_keeps_many_keys_that_were_deleted_one_by_one_beside_overwrites(
+        int keys, bool leads, string expected)
     {
         Fill("orders/", keys);
         Overwrite("data/0", 3);
         foreach (var key in Enumerable.Range(0, keys))
         {
             Apply(new DeleteRangeCommand(Bytes($"orders/{key}")));
-            Overwrite("alive", count: 1, valueBytes: 0);
+            Overwrite("data/0", 1);
         }
 
-        Overwrite("data/0", 79);
+        Overwrite("data/0", 71);
+        var disk = leads ? null : new DiskUsage(300 * Unit, FreeBytes: 0, 100 * Unit);
 
-        Assert.Equal(expected, Decide(static usage => usage));
+        Assert.Equal(expected, Decide(usage => usage with { Leads = leads, Disk = disk }));
+    }
+
+    [Fact]
+    public void Locks_that_come_and_go_do_not_stop_the_precaution()
+    {
+        var name = new string('k', Unit / 2);
+        Overwrite($"second/{name}", count: 1, valueBytes: 0);
+        for (var left = 75; left > 0; left--)
+        {
+            Overwrite($"first/{name}", count: 1, valueBytes: 0);
+            Apply(new DeleteRangeCommand(Bytes("first/"), Bytes("second0")));
+        }
+
+        Assert.Equal("all: 0 for Quota", Decide(static usage => usage));
+    }
+
+    [Fact]
+    public void Precaution_for_a_tenant_stops_at_a_pin()
+    {
+        Fill("data/", 55);
+        Apply(new ClaimCommand(1, Revision.None, 9000, "", []));
+        Overwrite("cache/0", 21);
+
+        Assert.Equal("", Decide(static usage => usage));
     }
 
     [Theory]

@@ -85,10 +85,14 @@ internal static class SaveCommand
             try
             {
                 SavedSnapshot saved = default!;
-                output.Write(
-                    members is null ? Download : target => SavedMembers.Write(target, Download, members.Members),
-                    () => totalBytes, cancellationToken);
+                output.Write(members is null ? Download : DownloadWithMembers, () => totalBytes, cancellationToken);
                 return saved;
+
+                void DownloadWithMembers(Stream target)
+                {
+                    var added = SavedMembers.Write(target, Download, members.Members);
+                    saved = saved with { Bytes = saved.Bytes + added };
+                }
 
                 void Download(Stream target) => saved = client.Maintenance
                     .SaveSnapshotAsync(endpoint, target, Report, cancellationToken).GetAwaiter().GetResult();

@@ -16,8 +16,8 @@ internal static class SavedMembers
 
     private static int FooterBytes => sizeof(int) + Magic.Length + SHA256.HashSizeInBytes;
 
-    /// <summary>Writes a snapshot, the members, and the SHA-256 of both.</summary>
-    public static void Write(Stream target, Action<Stream> writeSnapshot, IEnumerable<ClusterMember> members)
+    /// <summary>Writes a snapshot, the members, and the SHA-256 of both. Returns how many bytes it added.</summary>
+    public static int Write(Stream target, Action<Stream> writeSnapshot, IEnumerable<ClusterMember> members)
     {
         var list = new MemberListResponse { Members = { members.Select(ToMessage) } }.ToByteArray();
         var length = new byte[sizeof(int)];
@@ -32,6 +32,7 @@ internal static class SavedMembers
         }
 
         target.Write(digest.Hash);
+        return padding.Length + list.Length + FooterBytes;
     }
 
     /// <summary>Returns the members, or null if the snapshot has none. The caller verifies the SHA-256.</summary>

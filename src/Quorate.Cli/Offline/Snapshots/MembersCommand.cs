@@ -29,7 +29,8 @@ internal static class MembersCommand
             {
                 var backup = new BackupFile(file);
                 var members = SavedMembers.Read(file)
-                    ?? throw new CommandException($"{path} has no member list; save it again with --with-members");
+                    ?? throw new CommandException(
+                        $"{path} has no member list, or is truncated; save it again with --with-members");
                 backup.VerifyDigest();
                 if (FindProblem(members, parsed.GetValue(name)) is { } problem)
                 {

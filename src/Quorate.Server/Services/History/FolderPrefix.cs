@@ -80,6 +80,7 @@ internal static class FolderPrefix
             from separator in EndsInName(prefix.Span) ? "/:" : ""
             let folder = (byte[])[.. prefix.Span, (byte)separator]
             where Under(folder, keys).Any() || exists?.Invoke(folder) == true
+                || IsKeyBesideFolders(prefix, keys, (byte)separator)
             select folder;
         return
         [
@@ -89,6 +90,10 @@ internal static class FolderPrefix
                    + $"{what} with \"{(char)folder[^1]}\"",
         ];
     }
+
+    // The key "app" is a whole name too, if "app-billing/" shows that these names are not flat like job and job1.
+    private static bool IsKeyBesideFolders(Name prefix, IEnumerable<Name> keys, byte separator) =>
+        keys.Any(key => key.Length == prefix.Length) && keys.Any(key => key.Span[prefix.Length..].Contains(separator));
 
     private static bool IsFolder(Name prefix) => prefix.IsEmpty || IsSeparator(prefix.Span[^1]);
 
