@@ -20,6 +20,9 @@ internal static unsafe class CompactionSearch
     // Bounds the time of a search. One that stops here frees too little, and the next one continues.
     private const int RecordsMax = 500_000;
 
+    // Each put also lowers the remembered peak of the live data by this part of its size, so small deletes fade.
+    private const int FadeShare = 8;
+
     /// <summary>Returns the revision to compact to, or null if no compaction should run.</summary>
     /// <param name="view">The store.</param>
     /// <param name="account">The index of the limited prefix to compact, or -1 for all keys.</param>
@@ -64,14 +67,14 @@ internal static unsafe class CompactionSearch
                     var outdated = previous is null || previous->IsTombstone ? 0 : SizeOf(previous);
                     bytes += outdated;
                     tombstones += record->IsTombstone && revision >= floor ? SizeOf(record) : 0;
-                    belowPeak += outdated - (record->IsTombstone ? 0 : SizeOf(record));
+                    var written = record->IsTombstone ? 0 : SizeOf(record);
+                    belowPeak += outdated - written - (written / FadeShare);
                 }
             }
 
             belowPeak = amount.JoinsDeletes ? Math.Max(0, belowPeak) : 0;
             if (belowPeak > amount.RevisionMax)
             {
-                chosen = atPeak;
                 break;
             }
 
@@ -86,6 +89,8 @@ internal static unsafe class CompactionSearch
             }
         }
 
+        // The deletes since the peak are a mass delete, or may still become one.
+        chosen = belowPeak > 0 ? atPeak : chosen;
         return chosen.Revision > from && (chosen.Freed > 0 || amount.Least > 0 || left <= 0) ? chosen.Revision : null;
 
         int SizeOf(Record* version) => amount.CountsValues ? version->Cost : Record.CostOf(version->KeyLength, 0);

@@ -166,7 +166,7 @@ public sealed class StandbySourceTests : StandbyFixture
         await AwaitEqualAsync();
 
         // A second pass over the keys would end at a later revision.
-        Assert.Contains(foreign is null ? "updated 0 as of revision 2;" : "updated 1", (await mirror.StopAsync()).Out);
+        Assert.Contains(foreign is null ? "updated 0 as of revision 2;" : "updated 6", (await mirror.StopAsync()).Out);
     }
 
     [Fact]

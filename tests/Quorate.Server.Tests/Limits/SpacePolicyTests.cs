@@ -97,6 +97,19 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
     }
 
     [Fact]
+    public void Precaution_passes_an_old_small_delete_but_not_the_start_of_one_that_may_grow()
+    {
+        Fill("data/", 60);
+        Overwrite("tiny", count: 1, valueBytes: 0);
+        Apply(new DeleteRangeCommand(Bytes("tiny")));
+        Overwrite("data/0", 2);
+        Apply(new DeleteRangeCommand(Bytes("data/10"), Bytes("data/13")));
+        Overwrite("data/0", 12);
+
+        Assert.Equal("all: 2 for Quota", Decide(static usage => usage));
+    }
+
+    [Fact]
     public void Locks_that_come_and_go_do_not_stop_the_precaution()
     {
         var name = new string('k', Unit / 2);
