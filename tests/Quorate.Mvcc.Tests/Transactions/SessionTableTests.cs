@@ -54,6 +54,36 @@ public sealed class SessionTableTests : IDisposable
     }
 
     [Fact]
+    public void Rows_behave_like_a_queue_and_earlier_versions_do_not_change()
+    {
+        var random = new Random(1);
+        var (rows, first) = (RequestRows.Empty, 0);
+        List<SessionTable.Row> added = [];
+        List<(RequestRows Rows, int First, int End)> versions = [];
+        for (var round = 0; round < 40; round++)
+        {
+            for (var left = random.Next(round % 2 == 0 ? 20 : 1000); left > 0; left--)
+            {
+                added.Add(new((ulong)random.NextInt64(), 0, (ulong)added.Count));
+                rows = rows.Add(added[^1]);
+            }
+
+            var count = round % 10 == 0 ? rows.Count : random.Next(rows.Count / 3);
+            rows = rows.RemoveOldest(count);
+            first += count;
+            versions.Add((rows, first, added.Count));
+        }
+
+        Assert.All(versions, one =>
+        {
+            var expected = added[one.First..one.End];
+            Assert.True(expected.SequenceEqual(one.Rows.All));
+            Assert.True(expected.SequenceEqual(Enumerable.Range(0, one.Rows.Count).Select(at => one.Rows[at])));
+            Assert.True(expected.SequenceEqual(added.Select(row => one.Rows.Find(row.Id)).OfType<SessionTable.Row>()));
+        });
+    }
+
+    [Fact]
     public void Request_ids_are_not_allowed_until_every_member_supports_them()
     {
         using var old = new StoreDriver();

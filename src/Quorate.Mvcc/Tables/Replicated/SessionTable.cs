@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate.Mvcc;
 
@@ -10,18 +10,15 @@ namespace Quorate.Mvcc;
 public sealed class SessionTable : ReplicatedTable
 {
     /// <summary>A table without request ids.</summary>
-    public static readonly SessionTable Empty = new([], ImmutableSortedSet.Create<Row>(
-        Comparer<Row>.Create(static (one, other) => one.Id.CompareTo(other.Id))));
+    public static readonly SessionTable Empty = new(RequestRows.Empty);
 
     private const int RowBytes = 16 + (4 * 8) + 1;
-    private readonly ImmutableList<Row> _byIndex;
-    private readonly ImmutableSortedSet<Row> _byId;
+    private readonly RequestRows _rows;
 
-    private SessionTable(ImmutableList<Row> byIndex, ImmutableSortedSet<Row> byId) =>
-        (_byIndex, _byId) = (byIndex, byId);
+    private SessionTable(RequestRows rows) => _rows = rows;
 
     /// <summary>The log indexes of the requests that are remembered, the oldest first.</summary>
-    public IEnumerable<ulong> Indexes => _byIndex.Select(static row => row.Index);
+    public IEnumerable<ulong> Indexes => _rows.All.Select(static row => row.Index);
 
     /// <inheritdoc/>
     internal override string Name => "sessions";
@@ -30,17 +27,17 @@ public sealed class SessionTable : ReplicatedTable
     internal override uint Level => 3;
 
     /// <inheritdoc/>
-    internal override int Rows => _byIndex.Count;
+    internal override int Rows => _rows.Count;
 
-    private bool IsFull => _byIndex.Count == TransactionLimits.RequestIdsMax;
+    private bool IsFull => _rows.Count == TransactionLimits.RequestIdsMax;
 
     /// <inheritdoc/>
-    internal override int RowLength(int row) => RowBytes + (_byIndex[row].Exceeded?.Length ?? 0);
+    internal override int RowLength(int row) => RowBytes + (_rows[row].Exceeded?.Length ?? 0);
 
     /// <inheritdoc/>
     internal override void WriteRow(int row, Span<byte> target)
     {
-        var request = _byIndex[row];
+        var request = _rows[row];
         BinaryPrimitives.WriteUInt128LittleEndian(target, request.Id);
         BinaryPrimitives.WriteUInt64LittleEndian(target[16..], request.Fingerprint);
         BinaryPrimitives.WriteUInt64LittleEndian(target[24..], request.Index);
@@ -67,8 +64,8 @@ public sealed class SessionTable : ReplicatedTable
         Require(
             request.Error == ApplyError.LimitExceeded ? request.Exceeded is not null : row.Length == RowBytes,
             "has rows of 49 bytes, followed by the limit if one was exceeded");
-        Require(_byIndex.IsEmpty || _byIndex[^1].Index < request.Index, "has its requests by ascending log index");
-        Require(!_byId.Contains(request), "has each request id once");
+        Require(_rows.Count == 0 || _rows[^1].Index < request.Index, "has its requests by ascending log index");
+        Require(_rows.Find(request.Id) is null, "has each request id once");
         return With(request);
     }
 
@@ -85,22 +82,19 @@ public sealed class SessionTable : ReplicatedTable
 
         error = ApplyError.None;
         var upTo = BinaryPrimitives.ReadUInt64LittleEndian(body);
-        var over = _byIndex.TakeWhile(row => row.Index <= upTo).ToArray();
-        return new SessionTable(_byIndex.RemoveRange(0, over.Length), _byId.Except(over));
+        return new SessionTable(_rows.RemoveOldest(Indexes.TakeWhile(index => index <= upTo).Count()));
     }
 
-    internal bool TryGet(UInt128 id, out Row row) => _byId.TryGetValue(new Row(id, 0, 0), out row);
+    internal bool TryGet(UInt128 id, [NotNullWhen(true)] out Row? row) => (row = _rows.Find(id)) is not null;
 
     /// <summary>
     /// Whether the result of a request may be gone before its time. Only a full table evicts unexpired results.
     /// </summary>
     internal bool MayHaveEvicted(Revision firstTriedAfter) =>
-        IsFull && firstTriedAfter != Revision.None && firstTriedAfter <= _byIndex[0].Revision;
+        IsFull && firstTriedAfter != Revision.None && firstTriedAfter <= _rows[0].Revision;
 
     /// <summary>Returns the table with a request added, evicting the oldest if it is full.</summary>
-    internal SessionTable With(Row request) => !IsFull
-        ? new SessionTable(_byIndex.Add(request), _byId.Add(request))
-        : new SessionTable(_byIndex.RemoveAt(0).Add(request), _byId.Remove(_byIndex[0]).Add(request));
+    internal SessionTable With(Row request) => new((IsFull ? _rows.RemoveOldest(1) : _rows).Add(request));
 
     /// <summary>One request and its result.</summary>
     /// <param name="Id">The session id (low 64 bits) and request number from the command's header.</param>
