@@ -127,7 +127,9 @@ public sealed class ConversionTests
             etcd $(flags 2) --data-dir n2 >log2 2>&1 & removed=$!
             start etcd $(flags 1) --strict-reconfig-check=false; pid="$pid $removed"
             etcdctl member remove $(etcdctl member list | grep 127.0.0.2 | cut -d, -f1); wait $removed || :
-            {{Sandbox.Serve}} $(flags 1) 2>advice || sh -c "$(grep -m 1 '^    ' advice)"
+            # The removed member may have been the leader.
+            until etcdctl endpoint status | grep -q ', true, '; do sleep 0.1; done
+            {{Sandbox.Serve}} $(flags 1) 2>advice || sh -c "$(grep -m 1 '^    ' advice)" 2>&1
             cp n1.etcd/member/final-snapshot n2/member
             {{Sandbox.Serve}} $(flags 2) --data-dir n2 2>advice || sh -c "$(tail -n 1 advice)" 2>&1 || ls n2
             """);
