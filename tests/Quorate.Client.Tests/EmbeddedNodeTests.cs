@@ -26,8 +26,12 @@ public sealed class EmbeddedNodeTests
                 InitialCluster = [new StartMember("n1", [peerUrl])],
                 AdvertisePeerUrls = [peerUrl],
             });
-        builder.Services.AddSingleton<IQuorateClient>(
-            services => new QuorateClient(services.GetRequiredService<EmbeddedNode>().CallInvoker));
+
+        // The first call's time limits include the whole startup of the host.
+        var limit = TimeSpan.FromMinutes(1);
+        builder.Services.AddSingleton<IQuorateClient>(services => new QuorateClient(
+            services.GetRequiredService<EmbeddedNode>().CallInvoker,
+            new() { LeaderTimeout = limit, CallTimeout = limit }));
         await using var host = builder.Build();
         host.Urls.Add("http://127.0.0.1:0");
         var client = host.Services.GetRequiredService<IQuorateClient>();
@@ -39,8 +43,10 @@ public sealed class EmbeddedNodeTests
 
         // Compaction is a privileged call, which an in-process client is allowed to make.
         await client.Kv.CompactAsync((await early).Header.Revision);
+        await using var impatient = new QuorateClient(
+            host.Services.GetRequiredService<EmbeddedNode>().CallInvoker, new() { LeaderTimeout = TimeSpan.Zero });
         await host.StopAsync();
-        var late = await Assert.ThrowsAsync<QuorateException>(() => client.Kv.PutAsync("late", "1"));
+        var late = await Assert.ThrowsAsync<QuorateException>(() => impatient.Kv.PutAsync("late", "1"));
         Assert.Equal(QuorateErrorReason.Unreachable, late.Reason);
     }
 }
