@@ -10,7 +10,7 @@ namespace Quorate.Checks;
 internal sealed class OrdinaryRun(CheckContext context, string name, Build build, int rounds)
 {
     private const int QuotaMiB = 96, CompactionsMin = 3, Writers = 4, LargeValueBytes = 100_000, LongKeyBytes = 7000;
-    private const int BytesPerSecond = 24 << 20;
+    private const int BytesPerSecond = 24 << 20, LongKeysMiB = 128;
 
     // Comparing these values over the slow link takes longer than the history lasts at the rate above.
     private const int MirroredValues = 400, MirroredValueBytes = 10_000, LinkBytesPerSecond = 500_000;
@@ -63,9 +63,9 @@ internal sealed class OrdinaryRun(CheckContext context, string name, Build build
 
         await ReachAsync("quota", () => ReconnectStandbyAsync(() => OverwriteAsync(3 * QuotaMiB, 1, LargeValueBytes)));
         await RestartWithLargerQuotaAsync(loads);
-        await ReachAsync("memory", () => OverwriteAsync(QuotaMiB, LongKeyBytes, valueBytes: 1));
+        await ReachAsync("memory", () => OverwriteAsync(LongKeysMiB, LongKeyBytes, valueBytes: 1));
         await ReachAsync("disk", () => Task.WhenAll(
-            OverwriteAsync(OrdinaryMachines.SmallestDiskMiB, keyBytes: 1, LargeValueBytes),
+            OverwriteAsync(2 * OrdinaryMachines.SmallestDiskMiB, keyBytes: 1, LargeValueBytes),
             RunCommandAsync("snapshot", "save", Path.Combine(Folder, "backup.db")),
             RunCommandAsync("top")));
         await loads.WaitForRecoveryAsync();
