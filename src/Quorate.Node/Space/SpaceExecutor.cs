@@ -7,7 +7,7 @@ namespace Quorate.Node;
 /// <summary>Turns the decisions of <see cref="SpacePolicy"/> into proposals. Owned by the node loop.</summary>
 internal sealed class SpaceExecutor(GroupContext context, ILogger logger)
 {
-    // A search is repeated before its pause has ended if it may free this part more.
+    // The pause after an empty search ends early once the amount to free has changed by 1/32.
     private const int SearchGrowthShare = 32;
 
     private static readonly CommandHead SystemHead = new(AuthTable.System);

@@ -20,7 +20,7 @@ internal static class SpacePolicy
 
     public const long LongHistoryBytes = 16 << 20;
 
-    /// <summary>One step is this part of a resource. Less than that is not worth a compaction.</summary>
+    /// <summary>A step is 1/16 of a resource. Less history than that is not worth a compaction.</summary>
     public const int StepShare = 16;
 
     public static List<SpaceAction> Decide(SpaceUsage usage)
@@ -73,7 +73,7 @@ internal static class SpacePolicy
     public static bool IsLow(SpaceBudget budget, ResourceUse use) =>
         use.Used >= use.Mark && budget.Of(use.Resource).FreeableBytes >= use.Capacity / StepShare;
 
-    /// <summary>The history that counts as small beside something of this size.</summary>
+    /// <summary>Returns 1/16 of a size, but at most <see cref="LongHistoryBytes"/>.</summary>
     public static long SmallPartOf(long bytes) => Math.Min(LongHistoryBytes, bytes / StepShare);
 
     private static bool CanFreeQuota(StoreRoot root, SpaceLimits limits, long bytes) => limits.CompactsEarly
