@@ -115,6 +115,11 @@ internal sealed class StateImage : IChangeSink
             case null or IConvertible or IFormattable:
                 _lines.Add($"{path} = {value}");
                 break;
+            case RequestRows rows:
+                // The page boundaries depend on the order of earlier changes, like the shape of any tree.
+                Add($"{path} by age", rows.All);
+                Add($"{path} by id", rows.AllById);
+                break;
             case IDictionary map:
                 foreach (var key in map.Keys.Cast<object>().OrderBy(static key => key as IComparable ?? $"{key}"))
                 {

@@ -36,6 +36,8 @@ internal sealed class RequestRows
 
     public IEnumerable<Row> All => _byAge.SelectMany(static page => page).Skip(_removed);
 
+    public IEnumerable<Row> AllById => _byId.SelectMany(static page => page);
+
     public Row this[int at] => _byAge[(_removed + at) / PageRows][(_removed + at) % PageRows];
 
     public Row? Find(UInt128 id)
