@@ -140,6 +140,29 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
             $"DcpPublisher:ProxylessEndpointPortRangeEnd={ports[^1]}");
     }
 
+    // Aspire waits for an unhealthy dependency forever, and its exception does not say for which or why.
+    private async Task StartAsync(DistributedApplication app, QuorateResource cluster)
+    {
+        try
+        {
+            await app.StartAsync(_limit.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            List<string> lines = ["The app host did not start in time."];
+            foreach (var resource in cluster.Nodes.Prepend<IResource>(cluster))
+            {
+                app.ResourceNotifications.TryGetCurrentState(resource.Name, out var current);
+                var health = string.Join("; ", current?.Snapshot.HealthReports.Select(one => one.Description) ?? []);
+                lines.Add($"{resource.Name}: {current?.Snapshot.State?.Text} {current?.Snapshot.ExitCode} {health}");
+            }
+
+            var log = app.Services.GetRequiredService<ResourceLoggerService>().GetAllAsync(cluster.Nodes[0]);
+            lines.AddRange(await log.SelectMany(batch => batch).Select(line => line.Content).ToListAsync());
+            Assert.Fail(string.Join('\n', lines));
+        }
+    }
+
     private async Task RunWebAppAsync(Func<DistributedApplication, QuorateResource, HttpClient, Task> test)
     {
         await using var builder = CreateBuilder();
@@ -152,7 +175,7 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
         builder.AddExecutable("web", "dotnet", _folder, Program.Path, "web")
             .WithHttpEndpoint(env: "PORT", isProxied: false).WithHttpHealthCheck("/").WithReference(kv).WaitFor(kv);
         await using var app = await builder.BuildAsync();
-        await app.StartAsync(_limit.Token);
+        await StartAsync(app, kv.Resource);
         foreach (var name in kv.Resource.Nodes.Select(node => node.Name).Append("web"))
         {
             await app.ResourceNotifications.WaitForResourceHealthyAsync(name, _limit.Token);
@@ -177,7 +200,7 @@ public sealed class AspireTests(ITestOutputHelper output) : IDisposable
             .WithEnvironment("Orleans__Endpoints__AdvertisedIPAddress", "127.0.0.1")
             .WithReference(orleans).WaitFor(kv);
         await using var app = await builder.BuildAsync();
-        await app.StartAsync(_limit.Token);
+        await StartAsync(app, kv.Resource);
 
         var startup = await app.Services.GetRequiredService<ResourceLoggerService>().WatchAsync(silo.Resource)
             .SelectMany(lines => lines).Select(line => line.Content)
