@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Options;
@@ -173,6 +174,20 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
             }
         }
 
+        // .NET does not wrap the error of a connection that is reset just after it was made.
+        private async Task<HttpResponseMessage> SendOnceAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            try
+            {
+                return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            }
+            catch (SocketException error)
+            {
+                throw new HttpRequestException(HttpRequestError.ConnectionError, error.Message, error);
+            }
+        }
+
         private async Task<HttpResponseMessage> SendWithFailoverAsync(
             HttpRequestMessage request, Route route, Candidates candidates, Candidates.Choice choice,
             CancellationToken cancellationToken)
@@ -193,7 +208,7 @@ internal sealed class FailoverFilter(IServiceProvider services) : IHttpMessageHa
                 var sentAt = instance.OnSending();
                 try
                 {
-                    var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+                    var response = await SendOnceAsync(request, cancellationToken).ConfigureAwait(false);
                     instance.OnResponded(isServerError: (int)response.StatusCode >= 500);
                     return response;
                 }

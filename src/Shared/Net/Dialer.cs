@@ -140,6 +140,9 @@ internal sealed class Dialer(
             }
 
             await socket.ConnectAsync(remote, limit.Token).ConfigureAwait(false);
+
+            // The socket caches this. Otherwise HttpClient's query would throw, unwrapped, after an early reset.
+            _ = socket.RemoteEndPoint;
             return new Attempt(remote, socket, Error: null);
         }
         catch (Exception error)

@@ -30,6 +30,20 @@ internal static class Caller
         return new NetworkStream(socket, ownsSocket: true);
     }
 
+    /// <summary>Returns a connection whose listener has closed without accepting it.</summary>
+    public static async ValueTask<Stream> ConnectAndResetAsync()
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        using (var listener = new TcpListener(IPAddress.Loopback, 0))
+        {
+            listener.Start();
+            await socket.ConnectAsync(listener.LocalEndpoint);
+        }
+
+        socket.Poll(Timeout.InfiniteTimeSpan, SelectMode.SelectRead);
+        return new NetworkStream(socket, ownsSocket: true);
+    }
+
     /// <summary>Replaces DNS with a map from a host and a port to a loopback port, or to null if unknown.</summary>
     public static void UseDns(IServiceCollection services, Func<string, int, int?> resolve) => services
         .AddHttpClient("").UseSocketsHttpHandler((handler, _) => handler.ConnectCallback = async (to, token) =>

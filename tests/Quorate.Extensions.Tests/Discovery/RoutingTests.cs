@@ -62,6 +62,21 @@ public sealed class RoutingTests(OneNode node) : IClassFixture<OneNode>, IAsyncL
         Assert.Null(await _caller.TryGetAsync($"http://{_orders}"));
     }
 
+    [FactNeeding(Needs.Linux)]
+    public async Task A_read_fails_over_if_its_instance_exits_just_after_the_connection_was_made()
+    {
+        await _fleet.StartAsync(_port, _orders);
+        await _fleet.StartAsync(Ports.Take(), _orders);
+        var connections = 0;
+        await using var caller = await StartCallerAsync(services => services.AddHttpClient("")
+            .UseSocketsHttpHandler((handler, _) => handler.ConnectCallback = (to, token) =>
+                connections++ == 0 ? Caller.ConnectAndResetAsync() : Caller.ConnectAsync(to, token)));
+        await caller.CatchUpAsync();
+
+        Assert.NotNull(await caller.TryGetAsync($"http://{_orders}"));
+        Assert.Equal(2, connections);
+    }
+
     [Fact]
     public async Task A_request_that_was_resolved_before_its_instance_left_does_not_reach_the_next_service()
     {
