@@ -122,6 +122,9 @@ tests:
     input_series:
       - {series: 'etcd_mvcc_db_total_size_in_bytes{instance="bad"}', values: 81x60}
       - {series: 'etcd_mvcc_db_total_size_in_bytes{instance="good"}', values: 79x60}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{instance="history"}', values: 99x60}
+      - {series: 'quorate_store_freeable_bytes{instance="history"}', values: 20x60}
+      - {series: 'quorate_store_quota_bytes{instance="history"}', values: 100x60}
       - {series: 'quorate_store_quota_bytes{instance="bad"}', values: 100x60}
       - {series: 'quorate_store_quota_bytes{instance="good"}', values: 100x60}
     promql_expr_test:

@@ -263,6 +263,7 @@ public sealed partial class Member : IDisposable
             ReadFloors = view.Root.ReadFloors,
             IsReclaiming = _group.State.Machine.IsReclaiming || _group.Apply.IsReclaimingDisk,
             StateBytes = view.Root.SizeBytes,
+            FreeableBytes = SpacePolicy.SurelyFreeable(view.Root, Space.Limits),
             QuotaBytes = Space.QuotaBytes,
             Claims = view.Claims,
             IsDowngradeEnabled = view.IsDowngradeEnabled,

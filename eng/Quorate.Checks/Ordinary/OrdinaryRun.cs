@@ -85,6 +85,10 @@ internal sealed class OrdinaryRun(CheckContext context, string name, Build build
         RequireNone($"{resource}: failed requests", [.. calls.Select(static call => call.Error).OfType<string>()]);
         RequireNone($"{resource}: failed health checks", health.FailedChecks);
         RequireNone($"{resource}: alerts", health.Alerts);
+
+        // Our own warning ignores history, but etcd's alerts do not.
+        const int QuotaPercentMax = 80;
+        _timeline.Require(health.Peaks["quota"] <= QuotaPercentMax, "The store came close to its quota.");
         var isCause = _cluster.Nodes.SelectMany(static node => node.ReadLog())
             .Any(line => line.Contains($"is running out of {resource}", StringComparison.Ordinal));
         _timeline.Require(isCause && health.Compactions >= CompactionsMin, $"Too few compactions for the {resource}.");

@@ -10,18 +10,15 @@ internal readonly record struct HistoryAmount(
 {
     public static readonly HistoryAmount All = new(long.MaxValue, long.MaxValue);
 
-    /// <summary>Whether revisions that together shrink the live data count as one. Only for a precaution.</summary>
-    public bool JoinsDeletes { get; init; }
+    /// <summary>If set, the compaction stops before <see cref="MassDeletes"/> of more than this size.</summary>
+    public long? DeletedMax { get; init; }
 }
 
 /// <summary>Finds the revision at which a compaction frees a given amount.</summary>
 internal static unsafe class CompactionSearch
 {
-    // Bounds the time of a search. One that stops here frees too little, and the next one continues.
-    private const int RecordsMax = 500_000;
-
-    // Each put also lowers the remembered peak of the live data by this part of its size, so small deletes fade.
-    private const int FadeShare = 8;
+    /// <summary>Bounds the time of a search. One that stops here frees too little, and the next continues.</summary>
+    public const int RecordsMax = 500_000;
 
     /// <summary>Returns the revision to compact to, or null if no compaction should run.</summary>
     /// <param name="view">The store.</param>
@@ -31,7 +28,8 @@ internal static unsafe class CompactionSearch
     public static long? Find(ReadView view, int account, long upTo, HistoryAmount amount)
     {
         var root = view.Root;
-        var (floors, policies, from) = (root.Floors, root.Tables.Policies, FindStart(root, account));
+        var policies = root.Tables.Policies;
+        var from = FindStart(root, account);
         if (from is not { } found || upTo <= found)
         {
             // Only the state machine knows how much of the history that a policy keeps has expired.
@@ -44,57 +42,57 @@ internal static unsafe class CompactionSearch
             return upTo;
         }
 
-        // A put frees the key's previous version at its own revision. A tombstone is freed one revision later.
-        var (reader, scan, left) = (view.Reader, RecordScan.From(root.Records, found), RecordsMax);
-        var (freed, tombstones) = (0L, 0L);
-        var record = scan.Next();
-        var chosen = (Revision: found, Freed: 0L);
-        var isEnough = amount is { Least: <= 0, Most: <= 0 };
-
-        // While the live data is below its peak, the scan looks ahead to see whether a mass delete has begun.
-        var atPeak = chosen;
-        var belowPeak = 0L;
-        while (found < upTo && left > 0 && (!isEnough || belowPeak > 0))
+        var revision = Scan(view, account, found, upTo, amount);
+        if (revision is not { } end || amount.DeletedMax is not { } deletedMax)
         {
-            var (revision, bytes) = (record is null ? upTo : Math.Min(upTo, record->ModRevision), tombstones);
+            return revision;
+        }
+
+        var massDelete = MassDeletes.FindStart(view, found, end, deletedMax, key => Covers(policies, account, key));
+        return massDelete is { } start ? Scan(view, account, found, start - 1, amount) : revision;
+    }
+
+    // A put frees the key's previous version at its own revision. A tombstone is freed one revision later.
+    private static long? Scan(ReadView view, int account, long from, long upTo, HistoryAmount amount)
+    {
+        var root = view.Root;
+        var reader = view.Reader;
+        var scan = RecordScan.From(root.Records, from);
+        var record = scan.Next();
+        var left = RecordsMax;
+        long found = from, freed = 0, tombstones = 0;
+        while (found < upTo && left > 0 && (freed < amount.Least || freed < amount.Most))
+        {
+            var revision = record is null ? upTo : Math.Min(upTo, record->ModRevision);
+            var bytes = tombstones;
             for (tombstones = 0; record is not null && record->ModRevision == revision; record = scan.Next(), left--)
             {
                 var key = Record.Key(record);
-                var floor = floors.Of(key);
-                if (account < 0 || IsUnkept(policies, account, key))
+                if (Covers(root.Tables.Policies, account, key))
                 {
+                    var floor = root.Floors.Of(key);
                     var previous = reader.Previous(record, floor);
-                    var outdated = previous is null || previous->IsTombstone ? 0 : SizeOf(previous);
-                    bytes += outdated;
+                    bytes += previous is null || previous->IsTombstone ? 0 : SizeOf(previous);
                     tombstones += record->IsTombstone && revision >= floor ? SizeOf(record) : 0;
-                    var written = record->IsTombstone ? 0 : SizeOf(record);
-                    belowPeak += outdated - written - (written / FadeShare);
                 }
             }
 
-            belowPeak = amount.JoinsDeletes ? Math.Max(0, belowPeak) : 0;
-            if (belowPeak > amount.RevisionMax)
+            if (freed >= amount.Least && (freed + bytes > amount.Most || bytes > amount.RevisionMax))
             {
                 break;
             }
 
-            isEnough |= freed >= amount.Least && (freed + bytes > amount.Most || bytes > amount.RevisionMax);
             found = revision;
             freed += bytes;
-            if (!isEnough)
-            {
-                chosen = (found, freed);
-                atPeak = belowPeak == 0 ? chosen : atPeak;
-                isEnough = freed >= amount.Least && freed >= amount.Most;
-            }
         }
 
-        // The deletes since the peak are a mass delete, or may still become one.
-        chosen = belowPeak > 0 ? atPeak : chosen;
-        return chosen.Revision > from && (chosen.Freed > 0 || amount.Least > 0 || left <= 0) ? chosen.Revision : null;
+        return found > from && (freed > 0 || amount.Least > 0 || left <= 0) ? found : null;
 
         int SizeOf(Record* version) => amount.CountsValues ? version->Cost : Record.CostOf(version->KeyLength, 0);
     }
+
+    private static bool Covers(PolicyTable policies, int account, ReadOnlySpan<byte> key) =>
+        account < 0 || IsUnkept(policies, account, key);
 
     // The revision that the keys are already compacted to; null if a policy keeps the history of all of them.
     private static long? FindStart(StoreRoot root, int account) => account < 0

@@ -30,24 +30,26 @@ internal readonly record struct ResourceUse(Resource Resource, long Capacity, lo
     /// <summary>The size of the whole resource, including what other programs use.</summary>
     public long Size { get; private init; } = Capacity;
 
-    /// <summary>A delete that frees more than this stays until its space is needed.</summary>
-    public long MassDeleteBytes { get; private init; } = Used / SpacePolicy.StepShare;
+    /// <summary>A revision that frees more than this stays until its space is needed.</summary>
+    public long LargeRevisionBytes { get; private init; } = Used / SpacePolicy.StepShare;
+
+    /// <summary>
+    /// Whether a precaution can also leave the mass deletes that took many revisions. A long queue looks the same, and
+    /// may hold the history for good, so this requires that more history does no harm.
+    /// </summary>
+    public bool CanWait { get; private init; }
 
     public static ResourceUse OfQuota(SpaceBudget budget)
     {
         var quota = budget.Limits.QuotaBytes;
-        return new(Resource.Quota, quota, budget.Root.SizeBytes, Percent(QuotaMarkPercent, quota))
-        {
-            // Getting close to the quota harms nothing, so it keeps smaller deletes too.
-            MassDeleteBytes = SpacePolicy.SmallPartOf(budget.Root.SizeBytes),
-        };
+        return new(Resource.Quota, quota, budget.Root.SizeBytes, Percent(QuotaMarkPercent, quota)) { CanWait = true };
     }
 
     public static ResourceUse OfMemory(long used, long threshold) =>
         new(Resource.Memory, threshold, used, Percent(MemoryMarkPercent, threshold))
         {
             Need = used - Percent(MemoryNeedPercent, threshold),
-            MassDeleteBytes = threshold / SpacePolicy.StepShare,
+            LargeRevisionBytes = threshold / SpacePolicy.StepShare,
         };
 
     public static ResourceUse OfDisk(SpaceBudget budget, DiskUsage disk)
@@ -58,6 +60,7 @@ internal readonly record struct ResourceUse(Resource Resource, long Capacity, lo
         {
             Need = Math.Min(DiskNeedBytes, budget.Storage.FreeableBytes) - disk.HeadroomBytes,
             Size = disk.SizeBytes,
+            CanWait = budget.Storage.FreeableBytes <= disk.HeadroomBytes,
         };
     }
 

@@ -73,8 +73,24 @@ internal static class SpacePolicy
     public static bool IsLow(SpaceBudget budget, ResourceUse use) =>
         use.Used >= use.Mark && budget.Of(use.Resource).FreeableBytes >= use.Capacity / StepShare;
 
-    /// <summary>Returns 1/16 of a size, but at most <see cref="LongHistoryBytes"/>.</summary>
-    public static long SmallPartOf(long bytes) => Math.Min(LongHistoryBytes, bytes / StepShare);
+    /// <summary>A lower bound on the history that would be compacted for writes that need its space.</summary>
+    public static long SurelyFreeable(StoreRoot root, SpaceLimits limits)
+    {
+        if (!limits.CompactsEarly || root.CompactableUpTo < root.Revision.Value)
+        {
+            return 0;
+        }
+
+        var bytes = root.Stats.KeptBytes - root.Stats.LiveBytes;
+        for (var at = 0; at < root.Tables.Policies.Prefixes.Length; at++)
+        {
+            bytes -= root.Tables.Policies.Prefixes[at].KeepHistorySeconds > 0 ? root.Space[at].History : 0;
+        }
+
+        return Math.Max(0, Math.Min(bytes, root.CompactableBytes));
+    }
+
+    private static long SmallPartOf(long bytes) => Math.Min(LongHistoryBytes, bytes / StepShare);
 
     private static bool CanFreeQuota(StoreRoot root, SpaceLimits limits, long bytes) => limits.CompactsEarly
         && root.SizeBytes + bytes - root.CompactableBytes < limits.QuotaBytes && !root.Tables.Alarms.StopsPuts;
@@ -145,10 +161,9 @@ internal static class SpacePolicy
 
         // The same history takes less memory than quota, so convert by proportion.
         var most = (long)((double)budget.Of(use.Resource).FreeableBytes * (history - kept) / history);
-        var amount = new HistoryAmount(Math.Min(use.Need, most), most, use.MassDeleteBytes)
+        var amount = new HistoryAmount(Math.Min(use.Need, most), most, use.LargeRevisionBytes)
         {
-            // Waiting would grow the process, so memory does not wait for keys that were deleted one by one.
-            JoinsDeletes = use.Need <= 0 && use.Resource != Resource.Memory,
+            DeletedMax = use.CanWait ? SmallPartOf(history) : null,
         };
         return Relieve(budget, amount, new(use.Resource, member));
     }

@@ -48,6 +48,9 @@ public sealed record MemberStatus
     /// </summary>
     public long StateBytes { get; init; }
 
+    /// <summary>The part of <see cref="StateBytes"/> that is compacted as soon as a write needs the space.</summary>
+    internal long FreeableBytes { get; init; }
+
     /// <summary>The state size at which this member rejects puts; null for no quota.</summary>
     public long? QuotaBytes { get; init; }
 

@@ -198,6 +198,7 @@ public sealed class ClusterStatusTests : IAsyncLifetime
     [Theory]
     [InlineData("\"warnings\":[\"no TLS\"],\"stateBytes\":79,\"quotaBytes\":100", 3, 0, "^healthy\n$")]
     [InlineData("\"stateBytes\":81,\"quotaBytes\":100", 1, 1, "^degraded\nn1: .*81% of its quota")]
+    [InlineData("\"stateBytes\":99,\"freeableBytes\":20,\"quotaBytes\":100", 3, 0, "^healthy\n$")]
     [InlineData("\"storeMemoryBytes\":9,\"storeMemoryLimitBytes\":10", 1, 1, "90% of the memory")]
     [InlineData("\"diskHeadroomBytes\":1,\"diskSizeBytes\":10", 1, 1, "above its reserve")]
     [InlineData("\"certificates\":[{\"flag\":\"cert-file\",\"notAfter\":\"2020-01-01\"}]", 1, 1, "--cert-file")]

@@ -96,12 +96,28 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
         Assert.Equal(expected, Decide(usage => usage with { Leads = leads, Disk = disk }));
     }
 
+    [Theory]
+    [InlineData(1, "all: 10 for Quota")]
+    [InlineData(15, "")]
+    public void Precaution_keeps_deletes_beside_as_many_new_keys_but_passes_a_short_queue(int length, string expected)
+    {
+        Fill("data/", 58 - length);
+        Fill("queue/", length);
+        foreach (var key in Enumerable.Range(0, 20))
+        {
+            Apply(new DeleteRangeCommand(Bytes($"queue/{key}")));
+            Overwrite($"queue/{key + length}", count: 1);
+        }
+
+        Assert.Equal(expected, Decide(static usage => usage));
+    }
+
     [Fact]
     public void Precaution_passes_an_old_small_delete_but_not_the_start_of_one_that_may_grow()
     {
-        Fill("data/", 60);
         Overwrite("tiny", count: 1, valueBytes: 0);
         Apply(new DeleteRangeCommand(Bytes("tiny")));
+        Fill("data/", 60);
         Overwrite("data/0", 2);
         Apply(new DeleteRangeCommand(Bytes("data/10"), Bytes("data/13")));
         Overwrite("data/0", 12);
@@ -121,6 +137,49 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
         }
 
         Assert.Equal("all: 0 for Quota", Decide(static usage => usage));
+    }
+
+    [Fact]
+    public void Mass_delete_begins_where_an_undo_would_first_restore_more_than_the_limit()
+    {
+        const int KeyBytes = 2 * (80 + 2);
+        var random = new Random(1);
+        Dictionary<int, long> live = [];
+        List<(long Created, long Deleted)> gone = [];
+        for (var left = 500; left > 0; left--)
+        {
+            var key = random.Next(10, 50);
+            if (random.Next(2) == 0 && live.Remove(key, out var created))
+            {
+                Apply(new DeleteRangeCommand(Bytes($"{key}")));
+                gone.Add((created, _store.CurrentRevision.Value));
+            }
+            else
+            {
+                Overwrite($"{key}", count: 1, valueBytes: 0);
+                live.TryAdd(key, _store.CurrentRevision.Value);
+            }
+        }
+
+        using var view = _store.OpenView();
+        foreach (var keys in Enumerable.Range(0, 40))
+        {
+            var upTo = random.Next(500);
+            var expected = gone.Select(static one => (long?)one.Deleted).FirstOrDefault(
+                at => at <= upTo && gone.Count(one => one.Created < at && one.Deleted >= at) > keys);
+            Assert.Equal(expected, MassDeletes.FindStart(view, from: 1, upTo, keys * KeyBytes, static _ => true));
+        }
+    }
+
+    [Fact]
+    public void History_that_a_policy_or_a_set_retention_keeps_counts_toward_the_warning()
+    {
+        Apply(PolicyCommand.ForPrefix(Bytes("kept/"), keepHistorySeconds: 3600));
+        Overwrite("kept/0", 20);
+        Overwrite("data/0", 11);
+
+        Assert.InRange(SpacePolicy.SurelyFreeable(Budget().Root, _limits), 9 * Unit, 10 * Unit);
+        Assert.Equal(0, SpacePolicy.SurelyFreeable(Budget().Root, _limits with { CompactsEarly = false }));
     }
 
     [Fact]

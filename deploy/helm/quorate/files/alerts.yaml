@@ -93,7 +93,9 @@ groups:
           runbook_url: docs/troubleshooting/troubleshooting.md#puts-are-rejected
 
       - alert: QuorateQuotaNearlyFull
-        expr: etcd_mvcc_db_total_size_in_bytes / quorate_store_quota_bytes > 0.8
+        expr: |
+          (etcd_mvcc_db_total_size_in_bytes - quorate_store_freeable_bytes or etcd_mvcc_db_total_size_in_bytes)
+          / quorate_store_quota_bytes > 0.8
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses more than 80% of its quota."

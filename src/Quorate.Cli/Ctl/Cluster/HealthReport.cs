@@ -87,9 +87,8 @@ internal sealed class HealthReport
             return [];
         }
 
-        var (quota, memory) = (
-            (double)status.StateBytes / status.QuotaBytes,
-            (double?)status.StoreMemoryBytes / status.StoreMemoryLimitBytes);
+        var quota = (double)(status.StateBytes - status.FreeableBytes) / status.QuotaBytes;
+        var memory = (double?)status.StoreMemoryBytes / status.StoreMemoryLimitBytes;
         var headroom = status.DiskHeadroomBytes ?? long.MaxValue;
         (bool Applies, string Text)[] checks =
         [

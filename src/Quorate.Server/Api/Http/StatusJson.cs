@@ -49,6 +49,7 @@ internal sealed class StatusJson
 
     public long CompactRevision => _status.CompactRevision.Value;
     public long StateBytes => _status.StateBytes;
+    public long FreeableBytes => _status.FreeableBytes;
     public long? QuotaBytes => _status.QuotaBytes;
     public long? StoreMemoryBytes => _status.Memory?.UsedBytes;
     public long? StoreMemoryLimitBytes => _status.Memory?.AlarmBytes;

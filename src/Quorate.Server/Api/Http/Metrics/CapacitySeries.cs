@@ -10,6 +10,9 @@ internal static class CapacitySeries
         var quota = status.QuotaBytes ?? double.PositiveInfinity;
         page.Gauge("quorate_store_quota_bytes", "Configured storage quota.", quota);
         page.Gauge(
+            "quorate_store_freeable_bytes", "Size of the history that is compacted when a write needs the space.",
+            status.FreeableBytes);
+        page.Gauge(
             "etcd_server_quota_backend_bytes",
             "Store size at which puts are rejected: the quota, or less if memory or disk is running out.",
             Math.Min(quota, EstimateCapacity(status)));
