@@ -88,6 +88,9 @@ public sealed partial class DataDirectory
         });
     }
 
+    /// <summary>Locks the WAL's volume, if it has one, and checks that it belongs to this directory.</summary>
+    internal void ClaimWalVolume() => _volumes.Claim(_content.Life, Identity.Log);
+
     /// <summary>Repairs the small files and removes what a crash has left, once. The format stays the same.</summary>
     internal void PrepareToWrite()
     {
@@ -96,7 +99,7 @@ public sealed partial class DataDirectory
             return;
         }
 
-        _volumes.Claim(_content.Life, Identity.Log);
+        ClaimWalVolume();
         if (_content.Fault is { } fault)
         {
             RewriteIdentity();

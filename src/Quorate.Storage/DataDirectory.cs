@@ -139,7 +139,8 @@ public sealed partial class DataDirectory : IDisposable
     public Wal OpenLog(WalOptions options)
     {
         Migrate(options);
-        return OpenLog(_files, options);
+        using var recovery = ReadLog();
+        return OpenLog(options, recovery);
     }
 
     /// <summary>Opens the snapshots, first migrating a directory of format 1.</summary>
@@ -182,6 +183,21 @@ public sealed partial class DataDirectory : IDisposable
     internal static DamageException LogIsGone(string walPath) => new(
         walPath, 0, "the WAL is missing, although this member has run before; if it has its own disk, mount that");
 
+    /// <summary>Reads and validates the log, without changing a file.</summary>
+    internal WalRecovery ReadLog() => ReadLog(_files);
+
+    /// <summary>Opens the result of <see cref="ReadLog()"/> for writing.</summary>
+    internal Wal OpenLog(WalOptions options, WalRecovery recovery)
+    {
+        var wal = Wal.Open(options, _files, WalPath, Identity.Log, recovery);
+        wal.BeforeFirstFrame = _damaged is null ? null : SetDamagedAside;
+        return wal;
+    }
+
+    /// <inheritdoc cref="SnapshotDirectory.OpenUnchanged"/>
+    internal SnapshotDirectory OpenSnapshotsUnchanged() =>
+        SnapshotDirectory.OpenUnchanged(_files, SnapshotPath, Identity.Log);
+
     /// <inheritdoc cref="WalPosition.Save"/>
     internal void SaveWalPosition(ulong frame) => PositionOn(_files).Save(frame);
 
@@ -222,7 +238,8 @@ public sealed partial class DataDirectory : IDisposable
             return (old.Recovered, old.Facts, snapshots);
         }
 
-        using var wal = OpenLog(overlay, new WalOptions());
+        using var recovery = ReadLog(overlay);
+        using var wal = Wal.Open(new WalOptions(), overlay, WalPath, Identity.Log, recovery);
         return (wal.OpenGroup(GroupId.First).Recovered, wal.RecoveryFacts, snapshots);
     }
 
@@ -290,22 +307,22 @@ public sealed partial class DataDirectory : IDisposable
         + $"{1 + ((MeasureBytes() + options.SegmentBytes) >> 20)} MiB: free that much space and try again.",
         full);
 
-    private Wal OpenLog(IFileSystem files, WalOptions options)
+    private WalRecovery ReadLog(IFileSystem files)
     {
         RequireSegments();
-        var wal = Wal.Open(options, files, WalPath, Identity.Log, SnapshotDirectory.PeekNewest(files, SnapshotPath));
+        var position = PositionOn(files);
+        var recovery = position.BeginRecovery();
         try
         {
-            PositionOn(files).Require(wal.HasFrames ? wal : throw LogIsGone(WalPath), LastHeld);
+            recovery.Read();
+            position.Require(recovery.LastFrame > 0 ? recovery : throw LogIsGone(WalPath), LastHeld);
+            return recovery;
         }
         catch (StorageException)
         {
-            wal.Dispose();
+            recovery.Dispose();
             throw;
         }
-
-        wal.BeforeFirstFrame = _damaged is null ? null : SetDamagedAside;
-        return wal;
     }
 
     private WalPosition PositionOn(IFileSystem files) => new(files, WalPath, SnapshotPath, Identity.Log);

@@ -17,19 +17,26 @@ internal sealed class WalPosition(IFileSystem files, string walPath, string snap
     /// <summary>Records that the WAL has reached a frame.</summary>
     public void Save(ulong frame) => NumberFile.Save(files, snapshotPath, FileName, (long)frame, identity.CrcStart());
 
+    /// <summary>Prepares to read the WAL, with what the snapshot folder records about it.</summary>
+    public WalRecovery BeginRecovery() => new(files, walPath, identity)
+    {
+        Covered = SnapshotDirectory.PeekNewest(files, snapshotPath),
+        SavedFrame = (ulong)NumberFile.Load(files, snapshotPath, FileName, identity.CrcStart()),
+    };
+
     /// <summary>
     /// Throws if the WAL ends too early. That is no <see cref="DamageException"/>, after which the member would catch
     /// up from its peers: its term and vote are outdated too, so it could vote twice in a term.
     /// </summary>
-    /// <param name="wal">The WAL, just after recovery.</param>
+    /// <param name="wal">The WAL, once it has been read.</param>
     /// <param name="lastHeld">The last entry that the member held before it lost an earlier log, if it did.</param>
-    public void Require(Wal wal, EntryId lastHeld)
+    public void Require(WalRecovery wal, EntryId lastHeld)
     {
-        var saved = (ulong)NumberFile.Load(files, snapshotPath, FileName, identity.CrcStart());
-        var evidence = saved > wal.RecoveredFrame
-            ? $"it ends at batch {wal.RecoveredFrame}, but this member had already written batch {saved}"
+        var saved = wal.SavedFrame;
+        var evidence = saved > wal.LastFrame
+            ? $"it ends at batch {wal.LastFrame}, but this member had already written batch {saved}"
             : lastHeld != EntryId.Zero ? null
-            : FindOwnSnapshotAfter(wal.OpenGroup(GroupId.First).Recovered.Mark.Index, hasPosition: saved > 0);
+            : FindOwnSnapshotAfter(wal.FirstGroup.Mark.Index, hasPosition: saved > 0);
         if (evidence is not null)
         {
             throw new StorageException(

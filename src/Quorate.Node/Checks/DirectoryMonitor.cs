@@ -35,6 +35,7 @@ internal sealed class DirectoryMonitor(DataDirectory directory, Wal wal, MemberO
             Volatile.Write(ref _ticks, 0);
             if (!HasLostFiles())
             {
+                wal.MarkUnlinkedSegments();
                 _groups.ForEach(static group => group.Scrubber.RewriteDeletedCheckpoint());
             }
         }

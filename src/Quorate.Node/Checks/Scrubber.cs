@@ -90,12 +90,17 @@ internal sealed class Scrubber : IDisposable
     /// <inheritdoc cref="ScrubProgress.CompletedAt"/>
     public long CompletedAt => _progress.CompletedAt;
 
-    /// <summary>If the newest checkpoint was deleted, has it written again from memory and the open files.</summary>
+    /// <summary>Has the deleted files of the newest checkpoint written again, from memory and the open files.</summary>
     public void RewriteDeletedCheckpoint()
     {
-        if (_snapshots.Files is not RealFileSystem || _snapshots.List() is not [var newest, ..]
-            || Path.Join(_snapshots.Location, SnapshotFormat.NameOf(newest.Last)) is var path
-                && !OpenPaths.IsMissing(path))
+        if (_snapshots.Files is not RealFileSystem || _snapshots.List() is not [var newest, ..])
+        {
+            return;
+        }
+
+        CheckUnlistedSegments();
+        var path = Path.Join(_snapshots.Location, SnapshotFormat.NameOf(newest.Last));
+        if (!OpenPaths.IsMissing(path))
         {
             return;
         }
@@ -106,7 +111,7 @@ internal sealed class Scrubber : IDisposable
             _snapshots.Report(new StorageFact.DamageFound(path, "the file is missing"));
         }
 
-        // Its segments may be gone too, and the new root must not list those.
+        // Its segments may have gone since the listing, and the new root must not list those.
         _ = VerifySegments(readsIndexes: false).Count();
         _wantSnapshot();
     }
@@ -248,13 +253,39 @@ internal sealed class Scrubber : IDisposable
                 yield return 1;
             }
 
-            file?.CheckFiles();
-            if (file?.Damage == SegmentDamage.Index)
-            {
-                _wantSnapshot();
-            }
-
+            CheckFiles(file);
             yield return 0;
+        }
+    }
+
+    // One listing is much cheaper than a check of each segment.
+    private void CheckUnlistedSegments()
+    {
+        const int LinkedFiles = 3;
+        try
+        {
+            var listed = _snapshots.Files.List(_snapshots.Location).ToLookup(SnapshotFormat.SegmentIdOf);
+            foreach (var id in _state.Root.Segments?.Files.Select(static segment => segment.Info.Id) ?? [])
+            {
+                using var file = _segments.TryShare(id);
+                if (listed[id].Count() != (file?.Link is null ? 1 : LinkedFiles))
+                {
+                    CheckFiles(file);
+                }
+            }
+        }
+        catch (StorageException fault)
+        {
+            LogIoError(fault);
+        }
+    }
+
+    private void CheckFiles(SegmentFile? file)
+    {
+        file?.CheckFiles();
+        if (file?.Damage == SegmentDamage.Index)
+        {
+            _wantSnapshot();
         }
     }
 

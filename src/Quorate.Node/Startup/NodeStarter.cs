@@ -54,9 +54,9 @@ internal static class NodeStarter
             BootstrapAgainIfUnused(options, seams, directory);
             UnnamedRestore.Adopt(options, directory);
             Expect(options, directory);
-            directory.PrepareToWrite();
-            Migrate(options, seams, directory);
+            directory.ClaimWalVolume();
             RejectForcedSplit(options, directory);
+            Migrate(options, seams, directory);
             return directory;
         }
         catch
@@ -300,7 +300,7 @@ internal static class NodeStarter
         try
         {
             var left = Wal.ReadRemains(files, directory.WalPath, directory.Identity.Log, GroupId.First);
-            var snapshot = directory.OpenSnapshots().List().FirstOrDefault();
+            var snapshot = directory.OpenSnapshotsUnchanged().List().FirstOrDefault();
             var config = snapshot is not null && snapshot.ConfigIndex > (left?.Config?.Index ?? LogIndex.Zero)
                 ? snapshot.Config
                 : left?.Config?.Config;
@@ -319,6 +319,7 @@ internal static class NodeStarter
 
     private static Recovered Read(MemberOptions options, MemberSeams seams, DataDirectory directory)
     {
+        WalRecovery? read = null;
         Wal? wal = null;
         CheckpointStore? store = null;
         StateMachine? machine = null;
@@ -326,7 +327,7 @@ internal static class NodeStarter
         try
         {
             seams.RunBoth(
-                () => wal = directory.OpenLog(options.Log),
+                () => read = directory.ReadLog(),
                 () =>
                 {
                     store = OpenCheckpoints(options, seams, directory);
@@ -338,9 +339,13 @@ internal static class NodeStarter
 
                     (machine, metadata) = recovery.Load();
                 });
-            var log = wal!.OpenGroup(GroupId.First);
-            RequireFit(directory, log, store!.Snapshots, metadata);
+            RequireFit(directory, read!.FirstGroup, store!.Snapshots, metadata);
+
+            // The directory has passed all checks, so it may be changed now.
+            store.Snapshots.RemoveUnfinished();
             directory.UpgradeFormat();
+            wal = directory.OpenLog(options.Log, read);
+            var log = wal.OpenGroup(GroupId.First);
             store.Snapshots.SetDamagedAside();
             return new Recovered(directory, wal, new RecoveredGroup(log, store, machine!, metadata)
             {
@@ -354,6 +359,10 @@ internal static class NodeStarter
             wal?.Dispose();
             throw;
         }
+        finally
+        {
+            read?.Dispose();
+        }
     }
 
     private static CheckpointStore OpenCheckpoints(MemberOptions options, MemberSeams seams, DataDirectory directory)
@@ -361,7 +370,7 @@ internal static class NodeStarter
         const long SharedCacheBytesMax = 64 * 1024 * 1024, SharesOfMemoryLimit = 8;
         var cacheBytes = options.InMemory ? 0 : options.ValueCacheBytes;
         var sharedBytes = Math.Min(SharedCacheBytesMax, (seams.MemoryLimitBytes ?? 0) / SharesOfMemoryLimit);
-        return new(directory.OpenSnapshots(), seams.State, cacheBytes, cacheBytes > 0 ? sharedBytes : 0);
+        return new(directory.OpenSnapshotsUnchanged(), seams.State, cacheBytes, cacheBytes > 0 ? sharedBytes : 0);
     }
 
     internal static ClusterConfig FirstConfig(IReadOnlyList<MemberInfo> members) =>
@@ -393,7 +402,7 @@ internal static class NodeStarter
             new StateRecovery(new CheckpointStore(snapshots, stateOptions, valueCacheBytes: 0), stepBytes).Load();
         try
         {
-            RequireFit(directory, log, snapshots, metadata);
+            RequireFit(directory, log.Recovered, snapshots, metadata);
             return (machine, metadata);
         }
         catch (DamageException)
@@ -404,11 +413,11 @@ internal static class NodeStarter
     }
 
     private static void RequireFit(
-        DataDirectory directory, GroupLog log, SnapshotDirectory snapshots, SnapshotMetadata? loaded)
+        DataDirectory directory, WalRecovered log, SnapshotDirectory snapshots, SnapshotMetadata? loaded)
     {
         try
         {
-            RequireNoGap(log.Recovered, loaded, directory);
+            RequireNoGap(log, loaded, directory);
         }
         catch (DamageException) when (snapshots.Unreadable is { } unreadable)
         {

@@ -26,6 +26,7 @@ internal sealed class StateRecovery(CheckpointStore store, int stepBytes, Action
             }
 
             logger.ConvertingSnapshot(newest.Last.Index);
+            store.Snapshots.RemoveUnfinished();
             using var import = new CheckpointImport(store.StateOptions);
             using (var stored = store.Open(newest.Last)!)
             {

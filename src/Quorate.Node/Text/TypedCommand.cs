@@ -70,10 +70,10 @@ public static class TypedCommand
     internal static string StepsToRescue(MemberOptions options)
     {
         var url = options.AdvertiseClientUrls is [var first, ..] ? Word(NodeUrl.ReplaceWildcard(first)) : NoUrl;
-        return "If it was only moved or unmounted, put it back and restart this member. If other members still have "
-            + "their data, use theirs, which may be newer: start them and replace this member, or run `quorate "
-            + "recover` if they are no majority. Otherwise this is the only copy, so save it before you stop the "
-            + $"member: `quorate snapshot save rescued.db --endpoints {url}`";
+        return "Save its data before you stop it, because even moved files may lack the last writes: "
+            + $"`quorate snapshot save rescued.db --endpoints {url}`. If other members still have their data, use "
+            + "theirs, which may be newer: start them and replace this member, or run `quorate recover` if they are "
+            + "no majority. Otherwise restore that snapshot";
     }
 
     private static string StepsToBeTaken(string command, MemberOptions options)

@@ -14,6 +14,7 @@ internal sealed class WalSalvage
     private LogIndex _committed;
     private ulong _lastComplete;
     private ulong? _tornAtStartup;
+    private ulong _savedFrame;
     private bool _isOutdated;
 
     /// <summary>Reads the WAL, and reports its damage.</summary>
@@ -42,6 +43,7 @@ internal sealed class WalSalvage
         }
 
         IsEndUnknown = frames.Count == 0 || source.LastHeld > Last || _isOutdated
+            || frames[^1].Header.Number < _savedFrame
             || (AtStartup is null && MayContinue(frames[^1], slot?.Number));
     }
 
@@ -133,8 +135,11 @@ internal sealed class WalSalvage
         }
 
         var overlay = Files.CreateOverlay();
-        var covered = SnapshotDirectory.PeekNewest(overlay, _source.SnapshotPath);
-        using var wal = Wal.Open(new WalOptions(), overlay, _source.WalPath, _source.Identity, covered);
+        var position = new WalPosition(overlay, _source.WalPath, _source.SnapshotPath, _source.Identity);
+        using var recovery = position.BeginRecovery();
+        _savedFrame = recovery.SavedFrame;
+        recovery.Read();
+        using var wal = Wal.Open(new WalOptions(), overlay, _source.WalPath, _source.Identity, recovery);
         AtStartup = wal.HasFrames ? wal.OpenGroup(GroupId.First).Recovered : null;
         foreach (var fact in wal.RecoveryFacts)
         {
@@ -162,8 +167,7 @@ internal sealed class WalSalvage
 
         // This stays set if the check throws.
         _isOutdated = true;
-        new WalPosition(overlay, _source.WalPath, _source.SnapshotPath, _source.Identity)
-            .Require(wal, _source.LastHeld);
+        position.Require(recovery, _source.LastHeld);
         _isOutdated = false;
     });
 

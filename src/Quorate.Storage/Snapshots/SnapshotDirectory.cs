@@ -24,6 +24,7 @@ public sealed class SnapshotDirectory
     private readonly List<SnapshotMetadata> _snapshots = [];
     private readonly List<(string Name, string Because, bool Stays)> _damaged = [];
     private readonly List<(LogIndex Last, ulong SegmentIdMax)> _unreadable = [];
+    private readonly Queue<string> _unfinished = new();
     private long _newestBytes;
     private int _writers;
 
@@ -38,6 +39,14 @@ public sealed class SnapshotDirectory
     public static SnapshotDirectory Open(IFileSystem files, string directory, LogIdentity identity)
     {
         ArgumentNullException.ThrowIfNull(files);
+        var snapshots = OpenUnchanged(files, directory, identity);
+        snapshots.RemoveUnfinished();
+        return snapshots;
+    }
+
+    /// <summary>Opens the snapshots, but leaves unfinished files until <see cref="RemoveUnfinished"/>.</summary>
+    internal static SnapshotDirectory OpenUnchanged(IFileSystem files, string directory, LogIdentity identity)
+    {
         files.CreateDirectory(directory);
 
         // The previous process may have been killed after renaming a snapshot but before syncing the directory. Sync it
@@ -231,6 +240,16 @@ public sealed class SnapshotDirectory
         }
     }
 
+    /// <summary>Removes the temporary files that a crash has left. Call it at startup, before any write.</summary>
+    internal void RemoveUnfinished()
+    {
+        while (_unfinished.TryDequeue(out var path))
+        {
+            Discard(path);
+            _facts.Add(new StorageFact.TempFileRemoved(path));
+        }
+    }
+
     /// <summary>Records a storage event, for <see cref="TakeFacts"/> to return.</summary>
     internal void Report(StorageFact fact) => _facts.Add(fact);
 
@@ -293,8 +312,7 @@ public sealed class SnapshotDirectory
         var path = PathOf(name);
         if (name.EndsWith(AtomicFile.TempExtension, StringComparison.Ordinal))
         {
-            Discard(path);
-            _facts.Add(new StorageFact.TempFileRemoved(path));
+            _unfinished.Enqueue(path);
         }
         else if (SnapshotFormat.LastOf(name) is not { } last)
         {

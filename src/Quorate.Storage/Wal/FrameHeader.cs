@@ -146,6 +146,19 @@ internal readonly record struct FrameHeader
         return header.Segment == owner.Id && header.Offset == at && header.Fits(segment.Length);
     }
 
+    /// <summary>Whether the bytes look like the header after <paramref name="end"/>, with one damaged field.</summary>
+    public static bool Resembles(ReadOnlySpan<byte> source, ChainEnd end)
+    {
+        if (source.Length < BytesOf(1) || end.Number == 0)
+        {
+            return false;
+        }
+
+        var header = Decode(source[..BytesOf(1)], BlockMin);
+        return header.PreviousHash == end.Hash
+            || (header.Number == end.Number + 1 && BinaryPrimitives.ReadUInt32LittleEndian(source) == Magic);
+    }
+
     /// <summary>Gets the bytes of a valid header, including its parts and checksum.</summary>
     private static bool TryHead(ReadOnlySpan<byte> source, uint crcStart, out ReadOnlySpan<byte> head)
     {

@@ -51,6 +51,14 @@ internal sealed class LogSegments(List<WalSegment> segments, FactList facts)
         }
     }
 
+    public WalSegment[] List()
+    {
+        lock (Gate)
+        {
+            return [.. segments];
+        }
+    }
+
     public void Add(LogStore store)
     {
         lock (Gate)

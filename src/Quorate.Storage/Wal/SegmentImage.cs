@@ -93,7 +93,7 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
             torn = torn < 0 ? place : torn;
         }
 
-        return new TailFinding(-1, 0, torn >= 0 ? torn : FirstRemains(from));
+        return new TailFinding(-1, 0, torn >= 0 ? torn : FirstRemains(from, end));
     }
 
     /// <summary>
@@ -159,10 +159,15 @@ internal sealed class SegmentImage(WalSegment segment, byte[] bytes, uint crcSta
     }
 
     // Finds the remains of an unfinished write: returns the offset of the first nonzero byte, or -1 if there is none.
-    // Always returns -1 for a recycled segment, where such bytes cannot be distinguished from old frames.
-    private int FirstRemains(int from)
+    // A recycled segment is full of old frames, so there it finds only a damaged header of the next frame.
+    private int FirstRemains(int from, ChainEnd end)
     {
-        var at = Segment.Recycled ? -1 : bytes.AsSpan(from).IndexOfAnyExcept((byte)0);
+        if (Segment.Recycled)
+        {
+            return FrameHeader.Resembles(bytes.AsSpan(from), end) ? from : -1;
+        }
+
+        var at = bytes.AsSpan(from).IndexOfAnyExcept((byte)0);
         return at < 0 ? -1 : from + at;
     }
 }

@@ -91,6 +91,14 @@ internal sealed class SegmentMaker : IDisposable
 
     private string TempPath => PathOf(_nextId) + AtomicFile.TempExtension;
 
+    public WalSegment[] ListPrepared()
+    {
+        lock (_gate)
+        {
+            return [.. _prepared];
+        }
+    }
+
     /// <summary>
     /// Takes the next segment if two copies of a frame of this size fit in it. Otherwise it requests a larger one and
     /// returns null. Every frame needs space for a second copy, because recovery duplicates the last frame.
@@ -99,7 +107,7 @@ internal sealed class SegmentMaker : IDisposable
     {
         lock (_gate)
         {
-            if (!_unfitLeaves && _prepared.TryPeek(out var next) && next.Length >= LengthFor(frameBytes, next.Block))
+            if (!_unfitLeaves && _prepared.TryPeek(out var next) && CanHold(next, frameBytes))
             {
                 // Checkpoints hard-link WAL files only to reuse the values in them, and this one has none yet.
                 (_waitingBytes, next.MayBeLinked) = (0, false);
@@ -194,7 +202,7 @@ internal sealed class SegmentMaker : IDisposable
         {
             var ahead = ShedsPrepared && _waitingBytes == 0 ? 0 : GrowthBytesMax is null ? _options.SegmentsAhead : 1;
             if (_prepared.TryPeek(out var next)
-                && (next.Length < LengthFor(_waitingBytes, next.Block) || (ShedsPrepared && _prepared.Count > ahead)))
+                && (!CanHold(next, _waitingBytes) || (ShedsPrepared && _prepared.Count > ahead)))
             {
                 // The caller will delete this WAL segment. The writer must never skip a segment that still exists, so
                 // block it from taking the next one until the deletion is durable.
@@ -215,6 +223,9 @@ internal sealed class SegmentMaker : IDisposable
                 : Math.Max(_options.SegmentBytes, LengthFor(_waitingBytes, _options.Block));
         }
     }
+
+    private static bool CanHold(WalSegment segment, int frameBytes) =>
+        !segment.IsDamaged && segment.Length >= LengthFor(frameBytes, segment.Block);
 
     private static int LengthFor(int frameBytes, int block) =>
         checked(block + (2 * ((frameBytes + block - 1) / block * block)));

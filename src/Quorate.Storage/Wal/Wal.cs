@@ -42,7 +42,7 @@ public sealed class Wal : IDisposable
         _position = Math.Max(log.Position, _segment.FirstFrame);
         _end = log.End;
         _postponed = log.Postponed;
-        RecoveredFrame = log.End.Number;
+        HasFrames = log.End.Number > 0;
         RecoveryFacts = log.Facts;
         foreach (var group in log.Groups)
         {
@@ -54,7 +54,7 @@ public sealed class Wal : IDisposable
     /// Whether recovery found any frame. A frame is written when a log is created, so an existing log without frames
     /// has lost its data.
     /// </summary>
-    public bool HasFrames => RecoveredFrame > 0;
+    public bool HasFrames { get; }
 
     /// <summary>The events that occurred during recovery.</summary>
     public IReadOnlyList<StorageFact> RecoveryFacts { get; }
@@ -95,39 +95,36 @@ public sealed class Wal : IDisposable
     /// <summary>The size of all frames written since the log was opened. Thread-safe.</summary>
     internal long WrittenBytes => Volatile.Read(ref _writtenBytes);
 
-    /// <summary>The number of the last frame that recovery found.</summary>
-    internal ulong RecoveredFrame { get; }
-
     /// <summary>The number of the last frame made durable since the log was opened, or 0. Thread-safe.</summary>
     internal ulong WrittenFrame => Volatile.Read(ref _writtenFrame);
 
     /// <summary>Opens and recovers the log in a directory, or creates one if there is none. This call blocks.</summary>
     /// <exception cref="DamageException">Acknowledged data is damaged or cannot be read.</exception>
     /// <exception cref="IdentityException">The data belongs to another node or has an unsupported format.</exception>
-    public static Wal Open(WalOptions options, IFileSystem files, string directory, LogIdentity identity) =>
-        Open(options, files, directory, identity, covered: LogIndex.Zero);
+    public static Wal Open(WalOptions options, IFileSystem files, string directory, LogIdentity identity)
+    {
+        ArgumentNullException.ThrowIfNull(files);
+        Validate(options);
+        files.CreateDirectory(directory);
+        using var recovery = new WalRecovery(files, directory, identity);
+        recovery.Read();
+        return Open(options, files, directory, identity, recovery);
+    }
 
     /// <summary>
-    /// Opens the log, and skips damage that affects only entries up to <paramref name="covered"/>. Before it runs the
-    /// background work, the caller must have loaded a snapshot that reaches <see cref="WalRecovered.SnapshotNeeded"/>.
+    /// Opens a log that has been read. Before it runs the background work, the caller must have loaded a snapshot that
+    /// reaches <see cref="WalRecovered.SnapshotNeeded"/>.
     /// </summary>
     internal static Wal Open(
-        WalOptions options, IFileSystem files, string directory, LogIdentity identity, LogIndex covered)
+        WalOptions options, IFileSystem files, string directory, LogIdentity identity, WalRecovery recovery)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(files);
-        if (options.Validate() is { Count: > 0 } faults)
-        {
-            throw new ArgumentException(string.Join("; ", faults), nameof(options));
-        }
-
-        files.CreateDirectory(directory);
+        Validate(options);
         if (files is RealFileSystem)
         {
             CopyOnWrite.Disable(directory);
         }
 
-        var log = Recover(files, directory, identity, covered) ?? CreateEmpty(files, directory, identity);
+        var log = recovery.Complete() ?? CreateEmpty(files, directory, identity);
         var facts = new FactList();
         var segments = new LogSegments(log.Live, facts);
         var newest = log.Prepared.Concat(log.Live).Select(segment => segment.Id).DefaultIfEmpty().Max();
@@ -148,15 +145,8 @@ public sealed class Wal : IDisposable
     /// <exception cref="StorageException">The remaining files cannot be read either.</exception>
     public static LogRemains? ReadRemains(IFileSystem files, string directory, LogIdentity identity, GroupId group)
     {
-        var recovery = new WalRecovery(files, directory, identity);
-        try
-        {
-            return recovery.ReadRemains(group);
-        }
-        finally
-        {
-            recovery.Abandon();
-        }
+        using var recovery = new WalRecovery(files, directory, identity);
+        return recovery.ReadRemains(group);
     }
 
     /// <summary>
@@ -308,6 +298,21 @@ public sealed class Wal : IDisposable
         return Array.Find([_slots.File, newest], static file => file is RealFile { IsUnlinked: true })?.Path;
     }
 
+    /// <summary>
+    /// Marks the segments whose files were deleted or replaced as damaged. A checkpoint then makes an older one
+    /// unnecessary, and a preallocated one is created again. Background thread only.
+    /// </summary>
+    internal void MarkUnlinkedSegments()
+    {
+        foreach (var segment in _maker.ListPrepared().Concat(_segments.List()))
+        {
+            if (segment.File is RealFile { IsUnlinked: true } file)
+            {
+                _segments.Damaged(segment, new DamageException(file.Path, 0, "the file was deleted or replaced"));
+            }
+        }
+    }
+
     /// <summary>Returns the storage events since the last call.</summary>
     public IReadOnlyList<StorageFact> TakeFacts() => _facts.Take();
 
@@ -319,17 +324,12 @@ public sealed class Wal : IDisposable
         _segments.Close();
     }
 
-    private static RecoveredLog? Recover(IFileSystem files, string directory, LogIdentity identity, LogIndex covered)
+    private static void Validate(WalOptions options)
     {
-        var recovery = new WalRecovery(files, directory, identity) { Covered = covered };
-        try
+        ArgumentNullException.ThrowIfNull(options);
+        if (options.Validate() is { Count: > 0 } faults)
         {
-            return recovery.Run();
-        }
-        catch (StorageException)
-        {
-            recovery.Abandon();
-            throw;
+            throw new ArgumentException(string.Join("; ", faults), nameof(options));
         }
     }
 

@@ -32,7 +32,7 @@ internal sealed class RecoveredLog
 /// docs/format/wal.md for the rules. It changes nothing until the log is validated, and is safe to repeat after a crash
 /// at any point.
 /// </summary>
-internal sealed partial class WalRecovery(IFileSystem files, string directory, LogIdentity identity)
+internal sealed partial class WalRecovery(IFileSystem files, string directory, LogIdentity identity) : IDisposable
 {
     private readonly List<StorageFact> _facts = [];
     private readonly List<WalSegment> _segments = [];
@@ -40,6 +40,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     private readonly uint _crcStart = identity.CrcStart();
 
     private WalReplay _replay = new();
+    private StateSlots? _slots;
     private ChainEnd _end;
     private int _position;
     private int _current;
@@ -51,15 +52,24 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     // Set if the replayed log contradicts the slots file. That is harmless in a stale file that is skipped later.
     private DamageException? _slotConflict;
 
-    /// <summary>Recovers the log. Returns null if there is no log yet.</summary>
-    public RecoveredLog? Run()
+    /// <summary>The number of the last valid frame; 0 if there is none.</summary>
+    public ulong LastFrame => _end.Number;
+
+    /// <summary>The first group's log, as far as it has been read.</summary>
+    public WalRecovered FirstGroup =>
+        _replay.Groups.FirstOrDefault(static group => group.Id == GroupId.First)?.ToRecovered() ?? new();
+
+    /// <summary>A frame that <see cref="WalPosition"/> records as durable; 0 if there is none.</summary>
+    public ulong SavedFrame { get; init; }
+
+    /// <summary>Reads and validates the log. Changes no file.</summary>
+    public void Read()
     {
         var names = TakeInventory();
         var hasSlots = names.Contains(StateSlots.Name);
         if (_segments.Count == 0 && !hasSlots)
         {
-            RemoveUnfinished();
-            return null;
+            return;
         }
 
         var path = Path.Join(directory, StateSlots.Name);
@@ -68,18 +78,29 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
             throw new DamageException(path, 0, "the file is missing, although log segments exist");
         }
 
-        var slots = StateSlots.Open(files, directory, identity);
-        if (slots.IsOneBad)
+        _slots = StateSlots.Open(files, directory, identity);
+        if (_slots.IsOneBad)
         {
             _facts.Add(new StorageFact.SlotBad(path));
         }
 
-        var tail = FollowChain(slots.Newest);
-        RequireSkippedIsCovered(slots.Newest);
-        ValidateTail(tail, slots.Newest);
+        var tail = FollowChain(_slots.Newest);
+        RequireSkippedIsCovered(_slots.Newest);
+        ValidateTail(tail, _slots.Newest);
+    }
+
+    /// <summary>
+    /// Makes the log durable after <see cref="Read"/>, and hands its files to the caller. Returns null if there is no
+    /// log yet.
+    /// </summary>
+    public RecoveredLog? Complete()
+    {
         SyncLaterSegments();
         RemoveUnfinished();
-        return Result(slots, ProveDurable(slots));
+        var log = _slots is null ? null : Result(_slots, ProveDurable(_slots));
+        _segments.Clear();
+        _slots = null;
+        return log;
     }
 
     /// <summary>
@@ -106,8 +127,12 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
             config);
     }
 
-    /// <summary>Closes the opened segments after a failed recovery.</summary>
-    public void Abandon() => _segments.ForEach(segment => segment.Dispose());
+    /// <summary>Closes the files, unless recovery was completed.</summary>
+    public void Dispose()
+    {
+        _segments.ForEach(static segment => segment.Dispose());
+        _slots?.Dispose();
+    }
 
     // Reads the whole log. Returns true if it is intact and ends with the frame that `slot` records as durable.
     private bool TryReadAll(SlotState slot)
@@ -115,7 +140,7 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
         try
         {
             TakeInventory();
-            return FollowChain(slot).Kind != TailKind.LaterFrame && slot.Number == _end.Number;
+            return FollowChain(slot).Kind == TailKind.Nothing && slot.Number == _end.Number;
         }
         catch (DamageException)
         {
@@ -296,6 +321,8 @@ internal sealed partial class WalRecovery(IFileSystem files, string directory, L
     {
         switch (ClassifyEnd(tail.Kind, slotIsLater: slot.Number > _end.Number))
         {
+            case LogEnd.Torn when SavedFrame == _end.Number + 1:
+                throw MissingFrame($"{WalPosition.FileName} records it as durable");
             case LogEnd.Torn:
                 _facts.Add(new StorageFact.WalTailCut(tail.Path, tail.Offset, _end.Number + 1));
                 break;

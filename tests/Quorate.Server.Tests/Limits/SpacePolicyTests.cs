@@ -142,7 +142,7 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
     [Fact]
     public void Mass_delete_begins_where_an_undo_would_first_restore_more_than_the_limit()
     {
-        const int KeyBytes = 2 * (80 + 2);
+        var keyBytes = 2 * Mvcc.Record.CostOf(keyLength: 2, valueLength: 0);
         var random = new Random(1);
         Dictionary<int, long> live = [];
         List<(long Created, long Deleted)> gone = [];
@@ -167,7 +167,7 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
             var upTo = random.Next(500);
             var expected = gone.Select(static one => (long?)one.Deleted).FirstOrDefault(
                 at => at <= upTo && gone.Count(one => one.Created < at && one.Deleted >= at) > keys);
-            Assert.Equal(expected, MassDeletes.FindStart(view, from: 1, upTo, keys * KeyBytes, static _ => true));
+            Assert.Equal(expected, MassDeletes.FindStart(view, from: 1, upTo, keys * keyBytes, static _ => true));
         }
     }
 

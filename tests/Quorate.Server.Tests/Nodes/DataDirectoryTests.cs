@@ -68,6 +68,55 @@ public sealed class DataDirectoryTests
     }
 
     [TheoryNeeding(Needs.Linux)]
+    [InlineData("older WAL")]
+    [InlineData("preallocated WAL")]
+    [InlineData("values")]
+    public async Task Deleting_one_file_loses_nothing_at_the_next_restart(string which)
+    {
+        await using var node = new RunningNode { ScrubRest = TimeSpan.FromHours(1), SnapshotCount = 10 };
+        var snapshots = PathOf(node, "snapshots");
+        await node.StartAsync();
+        await PutAsync(node, count: 25);
+        await Wait.UntilAsync(() => Directory.GetFiles(snapshots, "*.snap").Length > 0);
+        await node.StopAsync();
+        node.SnapshotCount = 100_000;
+        await node.StartAsync();
+        await FillWalAsync(segments: 1);
+        var known = Directory.GetFiles(snapshots, "*.snap");
+        var wal = Directory.GetFiles(PathOf(node, "wal"), "*.wal");
+
+        File.Delete(which switch
+        {
+            "older WAL" => wal.Min()!,
+            "preallocated WAL" => wal.Max()!,
+            _ => Directory.GetFiles(snapshots, "*.seg").Min()!,
+        });
+
+        await Wait.UntilAsync(() => node.Server.Member.Status().Damage is not null);
+        await (which == "preallocated WAL"
+            ? FillWalAsync(segments: 3)
+            : Wait.UntilAsync(() => Directory.GetFiles(snapshots, "*.snap").Except(known).Any()));
+        var revision = node.Server.Member.Status().Revision;
+        await node.StopAsync();
+        await node.StartAsync();
+        Assert.Equal("""{"k0":"v"}""", (await node.GetAsync("/key/k0?wait=1m")).Text);
+        Assert.Equal(revision, node.Server.Member.Status().Revision);
+
+        async Task FillWalAsync(int segments)
+        {
+            const int PutsPerSegment = 16;
+            await using var client = new QuorateClient(node.ClientUrl);
+            for (var left = segments * PutsPerSegment; left > 0; left--)
+            {
+                await client.Kv.PutAsync("large", new string('v', node.MemberOptions.SegmentBytes / PutsPerSegment));
+            }
+
+            // The next segments are preallocated in the background.
+            await Wait.UntilAsync(() => Directory.GetFiles(PathOf(node, "wal"), "*.wal").Length >= 4);
+        }
+    }
+
+    [TheoryNeeding(Needs.Linux)]
     [InlineData(0)]
     [InlineData(1)]
     public async Task Cluster_continues_without_a_leader_or_follower_whose_directory_is_deleted(int victim)
@@ -126,8 +175,12 @@ public sealed class DataDirectoryTests
                 await File.WriteAllBytesAsync(positionFile, oldPosition);
             }
 
+            await File.WriteAllTextAsync(PathOf(node, "snapshots", "unfinished.tmp"), "");
+            var before = ListFiles(data);
+
             var fault = await Assert.ThrowsAsync<StorageException>(node.StartAsync);
 
+            Assert.Equal(before, ListFiles(data));
             Assert.Contains("is outdated", fault.Message);
             using (var salvage = new SalvageRun(new RealFileSystem(), data, generation: null))
             {
@@ -151,6 +204,12 @@ public sealed class DataDirectoryTests
             await RunningNode.DisposeAllAsync(nodes);
         }
     }
+
+    private static List<(string, DateTime)> ListFiles(string folder) =>
+    [
+        .. Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+            .Select(static path => (path, File.GetLastWriteTimeUtc(path))),
+    ];
 
     private static string PathOf(RunningNode node, params string[] names) =>
         Path.Join([node.MemberOptions.DataDirectory, .. names]);

@@ -99,8 +99,8 @@ public sealed class SnapshotTests
         var facts = Open().TakeFacts().Select(fact => fact.ToString());
 
         Assert.Equal(
-            [$"unfinished {Path}/0000000000000003-0000000000000001.snap.1.tmp removed",
-             $"ignored unknown file {Path}/notes.txt"],
+            [$"ignored unknown file {Path}/notes.txt",
+             $"unfinished {Path}/0000000000000003-0000000000000001.snap.1.tmp removed"],
             facts.Select(static fact => Slashes($"{fact}")));
     }
 

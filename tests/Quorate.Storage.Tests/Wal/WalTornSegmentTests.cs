@@ -38,7 +38,7 @@ public sealed class WalTornSegmentTests
         }
 
         var torn = log.Begin().Add(20, 1, payloadLength: 2000).Frame();
-        torn.File.Write(torn.Offset, torn.Buffers[0].Span[..32]);
+        torn.File.Write(torn.Offset, torn.Buffers[0].Span[..24]);
         log.Disk.Kill();
 
         log.ReopenAndCheck();
