@@ -45,7 +45,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        var (place, places) = PlaceAmongVoters(without: _gone);
+        var (place, places) = PlaceAmongVoters(_self, without: _gone);
         _timer.Hasten(place, places, _lostElectionTicks);
     }
 
@@ -53,8 +53,9 @@ public sealed partial class RaftCore
     {
         if (_options.StaggersElections && IsVoter)
         {
-            var (place, places) = PlaceAmongVoters(without: Leader);
-            _timer.Stagger(place, places);
+            var (place, places) = PlaceAmongVoters(_self, without: Leader);
+            var first = _options.RotatesElections ? PlaceAmongVoters(Leader, without: Leader).Place : 0;
+            _timer.Stagger((place - first + places) % places, places);
         }
         else
         {
@@ -62,12 +63,12 @@ public sealed partial class RaftCore
         }
     }
 
-    private (int Place, int Places) PlaceAmongVoters(NodeId without)
+    private (int Place, int Places) PlaceAmongVoters(NodeId member, NodeId without)
     {
         var (place, places) = (0, 0);
         foreach (var voter in _log.Config.AllVoters())
         {
-            place += voter.CompareTo(_self) < 0 && voter != without ? 1 : 0;
+            place += voter.CompareTo(member) < 0 && voter != without ? 1 : 0;
             places += voter != without ? 1 : 0;
         }
 

@@ -25,6 +25,12 @@ public sealed class RaftOptions
     /// </summary>
     public bool StaggersElections { get; init; }
 
+    /// <summary>
+    /// Whether the staggered order starts after the leader's id instead of at the lowest, so that two members that
+    /// cannot replicate do not keep succeeding each other. Scenario files depend on the fixed order.
+    /// </summary>
+    internal bool RotatesElections { get; init; }
+
     /// <summary>Ticks from one heartbeat to the next. Default 10.</summary>
     public int HeartbeatTicks { get; init; } = 10;
 

@@ -139,6 +139,24 @@ public sealed class PartialFailureTests : IDisposable
         }
     }
 
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Healthy_majority_takes_over_from_two_members_behind_one_MTU_fault(ulong seed)
+    {
+        var first = Start(seed: 2);
+        var byId = _all.OrderBy(at => _cluster[at].Self).ToArray();
+        int[] site = [byId[0], byId[seed]];
+        _ = _cluster[first].Core.TransferLeadership(_cluster[site[0]].Self);
+        _cluster.RunFor(ms: 2000);
+        Assert.Equal(site[0], Leader);
+
+        _cluster.Network.LimitPackets((from, to) => site.Contains(from) != site.Contains(to) ? 1400 : int.MaxValue);
+        _cluster.Put(site[0], Large);
+
+        _cluster.RunUntil(() => Leader is not -1 && !site.Contains(Leader));
+        AssertWrites(Large, [.. _all.Except(site)]);
+    }
+
     [Fact]
     public void Leader_stays_and_serves_reads_if_the_others_are_no_quorum()
     {

@@ -426,6 +426,7 @@ public sealed class MemberOptions
         ElectionTicksMax = ElectionTimeoutMax is { } longest ? Ticks(longest) : 0,
         HastensFirstElection = HastensFirstElection,
         StaggersElections = StaggersElections,
+        RotatesElections = true,
         HeartbeatTicks = HeartbeatTicks,
         InflightMessagesMax = AppendsInFlightMax,
         UnpersistedBytesMax = UnpersistedBytesMax,

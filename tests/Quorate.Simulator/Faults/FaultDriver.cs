@@ -215,7 +215,7 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
                 cluster.Network.ResetAny();
                 break;
             case FaultKind.LargePacketsLost:
-                DropLargePackets(node.Host);
+                DropLargePackets();
                 break;
             case FaultKind.ConnectionStalled when cluster.Network.Connections.Count > 0:
                 cluster.Table.Count(kind);
@@ -265,12 +265,15 @@ internal sealed class FaultDriver(SimCluster cluster, SimRandom random, Workload
     }
 
     // The limit is below a real MTU, because the clients' values are small. It lasts for several reconnections.
-    private void DropLargePackets(int host)
+    private void DropLargePackets()
     {
         cluster.Table.Count(FaultKind.LargePacketsLost);
         var (bytesMax, isEverywhere) = (random.Between(400, 1400), random.Chance(0.2));
+        var hosts = Enumerable.Range(0, Plan.Machines).ToArray();
+        random.Shuffle(hosts);
+        var site = hosts[..(1 + random.Below(Math.Max(1, (Plan.Machines - 1) / 2)))];
         cluster.Network.LimitPackets(
-            (from, to) => isEverywhere || from == host || to == host ? bytesMax : int.MaxValue);
+            (from, to) => isEverywhere || site.Contains(from) != site.Contains(to) ? bytesMax : int.MaxValue);
         After(random.Between(1_000_000, 15_000_000), () => cluster.Network.LimitPackets(null));
     }
 
