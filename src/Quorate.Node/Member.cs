@@ -101,7 +101,7 @@ public sealed partial class Member : IDisposable
     internal CatchUp CatchUp => _catchUp.Current;
 
     /// <inheritdoc cref="IHostedMember.HasLeft"/>
-    internal bool HasLeft => _group.MembershipState.HasLeft;
+    internal bool HasLeft => _group.MembershipState.HasLeft || _process.Hub.Conflict is not null;
 
     /// <inheritdoc cref="IHostedMember.DiskStall"/>
     internal DiskStall DiskStall => HasLeft ? DiskStall.None : _group.HealthMonitor.Stalls.Stall;
@@ -273,6 +273,7 @@ public sealed partial class Member : IDisposable
                 : [.. view.Alarms.Alarms.Union([new Alarm(Self.Value, AlarmKind.Corrupt)])],
             Corruption = Corruption,
             IsCorrupt = Corruption is not null || view.Alarms.StopsWrites,
+            Conflict = _process.Hub.Conflict,
             MissingPath = _process.Files.Missing,
             Stalls = raft.Leader == NodeId.None ? StallReport.None : _group.HealthMonitor.Progress.Current,
             IsShortOfRoom = _group.IsShortOfSpace,

@@ -89,6 +89,9 @@ internal sealed class MemberProcess : IDisposable
 
     public DirectoryMonitor Files { get; }
 
+    private bool BootstrapsByDefault =>
+        !Options.StartsUnconfigured && (Options.InitialCluster.Count == 0 || Options.InitialClusterIsAssumed);
+
     /// <summary>Deletes the files that were set aside as damaged, if a leader's snapshot needs their space.</summary>
     public void FreeSpaceFor(long snapshotBytes)
     {
@@ -135,6 +138,7 @@ internal sealed class MemberProcess : IDisposable
         ],
         Stopwatch = Seams.Stopwatch,
         ClusterClock = ClusterClock,
+        WipedNodeGuard = BootstrapsByDefault ? new(Options, () => membership.WasEmpty, Logger) : null,
         BootstrapToken = _directory.Identity.Token,
         Members = () => membership.Roster.Members,
         KnownDirectory = membership.DirectoryOf,

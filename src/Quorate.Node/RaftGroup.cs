@@ -117,7 +117,8 @@ internal sealed class RaftGroup : IDisposable
                 IsReclaimingDisk = () => Apply.IsReclaimingDisk,
             },
             Stalls = new DiskStallDetector(
-                _context, Status, () => (process.Log.Syncs, process.Log.WritingBytes, process.Log.NoSpace)),
+                _context, Status,
+                () => (process.Log.Syncs, process.Log.IsPending, process.Log.WritingBytes, process.Log.NoSpace)),
             Progress = new StallDetector(_context, view, Status, link, process.Logger),
             Preference = new LeaderPreference(_context, view, Status, link, process.Logger),
             Withdraw = isCorrupt =>

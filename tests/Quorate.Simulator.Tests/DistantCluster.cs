@@ -10,6 +10,7 @@ internal sealed class DistantCluster : IDisposable
     private const int DeadlineTicks = 6000;
     private static readonly Site Machine = new("", RoundTripUs: 0, SyncUs: 1000, Megabits: int.MaxValue);
     private readonly EventQueue _events = new();
+    private readonly List<TimedMachine> _machines;
     private readonly List<NodeHost> _hosts;
 
     public DistantCluster(
@@ -22,12 +23,13 @@ internal sealed class DistantCluster : IDisposable
         };
         StartMember[] list =
             [.. Enumerable.Range(0, members).Select(n => new StartMember($"n{n}", [SimNode.UrlOf(n)]))];
-        _hosts = [.. list.Select(self => new TimedMachine(Machine, Network, new MemberOptions
+        _machines = [.. list.Select(self => new TimedMachine(Machine, Network, new MemberOptions
         {
             Name = self.Name, DataDirectory = "/data", InitialCluster = list, SegmentBytes = 1 << 20,
             SnapshotCount = snapshotCount, KeepEntries = 0, EntryCacheBytes = 1 << 20,
             LeaderPriority = self == list[0] ? priority : 0,
-        }).Host)];
+        }))];
+        _hosts = _machines.ConvertAll(static machine => machine.Host);
         RunFor(ms: priority == 0 ? 10_000 : 20_000);
         Leader = _hosts.FindIndex(static host => host.Member.Raft.Role == RaftRole.Leader);
         Follower = (Leader + 1) % members;
@@ -41,6 +43,8 @@ internal sealed class DistantCluster : IDisposable
     public int Follower { get; }
 
     public Member this[int number] => _hosts[number].Member;
+
+    public void HangDisk(int at, int ms) => _machines[at].DiskHangsUntilUs = _events.Now + (1000L * ms);
 
     public Request Put(int at, int bytes = 10)
     {

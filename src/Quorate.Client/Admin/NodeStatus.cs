@@ -196,7 +196,7 @@ public sealed class StalledMemberStatus
     [JsonPropertyName("id")]
     public string? Name { get; init; }
 
-    /// <summary>The likely cause: <c>link</c>, <c>forwarding</c>, <c>disk</c>, or else <c>behind</c>.</summary>
+    /// <summary>The likely cause: <c>link</c>, <c>forwarding</c>, <c>disk</c>, <c>slow</c> or <c>behind</c>.</summary>
     public string? Cause { get; init; }
 
     /// <summary>What is wrong and what to check, to follow the name in a sentence.</summary>

@@ -4,19 +4,21 @@ namespace Quorate.Node;
 
 /// <summary>Detects that WAL writes hang. Owned by the node loop; see docs/concepts/streams.md.</summary>
 internal sealed class DiskStallDetector(
-    GroupContext context, StatusPublisher status, Func<(long Syncs, long WritingBytes, bool NoSpace)> readLog)
+    GroupContext context, StatusPublisher status,
+    Func<(long Syncs, bool IsPending, long WritingBytes, bool NoSpace)> readLog)
 {
     // A large write gets another election timeout for each block of this size.
     private const long BytesPerTimeout = 16 * 1024 * 1024;
 
     private long _syncs;
     private long _flowedAt;
+    private bool _wasFull;
     private volatile DiskStall _stall;
 
     /// <summary>Whether the disk is full, or has completed no pending write for half an election timeout.</summary>
     public bool IsBlocked { get; private set; }
 
-    /// <summary>How many ticks the pending write has taken; a large one is scaled down.</summary>
+    /// <summary>How many ticks the pending write has waited, also for space; a large one is scaled down.</summary>
     public long WaitingTicks { get; private set; }
 
     /// <summary>Whether the cluster continues without this member because its disk hangs. Thread-safe.</summary>
@@ -27,8 +29,8 @@ internal sealed class DiskStallDetector(
     public void Tick(Vitals? leader)
     {
         var (raft, log) = (status.Raft, readLog());
-        var isWaiting = !log.NoSpace && log.Syncs == _syncs
-            && (log.WritingBytes > 0 || raft.Persisted < raft.Last.Index);
+        var isWaiting = log.IsPending && log.Syncs == _syncs && log.NoSpace == _wasFull;
+        _wasFull = log.NoSpace;
         (_syncs, _flowedAt) = (log.Syncs, isWaiting ? _flowedAt : context.Clock.Now);
         var waitingTicks = context.Clock.Now - _flowedAt;
         WaitingTicks = waitingTicks / (1 + (log.WritingBytes / BytesPerTimeout));
@@ -37,7 +39,7 @@ internal sealed class DiskStallDetector(
         // If the leader's disk hangs too, as when members share a disk, there is no better member for clients.
         var isLeftBehind = leader is not (null or { Candidacy.IsYielding: true })
             && LogIndex.Max(leader.Applied.Index, raft.Commit) > raft.Persisted;
-        _stall = !isWaiting || !IsBlocked || !isLeftBehind ? DiskStall.None
+        _stall = log.NoSpace || !IsBlocked || !isLeftBehind ? DiskStall.None
             : WaitingTicks < context.Options.ElectionTicks ? DiskStall.Brief
             : DiskStall.Lasting;
     }

@@ -12,15 +12,21 @@ internal sealed class FollowerProgress(int silenceTicks)
     // Data from the follower is not sent again, so only its clients' retries can show that the fault is still there.
     private const int RememberedSilences = 5;
 
+    private readonly LagTimer _lag = new(StallDetector.PatienceTicks(silenceTicks));
     private LinkFailures _seen;
     private int _lost, _timeouts;
-    private LogIndex _match, _goal;
-    private long _movedAt, _goalSetAt, _timedOutAt;
-    private bool _wasSlow;
+    private LogIndex _match;
+    private long _movedAt, _timedOutAt;
 
     /// <summary>Starts over, because the follower has not responded or this member has just become leader.</summary>
-    public void Reset(LinkFailures failures, long now) =>
-        (_seen, _lost, _timeouts, _goal, _wasSlow, _movedAt, _goalSetAt) = (failures, 0, 0, default, false, now, now);
+    public void Reset(LinkFailures failures, long now)
+    {
+        _seen = failures;
+        _lost = 0;
+        _timeouts = 0;
+        _movedAt = now;
+        _lag.Reset(now);
+    }
 
     /// <summary>Returns why the follower is stalled, or null.</summary>
     public StallCause? Update(in FollowerStatus follower, RaftStatus leader, LinkFailures failures, long now)
@@ -38,17 +44,11 @@ internal sealed class FollowerProgress(int silenceTicks)
         }
 
         _seen = failures;
-        var isSlow = now - _goalSetAt >= StallDetector.PatienceTicks(silenceTicks);
-        if (follower.Match >= _goal)
-        {
-            (_wasSlow, _goal, _goalSetAt) = (isSlow && follower.Match < leader.Commit, leader.Commit, now);
-            isSlow = false;
-        }
-
+        var isBehind = _lag.Update(follower.Match, leader.Commit, now);
         var (waited, timesOut) = (now - _movedAt, _timeouts >= FailuresMin);
         return (_lost >= FailuresMin && waited >= silenceTicks) || (timesOut && waited >= 2 * silenceTicks)
             ? StallCause.Link
-            : (isSlow || _wasSlow) && !follower.IsLearner ? StallCause.Behind
+            : isBehind && !follower.IsLearner ? StallCause.Behind
             : timesOut ? StallCause.Forwarding
             : null;
     }

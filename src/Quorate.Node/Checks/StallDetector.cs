@@ -22,6 +22,9 @@ internal sealed class StallDetector(
     private readonly int _electionTicks = context.Options.ElectionTicks;
     private readonly int _silenceTicks = PeerHubOptions.SilenceTicksFor(context.Options.ElectionTicks);
     private readonly List<(NodeId Id, Term Term, FollowerProgress Progress)> _followers = [];
+
+    // Its limit is longer than PatienceTicks, so that a follower whose disk hangs reports that first.
+    private readonly LagTimer _commitLag = new(2 * PeerHubOptions.SilenceTicksFor(context.Options.ElectionTicks));
     private StallReport _own = StallReport.None, _reported = StallReport.None;
     private volatile StallReport _current = StallReport.None;
     private volatile bool _isCutOff;
@@ -80,9 +83,16 @@ internal sealed class StallDetector(
         _nextTick = Now + context.Options.HeartbeatTicks;
         var raft = status.Raft;
         var leads = core.Leader == context.Self && raft.Role == RaftRole.Leader;
-        List<StalledMember> stalled =
-            diskTicks >= PatienceTicks(_silenceTicks) ? [new(context.Self, StallCause.Disk)] : [];
-        var own = leads ? CheckFollowers(raft, stalled, vitalsOf) : new StallReport(stalled, BlocksQuorum: false);
+        var isDiskStalled = diskTicks >= PatienceTicks(_silenceTicks);
+        var own = leads
+            ? CheckCluster(raft, isDiskStalled, vitalsOf)
+            : new StallReport(isDiskStalled ? [new(context.Self, StallCause.Disk)] : [], BlocksQuorum: false);
+        if (!leads || own is { BlocksQuorum: true, IsSlow: false })
+        {
+            // The delay that a stalled member causes must not be blamed on another once it has recovered.
+            _commitLag.Reset(Now);
+        }
+
         if (!own.Equals(_own))
         {
             LogChanges(own, leads);
@@ -99,27 +109,31 @@ internal sealed class StallDetector(
         }
     }
 
-    private StallReport CheckFollowers(RaftStatus raft, List<StalledMember> stalled, Func<NodeId, Vitals?> vitalsOf)
+    private StallReport CheckCluster(RaftStatus raft, bool isDiskStalled, Func<NodeId, Vitals?> vitalsOf)
     {
         _followers.RemoveAll(known => known.Term != raft.HardState.Term || !raft.Config.Contains(known.Id));
+
+        // The last entry does not count, because a large one may take long without delaying any other.
+        var isCommitLate = _commitLag.Update(raft.Commit, raft.Last.Index.Previous, Now);
+        List<MemberFacts> members = [new(context.Self) { CannotStore = isDiskStalled }];
         foreach (var follower in raft.Followers)
         {
-            if (CheckFollower(follower, raft, vitalsOf(follower.Id)) is { } cause)
+            var progress = CheckFollower(follower, raft);
+            if (Responds(follower))
             {
-                stalled.Add(new StalledMember(follower.Id, cause));
+                members.Add(new MemberFacts(follower.Id)
+                {
+                    CannotStore = vitalsOf(follower.Id)?.Stalls.CauseOf(follower.Id) == StallCause.Disk,
+                    Progress = progress,
+                    DelaysCommit = isCommitLate && follower.Match < _commitLag.Goal,
+                });
             }
         }
 
-        return stalled.Count == 0 ? StallReport.None : new StallReport(
-            stalled, stalled.Exists(Blocks) && !ClusterVitals.IsQuorum(raft.Config, Counts));
-
-        bool Counts(NodeId id) =>
-            (id == context.Self || Responds(raft, id)) && !stalled.Exists(one => one.Id == id && Blocks(one));
-
-        static bool Blocks(StalledMember member) => member.Cause != StallCause.Forwarding;
+        return ClusterHealth.Of(raft.Config, context.Self, members).Stalls;
     }
 
-    private StallCause? CheckFollower(FollowerStatus follower, RaftStatus raft, Vitals? vitals)
+    private StallCause? CheckFollower(FollowerStatus follower, RaftStatus raft)
     {
         var failures = link.FailuresOf(follower.Id);
         var progress = _followers.Find(known => known.Id == follower.Id).Progress;
@@ -129,11 +143,7 @@ internal sealed class StallDetector(
         }
         else if (Responds(follower))
         {
-            var cause = progress.Update(follower, raft, failures, Now);
-            return vitals?.Stalls.CauseOf(follower.Id) == StallCause.Disk
-                || (cause == StallCause.Behind && vitals is { IsShortOfSpace: true })
-                ? StallCause.Disk
-                : cause;
+            return progress.Update(follower, raft, failures, Now);
         }
 
         progress.Reset(failures, Now);
@@ -149,8 +159,9 @@ internal sealed class StallDetector(
     // happened, because any of them may be the next leader.
     private bool CountFailedLeader(StallReport report)
     {
+        var canCommit = !report.BlocksQuorum || report.IsSlow;
         if (!report.Members.Any(member => HasBadLink(member.Id))
-            || (!report.BlocksQuorum && ClusterVitals.IsQuorum(core.Config.Config, id => !HasBadLink(id))))
+            || (canCommit && ClusterVitals.IsQuorum(core.Config.Config, id => !HasBadLink(id))))
         {
             return false;
         }

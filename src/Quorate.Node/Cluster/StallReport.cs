@@ -16,6 +16,9 @@ internal enum StallCause : byte
 
     /// <summary>It stores entries, but the large writes that it forwards do not reach the leader.</summary>
     Forwarding = 3,
+
+    /// <summary>Commits take seconds, because entries leave this leader or reach this follower too slowly.</summary>
+    Slow = 4,
 }
 
 /// <summary>A member that responds to heartbeats, but does not exchange all data with the leader.</summary>
@@ -29,16 +32,21 @@ internal readonly record struct StalledMember(NodeId Id, StallCause Cause)
             + "between them",
         StallCause.Forwarding => "cannot forward large writes to the leader; check the MTU and the firewalls between "
             + "them",
+        StallCause.Slow => "replicates so slowly that writes time out; check the bandwidth between the leader and its "
+            + "followers, and then the followers' disks",
         _ => "is far behind the leader, because it is still catching up or its network or disk is too slow",
     };
 }
 
 /// <summary>The stalled members that one member knows of. A leader reports all, and a follower only itself.</summary>
 /// <param name="Members">The stalled members.</param>
-/// <param name="BlocksQuorum">Whether the remaining members are too few to commit.</param>
+/// <param name="BlocksQuorum">Whether the remaining members are too few to commit, or too slow.</param>
 internal sealed record StallReport(IReadOnlyList<StalledMember> Members, bool BlocksQuorum)
 {
     public static readonly StallReport None = new([], BlocksQuorum: false);
+
+    /// <summary>Whether a quorum works, but commits too slowly.</summary>
+    public bool IsSlow => Members.Any(static member => member.Cause == StallCause.Slow);
 
     public StallCause? CauseOf(NodeId id)
     {

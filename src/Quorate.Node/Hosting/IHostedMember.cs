@@ -87,8 +87,8 @@ public interface IHostedMember
     internal CatchUp CatchUp => CatchUp.Done;
 
     /// <summary>
-    /// Whether the member receives no more entries, because it was removed or has lost state that it had acknowledged.
-    /// Cheap.
+    /// Whether the member is outside its cluster: it was removed, has lost state that it had acknowledged, or has an
+    /// <see cref="IdentityConflict"/>. Cheap.
     /// </summary>
     internal bool HasLeft => Status.NodeState is NodeState.Removed or NodeState.WentBack;
 

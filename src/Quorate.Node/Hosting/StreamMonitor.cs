@@ -102,7 +102,7 @@ internal sealed class StreamMonitor
         { NodeState: NodeState.Removed } => StreamEnd.Removed,
         { NodeState: NodeState.Unconfigured } => StreamEnd.Unconfigured,
         { NodeState: NodeState.WentBack } or { Corruption: not null } or { MissingPath: not null }
-            or { IsRejected: true } => StreamEnd.Withdrawn,
+            or { IsRejected: true } or { Conflict: not null } => StreamEnd.Withdrawn,
         _ => _member.IsCutOff ? StreamEnd.LinkStalled : null,
     };
 

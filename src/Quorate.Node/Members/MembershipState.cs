@@ -10,6 +10,7 @@ internal sealed class MembershipState(PeerNotes notes, StateInUse store)
 {
     private volatile Roster _roster = Roster.Empty;
     private volatile NodeState _state = NodeState.Starting;
+    private volatile bool _wasEmpty;
 
     /// <summary>The members of the current configuration.</summary>
     public Roster Roster
@@ -25,8 +26,15 @@ internal sealed class MembershipState(PeerNotes notes, StateInUse store)
     public NodeState State
     {
         get => _state == NodeState.Alone && HoldsData ? NodeState.AloneWithData : _state;
-        set => _state = value;
+        set
+        {
+            _wasEmpty |= value == NodeState.Alone;
+            _state = value;
+        }
     }
+
+    /// <summary>Whether this node has been an empty cluster of one at any time since startup.</summary>
+    public bool WasEmpty => _wasEmpty;
 
     /// <summary>
     /// Whether this member receives no more entries, because it was removed or has lost writes that it acknowledged.

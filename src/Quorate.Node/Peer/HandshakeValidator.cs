@@ -49,16 +49,16 @@ internal static class HandshakeValidator
     /// Checks a connection from a member's process while another process with that member id still seems connected.
     /// Either the member has restarted, or two processes are running on copies of its data directory.
     /// </summary>
-    public static HandshakeRejection? CheckSuccession(
-        PeerHello own, PeerHello other, PeerLink.Succession succession) => succession switch
+    public static HandshakeRejection? CheckSuccession(PeerHello own, PeerHello other, Succession succession) =>
+        succession switch
         {
-            PeerLink.Succession.Open => Reject(
+            Succession.Undecided => Reject(
                 RefusedBecause.EarlierProcess, $"{own} is still connected to an earlier process of {other}"),
-            PeerLink.Succession.IsYounger => Reject(
+            Succession.Twin => Reject(
                 RefusedBecause.Twin,
-                $"two processes are running as \"{other.Name}\" on copies of the same data directory. Stop the one "
-                + $"that started later, {other}; to make it a separate member, start it with --bootstrap never and a "
-                + "new --data-dir, then add it"),
+                $"two processes are running as \"{other.Name}\" on copies of the same data directory. Stop the "
+                + $"rejected one, which advertises \"{string.Join(',', other.PeerUrls)}\". To move the member, stop "
+                + "both, copy the directory again, and start only one. To clone a cluster, restore a backup"),
             _ => null,
         };
 

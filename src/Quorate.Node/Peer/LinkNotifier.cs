@@ -9,12 +9,14 @@ namespace Quorate.Node;
 internal sealed class LinkNotifier
 {
     private readonly Lock _gate = new();
-    private readonly Queue<Item> _items = new();
+    private readonly Queue<Action<IPeerSink>> _items = new();
     private bool _isDelivering;
 
-    public void AddUp(NodeId peer, PeerHello hello) => Add(new Item(peer, hello, Rejected: false));
+    public void AddUp(NodeId peer, PeerHello hello) => Add(sink => sink.LinkUp(peer, hello));
 
-    public void AddDown(NodeId peer, bool rejected) => Add(new Item(peer, null, rejected));
+    public void AddDown(NodeId peer, bool rejected) => Add(sink => sink.LinkDown(peer, rejected));
+
+    public void AddWentBack(NodeId peer) => Add(sink => sink.WentBack(peer));
 
     /// <summary>Delivers all queued notifications. Returns immediately if another thread is delivering them.</summary>
     public void Deliver(IPeerSink sink)
@@ -29,20 +31,13 @@ internal sealed class LinkNotifier
             _isDelivering = true;
         }
 
-        while (TryTake(out var item))
+        while (TakeNext() is { } notify)
         {
-            if (item.Hello is not null)
-            {
-                sink.LinkUp(item.Peer, item.Hello);
-            }
-            else
-            {
-                sink.LinkDown(item.Peer, item.Rejected);
-            }
+            notify(sink);
         }
     }
 
-    private void Add(Item item)
+    private void Add(Action<IPeerSink> item)
     {
         lock (_gate)
         {
@@ -50,14 +45,12 @@ internal sealed class LinkNotifier
         }
     }
 
-    private bool TryTake(out Item item)
+    private Action<IPeerSink>? TakeNext()
     {
         lock (_gate)
         {
-            _isDelivering = _items.TryDequeue(out item);
-            return _isDelivering;
+            _isDelivering = _items.TryDequeue(out var item);
+            return item;
         }
     }
-
-    private readonly record struct Item(NodeId Peer, PeerHello? Hello, bool Rejected);
 }

@@ -14,7 +14,7 @@ public sealed partial class PeerHub
         var own = _options.HelloTo(session.Dialed);
         var known = _options.KnownDirectory(hello.Member);
         HandshakeRejection? rejection;
-        PeerSession[] replaced = [];
+        PeerSession[] others = [];
         lock (_gate)
         {
             var link = Find(hello.Member);
@@ -22,9 +22,10 @@ public sealed partial class PeerHub
                 own, hello, known ?? link?.MetDirectory, _removed.Contains(hello.Member));
             if (rejection is null && link is not null)
             {
-                rejection = HandshakeValidator.CheckSuccession(
-                    own, hello, link.CheckSuccession(hello, _ticks, _options.SuccessionTicks));
-                replaced = rejection is null ? [.. link.WithOtherProcess(hello)] : [];
+                others = [.. link.WithOtherProcess(hello)];
+                var active = Array.Find(others, other => other.SilentTicks < _options.SuccessionTicks);
+                var succession = link.Arbiter.Check(hello, active, link.Info);
+                rejection = HandshakeValidator.CheckSuccession(own, hello, succession);
             }
 
             if (rejection is null && link is null && _links.Length >= _options.PeersMax)
@@ -34,9 +35,22 @@ public sealed partial class PeerHub
             }
         }
 
-        foreach (var earlier in replaced)
+        foreach (var other in others)
         {
-            earlier.End("replaced by a connection from a new process of that member");
+            if (rejection is null)
+            {
+                other.End("replaced by a connection from a new process of that member");
+            }
+            else if (rejection is { Because: RefusedBecause.EarlierProcess })
+            {
+                other.TrySend(RoundTripProbe.Challenge(hello.BootNonce).ToFrame());
+            }
+        }
+
+        if (rejection is { Because: RefusedBecause.ForeignCluster }
+            && _options.WipedNodeGuard?.OnForeignCall(own, hello) is { } conflict)
+        {
+            return new HandshakeRejection(RefusedBecause.ForeignCluster, conflict.Message);
         }
 
         if (rejection is { Because: RefusedBecause.ForeignCluster }
@@ -54,6 +68,15 @@ public sealed partial class PeerHub
         }
 
         return rejection;
+    }
+
+    /// <inheritdoc cref="ProcessArbiter.OnChallengeEchoed"/>
+    internal void OnChallengeEchoed(PeerSession session, RoundTripProbe echo)
+    {
+        lock (_gate)
+        {
+            Find(session.Hello!.Member)?.Arbiter.OnChallengeEchoed(echo.Timestamp);
+        }
     }
 
     /// <summary>The terms and indexes that this process has reported as durable, or found on disk at startup.</summary>
@@ -216,8 +239,14 @@ public sealed partial class PeerHub
                 // Do not log here. The node loop logs that this member has lost writes, with recovery instructions.
                 return;
             case RefusedBecause.WentBack:
-                EndLinks(session, "the peer has lost writes that it had acknowledged");
-                Sink.WentBack(session.Hello!.Member);
+                OnWentBack(session);
+                break;
+
+            // The peer may restart and forget this process, so it must stay away by itself. Only a peer that we have
+            // dialed is believed, because a caller may be a copy too.
+            case RefusedBecause.Twin when byPeer && session.IsDialed:
+                _twinConflict = new IdentityConflict("twin", rejection.Words);
+                Close();
                 break;
             case RefusedBecause.Twin when isNews && !byPeer:
                 LogDuplicate(session);
@@ -313,15 +342,27 @@ public sealed partial class PeerHub
         }
     }
 
-    private void EndLinks(PeerSession rejected, string why)
+    private void OnWentBack(PeerSession rejected)
     {
-        foreach (var session in SessionsWith(rejected.Hello!.Member))
+        var hello = rejected.Hello!;
+        foreach (var session in SessionsWith(hello.Member))
         {
-            if (session != rejected)
+            if (session != rejected && session.Hello?.BootNonce == hello.BootNonce)
             {
-                session.End(why);
+                session.End("the peer has lost writes that it had acknowledged");
             }
         }
+
+        // A process that is still connected has passed the same check, so its acknowledgements count.
+        lock (_gate)
+        {
+            if (Find(hello.Member) is not { IsUp: true })
+            {
+                _news.AddWentBack(hello.Member);
+            }
+        }
+
+        _news.Deliver(Sink);
     }
 
     private IEnumerable<PeerSession> SessionsWith(NodeId peer)

@@ -35,6 +35,7 @@ public sealed partial class PeerHub
     private bool _closed;
     private long _ticks;
     private ulong _twinReported;
+    private volatile IdentityConflict? _twinConflict;
 
     /// <summary>Creates an instance, which accepts no connections until <see cref="Listen"/> is called.</summary>
     public PeerHub(
@@ -55,6 +56,9 @@ public sealed partial class PeerHub
 
     /// <summary>The peer traffic metrics.</summary>
     public PeerMetrics Metrics { get; }
+
+    /// <inheritdoc cref="IdentityConflict"/>
+    internal IdentityConflict? Conflict => _twinConflict ?? _options.WipedNodeGuard?.Conflict;
 
     private IPeerSink Sink => _sink ?? throw new InvariantViolationException("a hub that is linked listens");
 
@@ -269,6 +273,7 @@ public sealed partial class PeerHub
         }
 
         _ticking.Clear();
+        _options.WipedNodeGuard?.Tick();
         EndFarewells();
         DialThoseDue();
         if (_ticks % _options.RedialTicksMax == 0)

@@ -62,6 +62,9 @@ public sealed class PeerHubOptions
     /// <inheritdoc cref="PeerHello.FeatureLevelMax"/>
     internal uint? FeatureLevelMax { get; init; }
 
+    /// <summary>Set if this node bootstraps a cluster of its own by default.</summary>
+    internal WipedNodeGuard? WipedNodeGuard { get; init; }
+
     /// <inheritdoc cref="PeerHello.Build"/>
     internal string Build { get; init; } = "";
 

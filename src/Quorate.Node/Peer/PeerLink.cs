@@ -22,9 +22,6 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
     private PeerSession? _current;
     private ulong _metProcess;
 
-    // A second process that claims to be this peer, and the tick at which it first connected.
-    private (ulong BootNonce, long Tick) _second;
-
     public NodeId Id { get; } = id;
 
     public PeerOutput Output { get; } = output;
@@ -45,6 +42,8 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
 
     /// <summary>The terms and indexes that the peer has reported to this process as durable.</summary>
     public Promises Promises { get; } = new();
+
+    public ProcessArbiter Arbiter { get; } = new();
 
     /// <summary>Tracks which dial failures have been logged.</summary>
     public DialFailures Trouble { get; } = trouble;
@@ -155,42 +154,6 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
             && session.Hello.BootNonce != hello.BootNonce);
 
     /// <summary>
-    /// Checks whether two processes are running as this peer, when a new one connects while the old one still appears
-    /// connected. Usually the old process has exited and its connection has not timed out yet. If the old process sends
-    /// more data, both are running.
-    /// </summary>
-    /// <param name="hello">The new process's Hello.</param>
-    /// <param name="now">The current tick.</param>
-    /// <param name="successionTicks">How long a process must be silent to be considered gone.</param>
-    public Succession CheckSuccession(PeerHello hello, long now, int successionTicks)
-    {
-        var others = WithOtherProcess(hello).ToArray();
-        if (others.Length == 0)
-        {
-            return Succession.Clear;
-        }
-
-        var silentTicks = others.Min(static session => session.SilentTicks);
-        if (silentTicks >= successionTicks)
-        {
-            return Succession.Clear;
-        }
-
-        if (_second.BootNonce != hello.BootNonce)
-        {
-            _second = (hello.BootNonce, now);
-        }
-
-        // Only data that arrived well after the new process connected proves that the old process is still running.
-        // Earlier data may already have been in flight.
-        var isHeardSince = now - silentTicks > _second.Tick + (successionTicks / 4);
-        return !isHeardSince ? Succession.Open
-            : hello.TicksRun > others.Max(static session => session.Hello!.TicksRun + (ulong)session.UpTicks)
-                ? Succession.IsOlder
-                : Succession.IsYounger;
-    }
-
-    /// <summary>
     /// Registers an established session. Returns the older session in the same direction that it replaces.
     /// </summary>
     public PeerSession? Enter(PeerSession session, PeerHello hello)
@@ -242,26 +205,6 @@ internal sealed class PeerLink(NodeId id, PeerOutput output, RedialTimer redial,
                 Failures.Lost + (session == _current ? 1 : 0),
                 Failures.TimedOut + (session.SilentTicks > silenceTicksMax ? 1 : 0));
         }
-    }
-
-    /// <summary>
-    /// Whether a connecting process is the only one running as this peer, and if not, which one is accepted.
-    /// </summary>
-    internal enum Succession
-    {
-        /// <summary>No other process is running as this peer. Any connections to an earlier process are dead.</summary>
-        Clear,
-
-        /// <summary>It is not yet known whether another process is running as this peer.</summary>
-        Open,
-
-        /// <summary>
-        /// Two processes run as this peer. The connecting one has been running longer, so it is accepted.
-        /// </summary>
-        IsOlder,
-
-        /// <summary>An older process is running, so the connecting one is rejected.</summary>
-        IsYounger,
     }
 
     private static uint LimitOf(PeerSession? session) =>

@@ -46,7 +46,7 @@ internal static partial class PeerLog
     [LoggerMessage(
         1211, LogLevel.Warning,
         "Peer \"{Peer}\" reports that another process, at {Remote}, is running as this member on a copy of its data "
-        + "directory. That process is rejected while this one runs; stop it.")]
+        + "directory. That process is rejected; stop it.")]
     public static partial void TwinSeen(this ILogger logger, string remote, string peer);
 
     [LoggerMessage(
@@ -57,4 +57,7 @@ internal static partial class PeerLog
 
     [LoggerMessage(1213, LogLevel.Information, "This member's clock agrees with the cluster time again.")]
     public static partial void ClockRecovered(this ILogger logger);
+
+    [LoggerMessage(1214, LogLevel.Information, "The other cluster no longer calls this node. Serving clients again.")]
+    public static partial void ForeignCallsEnded(this ILogger logger);
 }

@@ -404,6 +404,10 @@ internal sealed class PeerSession : IPeerConnectionHandler
             _hasEchoed = true;
             TrySend((probe with { IsEcho = true }).ToFrame());
         }
+        else if (probe is { IsEcho: true, IsChallenge: true })
+        {
+            _hub.OnChallengeEchoed(this, probe);
+        }
         else if (probe.IsEcho && _options.Stopwatch?.GetElapsedTime(probe.Timestamp) is { Ticks: >= 0 } elapsed)
         {
             _slowProbes = elapsed.TotalMilliseconds < SlowProbeMs ? 0 : Math.Min(_slowProbes + 1, SlowProbesMin);

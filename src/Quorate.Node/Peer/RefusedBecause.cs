@@ -48,7 +48,7 @@ public enum RefusedBecause : byte
     /// <summary>The member has lost acknowledged state, as detected by a peer or reported by itself.</summary>
     WentBack = 15,
 
-    /// <summary>Another process runs as this member, on a copy of its data directory, and has run longer.</summary>
+    /// <summary>Another process runs as this member, on a copy of its data directory.</summary>
     Twin = 16,
 
     /// <summary>The rejecting node is still connected to an earlier process of the same member; retry.</summary>

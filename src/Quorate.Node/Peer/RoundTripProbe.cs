@@ -9,6 +9,12 @@ namespace Quorate.Node;
 /// </summary>
 internal readonly record struct RoundTripProbe(bool IsEcho, long Timestamp)
 {
+    public bool IsChallenge => Timestamp < 0;
+
+    /// <summary>A probe that tests whether a peer still runs, now that another process claims its identity.</summary>
+    public static RoundTripProbe Challenge(ulong rivalNonce) =>
+        new(IsEcho: false, unchecked((long)rivalNonce) | long.MinValue);
+
     /// <summary>Returns false for a plain KeepAlive frame.</summary>
     public static bool TryRead(ReadOnlySpan<byte> body, out RoundTripProbe probe)
     {

@@ -80,6 +80,9 @@ public sealed record MemberStatus
     /// <summary>A path in the data directory that was deleted or replaced while the member ran, or null.</summary>
     internal string? MissingPath { get; init; }
 
+    /// <inheritdoc cref="IdentityConflict"/>
+    internal IdentityConflict? Conflict { get; init; }
+
     /// <summary>The members that do not keep up with the log, according to the leader.</summary>
     internal StallReport Stalls { get; init; } = StallReport.None;
 

@@ -45,6 +45,9 @@ internal sealed class LogWriter : ILogDiskListener, IDisposable
     /// <summary>Writes synced since the start of the process.</summary>
     public long Syncs => Interlocked.Read(ref _syncs);
 
+    /// <summary>Whether a write is in progress, or waits for a WAL segment.</summary>
+    public bool IsPending => Volatile.Read(ref _writing) || _noSpace;
+
     /// <summary>The size of the write that is in progress, or 0.</summary>
     public long WritingBytes => Volatile.Read(ref _writing) ? Volatile.Read(ref _submittedBytes) : 0;
 

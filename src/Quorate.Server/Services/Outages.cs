@@ -77,6 +77,7 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             "went_back",
             $"\"{status.Name}\" has lost writes that it had acknowledged (its data directory may be an old copy); to "
             + $"bring it back, {TypedCommand.StepsToBeReplaced(status.Name, settings)}"),
+        _ when status.Conflict is { } conflict => new Outage(conflict.Reason, conflict.Message),
         _ when status.Corruption is { } finding => new Outage(
             "corrupt",
             $"the state of \"{status.Name}\" is corrupt: {finding}; it is repaired automatically once a majority is "
@@ -88,28 +89,25 @@ internal sealed class Outages(IHostedMember member, MemberOptions settings, Func
             $"\"{status.Name}\" has damaged data and is waiting for a leader to restore it: start the other members; "
             + "if they cannot elect a leader, stop them, keep all data directories, and check each with `quorate db "
             + "verify DIR`"),
-        _ when status.Stalls.BlocksQuorum => OfStalls(status),
+        _ when status.Stalls.BlocksQuorum => new Outage(
+            "quorum_stalled",
+            "new entries cannot be replicated to a quorum: "
+            + string.Join("; ", status.Stalls.Members.Select(one => Describe(status, one)))),
         _ when status.Raft.Leader == NodeId.None || status.Raft.Leader == status.Raft.Self => WithoutQuorum(status),
         _ when member.DiskStall == DiskStall.Lasting => new Outage(
             ServingGate.DiskStalled.Reason,
             $"the disk of \"{status.Name}\" is stalled: check that disk, and use another member"),
-        _ => OfStalls(status),
+        _ => OfOwnLink(status),
     };
 
-    /// <summary>Diagnoses the stalls that make this member's writes fail, although its reads may succeed.</summary>
-    public static Outage? OfStalls(MemberStatus status)
-    {
-        return status.Stalls.BlocksQuorum
-            ? new Outage(
-                "quorum_stalled",
-                "new entries cannot be replicated to a quorum: "
-                + string.Join("; ", status.Stalls.Members.Select(Describe)))
-            : status.Stalls.CauseOf(status.Raft.Self) is { } cause and (StallCause.Link or StallCause.Forwarding)
-                ? new Outage(ServingGate.LinkStalled.Reason, Describe(new(status.Raft.Self, cause)))
-                : null;
+    /// <summary>Diagnoses a stalled link that makes this member's writes fail while those of others succeed.</summary>
+    public static Outage? OfOwnLink(MemberStatus status) => !status.Stalls.BlocksQuorum
+        && status.Stalls.CauseOf(status.Raft.Self) is { } cause and (StallCause.Link or StallCause.Forwarding)
+            ? new Outage(ServingGate.LinkStalled.Reason, Describe(status, new(status.Raft.Self, cause)))
+            : null;
 
-        string Describe(StalledMember one) => $"\"{LeaderInfo.NameOf(status, one.Id)}\" {one.Description}";
-    }
+    private static string Describe(MemberStatus status, StalledMember one) =>
+        $"\"{LeaderInfo.NameOf(status, one.Id)}\" {one.Description}";
 
     // A member whose own disk is low is not the cause while the alarm is that of the quota.
     private static string? FindFullDisk(MemberStatus status) =>

@@ -42,7 +42,8 @@ internal static class ServingGate
     public static Failure? CheckServing(this IHostedMember member)
     {
         var catchUp = member.CatchUp;
-        if (catchUp == CatchUp.Done && !member.HasLeft)
+        var hasLeft = member.HasLeft;
+        if (catchUp == CatchUp.Done && !hasLeft)
         {
             return null;
         }
@@ -51,7 +52,7 @@ internal static class ServingGate
         {
             NodeState.Removed => Failures.Of(RefusalReason.Removed),
             NodeState.Unconfigured => Failures.Of(RefusalReason.Unconfigured),
-            NodeState.WentBack => Failures.Of(RefusalReason.NoLeader),
+            _ when hasLeft => Failures.Of(RefusalReason.NoLeader),
             _ => CatchUpFailures.Of(catchUp),
         };
     }

@@ -77,6 +77,30 @@ public sealed class ClusterStatusTests : IAsyncLifetime
         Assert.Matches($"{title}: .* n3 gets no data", check.Out);
     }
 
+    [Theory]
+    [InlineData("n3", "disk", 1, "^degraded\nQuorum at risk: 2 of 3")]
+    [InlineData("n1", "slow", 6, "^unwritable\nQuorum stalled")]
+    public async Task Full_follower_counts_once_and_a_slow_leader_stalls_the_quorum(
+        string name, string cause, int exitCode, string pattern)
+    {
+        _fields[0] = $"\"stalled\":[{{\"id\":\"{name}\",\"cause\":\"{cause}\"}}],";
+        _fields[2] = "\"noSpace\":true,";
+
+        var run = await RunAsync("--check");
+
+        Assert.Matches(pattern, run.Out);
+        Assert.Equal(exitCode, run.ExitCode);
+    }
+
+    [Fact]
+    public async Task Check_reports_two_followers_that_do_not_reach_each_other()
+    {
+        _fields[0] = "\"connected\":[\"n2\",\"n3\"],";
+        _fields[1] = _fields[2] = "\"connected\":[\"n1\"],";
+
+        Assert.Matches("^degraded\n.* n2 and n3 cannot reach each other", (await RunAsync("--check")).Out);
+    }
+
     [Fact]
     public async Task Members_without_their_files_do_not_count_as_up_while_there_is_no_leader()
     {
@@ -229,6 +253,8 @@ public sealed class ClusterStatusTests : IAsyncLifetime
 
         Assert.Equal((1, 6, 6), (one.ExitCode, two.ExitCode, all.ExitCode));
         Assert.StartsWith("""{"health":"degraded","problems":["Quorum at risk""", one.Out);
+        Assert.Contains("quorate member remove n3", one.Out);
+        Assert.DoesNotContain("member remove", two.Out);
     }
 
     [Theory]

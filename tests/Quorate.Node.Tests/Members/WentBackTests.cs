@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Quorate.Raft;
+using Quorate.Storage;
 
 namespace Quorate.Node.Tests.Members;
 
@@ -111,16 +112,8 @@ public sealed class WentBackTests
         original.Start();
         cluster.UntilSettled();
 
-        var twin = cluster.Add(4);
-        twin.PutDisk(copy);
+        var twin = AddCopy(cluster, 4, original.Name, copy);
         twin.Loggers = _logs[3];
-        twin.Options = new MemberOptions
-        {
-            Name = original.Name,
-            DataDirectory = TestNode.Path,
-            InitialCluster = [],
-            SegmentBytes = 64 * 1024,
-        };
         twin.Start();
         Array.ForEach(_logs, log => log.Clear());
         cluster.Tick(1000);
@@ -132,13 +125,94 @@ public sealed class WentBackTests
         Assert.Contains("two processes are running as", _logs[3].LinesFrom(LogLevel.Information)[0]);
         Assert.Equal(NodeState.Member, original.Member.Status().NodeState);
 
-        // Once the original process stops, the process on the copied directory may take its place. That is safe because
-        // the copy has every entry that the original acknowledged.
+        // The copy was started too early for a move, and can take the original's place after a restart.
         original.Stop();
         cluster.Tick(300);
+        Assert.True(twin.Member.HasLeft);
+        twin.Stop();
+        twin.Start();
         cluster.Write(leader, "after");
         cluster.UntilSettled();
         Assert.True(twin.Holds("after"));
+    }
+
+    [Fact]
+    public void Copies_of_a_majority_stay_out_while_every_original_restarts()
+    {
+        using var cluster = ThreeWithLogs();
+        cluster.Write(cluster.UntilLed(), "before");
+        TestNode[] originals = [.. cluster.Running];
+        var copies = Array.ConvertAll(originals[..2], n => AddCopy(cluster, n.Number + 3, n.Name, n.CopyDisk()));
+        Array.ForEach(copies, static copy => copy.Start());
+        cluster.Tick(10);
+
+        Array.ForEach(originals, static node => node.Stop());
+        foreach (var node in originals.Reverse())
+        {
+            node.Start();
+            cluster.Tick(300);
+            Assert.All(copies, static copy => Assert.Empty(copy.Member.Status().Connected));
+        }
+
+        cluster.Write(cluster.Leader, "after");
+        cluster.Until(() => originals.All(static node => node.Holds("after")));
+    }
+
+    [Fact]
+    public void Copy_that_has_run_longer_does_not_displace_the_process_at_the_recorded_address()
+    {
+        using var cluster = ThreeWithLogs();
+        cluster.UntilSettled();
+        var original = cluster.Follower;
+        TestNode[] originals = [.. cluster.Running];
+        Array.ForEach(originals, static node => node.Stop());
+        var copy = AddCopy(cluster, 4, original.Name, original.CopyDisk());
+        copy.Start();
+        cluster.Tick(1000);
+        copy.IsPaused = true;
+        Array.ForEach(originals, static node => node.Start(node.Url));
+        cluster.Tick(5);
+
+        copy.IsPaused = false;
+        cluster.Tick(500);
+
+        Assert.Equal("twin", copy.Member.Status().Conflict?.Reason);
+        Assert.False(original.Member.HasLeft);
+    }
+
+    [Fact]
+    public void Rejecting_an_outdated_copy_does_not_disturb_the_real_member()
+    {
+        using var cluster = ThreeWithLogs();
+        var leader = cluster.UntilSettled();
+        var real = cluster.Follower;
+        var old = AddCopy(cluster, 4, real.Name, real.CopyDisk());
+        cluster.Write(leader, "later");
+        real.Stop();
+        old.Start();
+        cluster.Until(() => old.Member.NodeState == NodeState.WentBack);
+        real.Start();
+        _logs[real.Number - 1].Clear();
+
+        cluster.Tick(1000);
+
+        Assert.Empty(_logs[real.Number - 1].LinesFrom(LogLevel.Warning));
+        cluster.Running.Except([leader, real, old]).Single().Stop();
+        cluster.Write(leader, "needs the real member");
+    }
+
+    private static TestNode AddCopy(TestCluster cluster, int number, string name, MemoryFileSystem disk)
+    {
+        var copy = cluster.Add(number);
+        copy.PutDisk(disk);
+        copy.Options = new MemberOptions
+        {
+            Name = name,
+            DataDirectory = TestNode.Path,
+            InitialCluster = [],
+            SegmentBytes = 64 * 1024,
+        };
+        return copy;
     }
 
     private static bool IsAboutLess(string line) =>

@@ -15,6 +15,7 @@ public sealed class PeerHubSuccessionTests
         _network.Tick(300, one, before);
 
         // Simulate a power failure: the old process stops running without closing its connections.
+        _network.Connections[0].Dialer.Handler = null;
         var after = Process(boot: 11, one);
         _network.Tick(5, one, after);
         Assert.DoesNotContain("n1 up", after.News);
@@ -27,7 +28,7 @@ public sealed class PeerHubSuccessionTests
     }
 
     [Fact]
-    public void Newer_process_with_the_same_member_id_is_rejected_until_the_older_one_exits()
+    public void Newer_process_with_the_same_member_id_stays_rejected_after_the_older_one_exits()
     {
         var one = new HubMember(_network, 1);
         var older = Process(boot: 10, one);
@@ -42,7 +43,40 @@ public sealed class PeerHubSuccessionTests
 
         older.Hub.Close();
         _network.Tick(200, one, younger);
-        Assert.Equal(["n1 up"], younger.News);
+        Assert.Empty(younger.News);
+    }
+
+    [Fact]
+    public void Twin_is_rejected_even_if_the_original_exits_before_its_second_call()
+    {
+        var one = new HubMember(_network, 1);
+        var older = Process(boot: 10, one);
+        one.Link.SetPeers([older.Info]);
+        _network.Tick(310, one, older);
+        var younger = Process(boot: 11, one, "http://copy:2380");
+        _network.Tick(1, one, older, younger);
+
+        older.Hub.Close();
+        _network.Tick(200, one, younger);
+
+        Assert.Empty(younger.News);
+    }
+
+    [Fact]
+    public void Late_data_from_an_exited_process_does_not_make_its_successor_a_twin()
+    {
+        var one = new HubMember(_network, 1);
+        var before = Process(boot: 10, one);
+        _network.Tick(300, one, before);
+
+        // The old process receives nothing any more, but its keep-alives still arrive.
+        _network.Connections[0].Dialer.Handler = null;
+        var after = Process(boot: 11, one);
+        _network.Tick(150, one, before, after);
+        Assert.Empty(after.News);
+
+        _network.Tick(300, one, after);
+        Assert.Equal(["n1 up"], after.News);
     }
 
     [Fact]

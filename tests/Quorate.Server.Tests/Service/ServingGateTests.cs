@@ -69,6 +69,21 @@ public sealed class ServingGateTests
     }
 
     [Theory]
+    [InlineData(nameof(StallCause.Disk), true, HttpStatusCode.OK)]
+    [InlineData(nameof(StallCause.Link), true, HttpStatusCode.OK)]
+    [InlineData(nameof(StallCause.Link), false, HttpStatusCode.ServiceUnavailable)]
+    public async Task Stalled_member_is_unready_only_if_the_others_can_write(
+        string cause, bool blocksQuorum, HttpStatusCode expected)
+    {
+        await using var api = await ApiUnderTest.StartAsync();
+        var self = new StalledMember(api.Member.Status.Raft.Self, Enum.Parse<StallCause>(cause));
+
+        api.Member.Status = api.Member.Status with { Stalls = new([self], blocksQuorum) };
+
+        Assert.Equal(expected, (await api.GetAsync("/readyz")).Status);
+    }
+
+    [Theory]
     [InlineData(RefusedBecause.OtherDirectory, true, true)]
     [InlineData(RefusedBecause.OtherDirectory, false, false)]
     [InlineData(RefusedBecause.Unconfigured, false, false)]

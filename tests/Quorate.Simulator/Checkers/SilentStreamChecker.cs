@@ -91,8 +91,10 @@ internal sealed class SilentStreamChecker : IWatchOwner
     private void CheckMembership()
     {
         var member = _host.Member;
-        var isGone = member != _member || member.Corruption is not null || _host.Status.IsRejected || member.IsCutOff
-            || member.NodeState is NodeState.Removed or NodeState.WentBack or NodeState.Unconfigured;
+        var status = _host.Status;
+        Demand(status.Conflict?.Reason != "twin", "is the real member, but was rejected as a twin");
+        var isGone = member != _member || member.Corruption is not null || status.IsRejected || member.IsCutOff
+            || member.HasLeft || member.NodeState == NodeState.Unconfigured;
         Demand(!isGone || HasEnded(_stream), "is no active member and keeps a stream open");
         if (HasEnded(_stream))
         {

@@ -18,6 +18,7 @@ internal sealed class SimCluster : IDisposable
     private readonly Administrator _administrator;
     private readonly Relocator _relocator;
     private readonly Restorer _restorer;
+    private readonly DirectoryCopies _copies;
     private readonly LateLeader _lateLeader;
     private readonly LogLoss _logLoss;
     private readonly AbandonedLeases _abandonedLeases;
@@ -70,6 +71,7 @@ internal sealed class SimCluster : IDisposable
         Upgrader = new Upgrader(this, _random.Fork("upgrader"));
         _relocator = new Relocator(this, _random.Fork("relocator"));
         _restorer = new Restorer(this, _random.Fork("restorer"));
+        _copies = new DirectoryCopies(this, _random.Fork("copies"));
         _lateLeader = new LateLeader(this, _random.Fork("late leader"));
         _logLoss = new LogLoss(this, _random.Fork("log loss"));
         Corrupter = new Corrupter(this, _random.Fork("corrupter"));
@@ -203,6 +205,7 @@ internal sealed class SimCluster : IDisposable
             Upgrader.Begin();
             _relocator.Begin();
             _restorer.Begin();
+            _copies.Begin();
             _lateLeader.Begin();
             _logLoss.Begin();
             Corrupter.Begin();
@@ -244,6 +247,7 @@ internal sealed class SimCluster : IDisposable
     /// <summary>Frees the memory of processes that are still running.</summary>
     public void Dispose()
     {
+        _copies.Dispose();
         foreach (var node in Nodes)
         {
             node.Dispose();

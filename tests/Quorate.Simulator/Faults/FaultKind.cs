@@ -170,4 +170,6 @@ internal enum FaultKind
     LargePacketsLost,
     ConnectionStalled,
     BandwidthShared,
+    DirectoryCopied,
+    TwinRejected,
 }

@@ -41,6 +41,11 @@ internal sealed class SeedPlan
             kinds.UnionWith([FaultKind.LargePacketsLost, FaultKind.ConnectionStalled, FaultKind.BandwidthShared]);
         }
 
+        if (random.Fork("copies").Chance(workload.CopyChance))
+        {
+            kinds.Add(FaultKind.DirectoryCopied);
+        }
+
         FaultKinds = kinds;
         Spares = random.Fork("spares").Below(3) + 1;
         WatchClients = workload.WatchClients ?? random.Fork("watch clients").Below(4);

@@ -126,8 +126,11 @@ internal sealed class Workload
     /// <summary>The probability that a seed has links that work only in part.</summary>
     public double PartialChance { get; init; }
 
+    /// <summary>The probability that a seed starts <see cref="DirectoryCopies"/>.</summary>
+    public double CopyChance { get; init; }
+
     public static Workload Swarm { get; } =
-        new() { OddChance = 0.25, RotChance = 0.3, DistantChance = 0.15, PartialChance = 0.25 };
+        new() { OddChance = 0.25, RotChance = 0.3, DistantChance = 0.15, PartialChance = 0.25, CopyChance = 0.5 };
 
     /// <summary>Loads a workload, or returns false with an error message.</summary>
     public static bool TryLoad(string name, out Workload workload, out string error)

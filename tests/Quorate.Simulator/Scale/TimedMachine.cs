@@ -45,6 +45,8 @@ internal sealed class TimedMachine : ISimHost, ILogDisk
 
     public SimProcess Process { get; } = new();
 
+    public long DiskHangsUntilUs { get; set; }
+
     public bool IsPaused => false;
 
     public bool IsDark => false;
@@ -60,7 +62,7 @@ internal sealed class TimedMachine : ISimHost, ILogDisk
     public void FrameLeaves(ReadOnlySpan<byte> body) =>
         _sentAtUs = Math.Max(_sentAtUs, _events.Now) + (8.0 * body.Length / _site.Megabits);
 
-    public void Submit(DiskWrite write) => _events.After(_site.SyncUs, () =>
+    public void Submit(DiskWrite write) => _events.At(Math.Max(_events.Now, DiskHangsUntilUs) + _site.SyncUs, () =>
     {
         DiskWrite.Run(write);
         _log!.Written(write);

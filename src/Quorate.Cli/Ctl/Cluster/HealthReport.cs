@@ -2,6 +2,7 @@ using Quorate.Cli.Ctl.Printing;
 using Quorate.Cli.Errors;
 using Quorate.Cli.Text;
 using Quorate.Client.Admin;
+using Quorate.Node;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
@@ -26,7 +27,7 @@ internal sealed class HealthReport
             .. from quorum in survey.Quorums where quorum.HasQuorum && quorum.IsDegraded select quorum.Verdict,
             .. survey.ListFaults.Select(fault => fault.Message),
             .. from node in survey.Nodes
-               from problem in node.HasFailed ? [node.Fault!.Message] : FindProblems(node.Status, now)
+               from problem in node.HasFailed ? [DescribeFailure(node)] : FindProblems(node.Status, now)
                select $"{(node.Name is "" ? node.Endpoint : node.Name)}: {problem}",
         ];
         (_health, ExitCode) = outages is not [] ? ("unwritable", ExitCodes.NoQuorum)
@@ -68,17 +69,18 @@ internal sealed class HealthReport
                 + "See docs/troubleshooting/troubleshooting.md#puts-are-rejected.";
         }
 
-        if ((following is not [] && following.All(IsStopped)) || survey.Quorums.Any(LacksWorkingVoters))
+        if (following is not [] && following.All(static status => status.NoSpace || status.Corrupt))
         {
             yield return "Too many members have a full disk or corrupt data.";
         }
-
-        bool LacksWorkingVoters(QuorumReport quorum) => quorum.Up >= quorum.Needed && quorum.Up - quorum.Needed
-            < survey.Nodes.Count(node => node.Quorum == quorum && !node.Member!.IsLearner && IsStopped(node.Status));
-
-        static bool IsStopped(NodeStatus? status) =>
-            status is { Leader.Name: [_, ..] } and ({ NoSpace: true } or { Corrupt: true });
     }
+
+    // Adding a voter beside a dead one raises the quorum, so one more failure would still stop the cluster.
+    private static string DescribeFailure(NodeReport node) =>
+        node is { Quorum.HasQuorum: true, Member.IsLearner: false, IsAliveIndirectly: false, IsUnstarted: false }
+            ? $"{node.Fault!.Message.TrimEnd('.')}. If it is gone for good, run `quorate member remove "
+                + $"{TypedCommand.Word(node.Name)}` before a replacement joins under a new name"
+            : node.Fault!.Message;
 
     private static IEnumerable<string> FindProblems(NodeStatus? status, DateTimeOffset now)
     {

@@ -1,33 +1,39 @@
 using Quorate.Cli.Text;
 using Quorate.Client.Admin;
+using Quorate.Node;
+using Quorate.Raft;
 
 namespace Quorate.Cli.Ctl.Cluster;
 
 /// <summary>Whether a cluster has a quorum, and which members are down or stalled.</summary>
 internal sealed class QuorumReport
 {
+    private readonly List<NodeReport> _members;
+    private readonly IReadOnlyList<StalledMemberStatus> _reported;
     private readonly bool _isLeaderUnreachable;
-    private readonly int _stalledVoters;
+    private readonly bool _isStalled;
 
     /// <param name="members">One report for each member.</param>
     public QuorumReport(IReadOnlyList<NodeReport> members)
     {
+        _members = [.. members];
         var leader = members.Where(member => member.Status?.Role == "leader").MaxBy(member => member.Status!.Term)
             ?? members.FirstOrDefault(member => member.IsLeaderIndirectly);
-        var voters = members.Where(member => !member.Member!.IsLearner).ToArray();
-        (Leader, _isLeaderUnreachable) = (leader?.Name, leader is { Status: null });
+        Leader = leader?.Name;
+        _isLeaderUnreachable = leader is { Status: null };
         var witness = leader?.Status ?? members.Select(member => member.Status)
             .FirstOrDefault(status => leader is not null && status?.Leader?.Name == leader.Name);
-        Stalled = [.. witness?.Stalled.Where(one => members.Any(m => m.Name == one.Name && IsUp(m))) ?? []];
-        _stalledVoters = voters.Count(voter => Stalled.Any(one => one.Name == voter.Name && one.Cause != "forwarding"));
-        (Voters, Up) = (voters.Length, voters.Count(IsUp) - _stalledVoters);
-        Down = [.. members.Where(member => !IsUp(member) && !member.IsUnstarted).Select(member => member.Name)];
+        _reported = witness?.Stalled ?? [];
 
-        // If the cluster has a leader, a member that reports no leader is partitioned, so it counts as down. So does
-        // one without its files, which no longer votes.
-        bool IsUp(NodeReport member) => member.IsAliveIndirectly
-            || (member.Status is { FilesMissing: false } status
-                && (leader is null || !string.IsNullOrEmpty(status.Leader?.Name)));
+        var voters = _members.FindAll(static member => !member.Member!.IsLearner);
+        var config = new ClusterConfig(voters.Select(IdOf));
+        var health = ClusterHealth.Of(config, IdOf(leader), [.. members.Where(IsUp).Select(FactsOf)]);
+        Voters = voters.Count;
+        Up = health.Working.Count(config.IsVoter);
+        _isStalled = health.Stalls.BlocksQuorum && voters.Count(IsUp) >= Needed;
+        Down = [.. members.Where(member => !IsUp(member) && !member.IsUnstarted).Select(member => member.Name)];
+        Stalled = [.. health.Stalls.Members.Select(Describe)];
+        BrokenLinks = [.. health.BrokenLinks.Select(pair => $"{NameOf(pair.Item1)} and {NameOf(pair.Item2)}")];
     }
 
     public string? Leader { get; }
@@ -45,22 +51,25 @@ internal sealed class QuorumReport
     /// <summary>The members that are up, but do not keep up with the log.</summary>
     public IReadOnlyList<StalledMemberStatus> Stalled { get; }
 
-    /// <summary>Whether any member is down or stalled.</summary>
-    public bool IsDegraded => Down.Count + Stalled.Count > 0;
+    /// <summary>The pairs of members that reach the leader but not each other, as in "n2 and n3".</summary>
+    public IReadOnlyList<string> BrokenLinks { get; }
+
+    /// <summary>Whether any member or link is down or stalled.</summary>
+    public bool IsDegraded => Down.Count + Stalled.Count + BrokenLinks.Count > 0;
 
     // If we cannot reach the leader but a follower still reports it, assume that there is a quorum. A leader without a
     // quorum would have stepped down.
-    public bool HasQuorum => Leader is not null && (Up >= Needed || (_isLeaderUnreachable && !IsStalled));
+    public bool HasQuorum => Leader is not null && !_isStalled && (Up >= Needed || _isLeaderUnreachable);
 
     /// <summary>The machine-readable state.</summary>
-    public string State => HasQuorum ? "ok" : IsStalled ? "stalled" : Up >= Needed ? "no-leader" : "lost";
+    public string State => HasQuorum ? "ok" : _isStalled ? "stalled" : Up >= Needed ? "no-leader" : "lost";
 
     /// <summary>A one-line summary for the user.</summary>
     public string Verdict
     {
         get
         {
-            var title = !HasQuorum ? (IsStalled ? "Quorum stalled" : Up >= Needed ? "No leader" : "Quorum lost")
+            var title = !HasQuorum ? (_isStalled ? "Quorum stalled" : Up >= Needed ? "No leader" : "Quorum lost")
                 : Up == Needed && Up < Voters && !_isLeaderUnreachable ? "Quorum at risk"
                 : "Quorum OK";
             var count = $"{Up} of {Plural.Of(Voters, "voter")} {(Up == 1 ? "is" : "are")} up ({Needed} needed)";
@@ -68,9 +77,38 @@ internal sealed class QuorumReport
             var down = Down.Count == 0 ? ""
                 : $"; {(_isLeaderUnreachable ? "down or not reachable from here" : "down")}: {string.Join(", ", Down)}";
             var stalled = string.Concat(Stalled.Select(one => $" {one.Name} {one.Description}."));
-            return TerminalText.Escape($"{title}: {count}{leader}{down}.{stalled}");
+            var links = string.Concat(BrokenLinks.Select(pair => $" {pair} cannot reach each other."));
+            return TerminalText.Escape($"{title}: {count}{leader}{down}.{stalled}{links}");
         }
     }
 
-    private bool IsStalled => Up < Needed && Up + _stalledVoters >= Needed;
+    // If the cluster has a leader, a member that reports no leader is partitioned, so it counts as down. So does one
+    // without its files, which no longer votes.
+    private bool IsUp(NodeReport member) => member.IsAliveIndirectly
+        || (member.Status is { FilesMissing: false } status
+            && (Leader is null || !string.IsNullOrEmpty(status.Leader?.Name)));
+
+    // Any distinct ids will do, so they are the positions in the list.
+    private NodeId IdOf(NodeReport? member) => new((ulong)(_members.FindIndex(one => one == member) + 1));
+
+    private string NameOf(NodeId id) => _members[(int)id.Value - 1].Name;
+
+    private StalledMemberStatus? FindReported(string name) => _reported.FirstOrDefault(one => one.Name == name);
+
+    private MemberFacts FactsOf(NodeReport member) => new(IdOf(member))
+    {
+        CannotStore = member.Status is { NoSpace: true, Leader.Name: [_, ..] },
+        Progress = FindReported(member.Name) switch
+        {
+            null => null,
+            { Cause: var text } when Enum.TryParse(text, ignoreCase: true, out StallCause cause) => cause,
+            _ => StallCause.Behind,
+        },
+        Connected = member is { Member.IsLearner: false, Status.Connected: [_, ..] names }
+            ? [.. _members.Where(other => names.Contains(other.Name)).Select(IdOf)]
+            : null,
+    };
+
+    private StalledMemberStatus Describe(StalledMember member) => FindReported(NameOf(member.Id))
+        ?? new() { Name = NameOf(member.Id), Cause = "disk", Description = member.Description };
 }

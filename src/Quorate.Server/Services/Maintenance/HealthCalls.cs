@@ -61,7 +61,9 @@ internal sealed class HealthCalls(IHostedMember member, Outages outages, Supervi
                 return FindReadFailure(allowsStartup: check == HealthCheck.Liveness);
             case HealthCheck.LinearizableRead when member.CheckStall() is { } stalled:
                 return outages.Explain(stalled).Message;
-            case HealthCheck.LinearizableRead when Outages.OfStalls(member.Status) is { } outage:
+            case HealthCheck.LinearizableRead when member.Status.Conflict is { } conflict:
+                return conflict.Message;
+            case HealthCheck.LinearizableRead when Outages.OfOwnLink(member.Status) is { } outage:
                 return outage.Words;
             case HealthCheck.LinearizableRead:
                 return Failures.Of(await member.ReadIndexAsync(timeout)) is { } rejected
@@ -103,7 +105,7 @@ internal enum HealthCheck
     /// </summary>
     Liveness,
 
-    /// <summary>A linearizable read, which needs a quorum, succeeds, and writes are not stalled.</summary>
+    /// <summary>A linearizable read, which needs a quorum, succeeds, and this member is not stalled.</summary>
     LinearizableRead,
 
     /// <summary>The member is a voter.</summary>

@@ -46,12 +46,14 @@ export function assess({ self, members, leader, alarms }) {
   const distant = members.find(({ isUp, status }) => !isUp && status?.role === 'leader' && status.term >= self.term);
   if (tolerates < 0 && distant) return danger('Isolated', `this node cannot reach the leader, ${distant.label}`);
   const stalled = members.filter((member) => member.isUp && member.stall);
+  if (stalled.some(({ stall }) => stall?.cause === 'slow')) return danger('Stalled', 'commits take several seconds');
   if (tolerates < 0 && stalled.length > 0) {
     return danger('Stalled', `${up} of ${voters} voters store new entries, ${needed} needed`);
   }
 
   if (tolerates < 0) return danger('No quorum', `${up} of ${voters} voters reachable, ${needed} needed`);
   if (!leader) return danger('No leader', 'writes wait until an election succeeds');
+  if (self.trouble && members.length === 1) return danger('Unavailable', 'this node does not accept writes');
   if (alarms.some(({ alarm }) => alarm === 'CORRUPT')) return danger('Alarm', 'data corruption was detected');
   if (alarms.length > 0) return danger('Alarm', 'out of space, so puts are rejected');
   if (down.length > 0) {

@@ -1,0 +1,68 @@
+namespace Quorate.Node;
+
+/// <summary>Whether a connecting process is accepted as its member.</summary>
+internal enum Succession
+{
+    /// <summary>It is accepted, and the connections to any other process of that member must be closed.</summary>
+    Accepted,
+
+    /// <summary>Another process is connected, and it is not known yet whether that one is still running.</summary>
+    Undecided,
+
+    /// <summary>It has run at the same time as the member's real process.</summary>
+    Twin,
+}
+
+/// <summary>
+/// Chooses between processes that claim to be the same peer; see docs/raft/went-back.md. Guarded by the
+/// <c>PeerHub</c> lock.
+/// </summary>
+internal sealed class ProcessArbiter
+{
+    private const int RivalsMax = 8;
+
+    private readonly List<Rival> _rivals = [];
+
+    /// <summary>Decides about a process. If that is undecided, the caller must challenge the connected one.</summary>
+    /// <param name="hello">The connecting process's Hello.</param>
+    /// <param name="connected">A session on which another process of that member has recently sent data.</param>
+    /// <param name="member">The member's entry in the configuration.</param>
+    public Succession Check(PeerHello hello, PeerSession? connected, MemberInfo? member)
+    {
+        var rival = _rivals.Find(known => known.BootNonce == hello.BootNonce);
+        if (rival is { Overlaps: true, IsPreferred: false })
+        {
+            return Succession.Twin;
+        }
+
+        if (connected is null || rival is { Overlaps: true })
+        {
+            _rivals.RemoveAll(known => known == rival);
+            return Succession.Accepted;
+        }
+
+        if (rival is null)
+        {
+            var connectedRank = RankOf(connected.Hello!, connected.UpTicks);
+            _rivals.Add(new Rival(hello.BootNonce, IsPreferred: RankOf(hello, 0).CompareTo(connectedRank) > 0));
+            _rivals.RemoveRange(0, Math.Max(0, _rivals.Count - RivalsMax));
+        }
+
+        return Succession.Undecided;
+
+        (bool HasRecordedUrl, ulong Uptime) RankOf(PeerHello process, int ticksSince) =>
+            (member?.PeerUrls.Any(process.PeerUrls.Contains) == true, process.TicksRun + (ulong)ticksSince);
+    }
+
+    /// <summary>
+    /// Called when the connected process has echoed a challenge. Unlike other data, which a slow link may deliver long
+    /// after its sender has exited, that proves that both processes ran at once.
+    /// </summary>
+    public void OnChallengeEchoed(long value) =>
+        _rivals.Find(rival => RoundTripProbe.Challenge(rival.BootNonce).Timestamp == value)?.Overlaps = true;
+
+    private sealed record Rival(ulong BootNonce, bool IsPreferred)
+    {
+        public bool Overlaps { get; set; }
+    }
+}

@@ -1,0 +1,76 @@
+using Microsoft.Extensions.Logging;
+
+namespace Quorate.Node;
+
+/// <summary>
+/// Detects that a new cluster of one is really a member that has lost its data directory: its old peers still dial it
+/// under its name. Thread-safe.
+/// </summary>
+/// <param name="options">The member's settings.</param>
+/// <param name="startedEmpty">Returns whether the store has been empty at some time since startup.</param>
+/// <param name="logger">Logs the end of a conflict. Its start is logged as a rejected handshake.</param>
+internal sealed class WipedNodeGuard(MemberOptions options, Func<bool> startedEmpty, ILogger logger)
+{
+    // In election timeouts. Peers redial once in each, but may try other addresses in between.
+    private const int CallGapMax = 10;
+
+    // In election timeouts. A client may write before the first call arrives. Later, a store with data is established.
+    private const int NewAgeMax = 30;
+
+    private readonly Lock _gate = new();
+    private volatile IdentityConflict? _conflict;
+    private long _ticks;
+    private long _calledAt;
+
+    /// <summary>Set while the calls continue.</summary>
+    public IdentityConflict? Conflict => _conflict;
+
+    /// <summary>Records the Hello of another cluster's member. Returns the conflict that it shows, or null.</summary>
+    public IdentityConflict? OnForeignCall(PeerHello own, PeerHello caller)
+    {
+        if (caller.State != NodeState.Member || caller.ExpectedName != own.Name
+            || caller.ExpectedDirectory == own.DirectoryId)
+        {
+            return null;
+        }
+
+        lock (_gate)
+        {
+            var isNew = _conflict is not null || (startedEmpty() && _ticks < NewAgeMax * options.ElectionTicks);
+            var isSuspect = own.State == NodeState.Alone || (own.State == NodeState.AloneWithData && isNew);
+            if (!isSuspect)
+            {
+                return null;
+            }
+
+            _calledAt = _ticks;
+            _conflict = new IdentityConflict("directory_lost", Describe(own, caller));
+            return _conflict;
+        }
+    }
+
+    public void Tick()
+    {
+        lock (_gate)
+        {
+            _ticks++;
+            if (_conflict is null || _ticks - _calledAt < CallGapMax * options.ElectionTicks)
+            {
+                return;
+            }
+
+            _conflict = null;
+        }
+
+        logger.ForeignCallsEnded();
+    }
+
+    private static string Describe(PeerHello own, PeerHello caller)
+    {
+        var preparation = own.State == NodeState.Alone ? "" : $"{TypedCommand.SetDataAside}; then ";
+        return $"\"{own.Name}\" has started a new cluster, but \"{caller.Name}\" still dials it as a member of another "
+            + "one, so it has probably lost its data directory and serves no clients. To rejoin, "
+            + $"{preparation}run `{TypedCommand.Replace(own.Name, own.PeerUrls)}` against \"{caller.Name}\". To "
+            + "start over with the new cluster, stop the old members";
+    }
+}
