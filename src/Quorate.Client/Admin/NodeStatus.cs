@@ -110,7 +110,7 @@ public sealed record NodeStatus
     /// <summary>The size of the store in bytes, including history.</summary>
     public long StateBytes { get; init; }
 
-    /// <summary>The part of <see cref="StateBytes"/> that is compacted as soon as a write needs the space.</summary>
+    /// <summary>The part of <see cref="StateBytes"/> that is sure to be compacted if writes need space.</summary>
     public long FreeableBytes { get; init; }
 
     /// <summary>The store size at which puts are rejected; null if there is no quota.</summary>

@@ -23,6 +23,9 @@ internal static class SpacePolicy
     /// <summary>A step is 1/16 of a resource. Less history than that is not worth a compaction.</summary>
     public const int StepShare = 16;
 
+    // A store with less live data counts as this large, so that releasing its few locks is no mass delete.
+    private const long LiveBytesMin = 512 << 10;
+
     public static List<SpaceAction> Decide(SpaceUsage usage)
     {
         var (budget, root) = (usage.Budget, usage.Budget.Root);
@@ -161,9 +164,10 @@ internal static class SpacePolicy
 
         // The same history takes less memory than quota, so convert by proportion.
         var most = (long)((double)budget.Of(use.Resource).FreeableBytes * (history - kept) / history);
+        var live = Math.Max(budget.Root.Stats.LiveBytes, LiveBytesMin);
         var amount = new HistoryAmount(Math.Min(use.Need, most), most, use.LargeRevisionBytes)
         {
-            DeletedMax = use.CanWait ? SmallPartOf(history) : null,
+            DeletedMax = use.CanWait ? SmallPartOf(Math.Min(history, live)) : null,
         };
         return Relieve(budget, amount, new(use.Resource, member));
     }

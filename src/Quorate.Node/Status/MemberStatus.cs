@@ -48,7 +48,7 @@ public sealed record MemberStatus
     /// </summary>
     public long StateBytes { get; init; }
 
-    /// <summary>The part of <see cref="StateBytes"/> that is compacted as soon as a write needs the space.</summary>
+    /// <summary>The part of <see cref="StateBytes"/> that is sure to be compacted if writes need space.</summary>
     internal long FreeableBytes { get; init; }
 
     /// <summary>The state size at which this member rejects puts; null for no quota.</summary>

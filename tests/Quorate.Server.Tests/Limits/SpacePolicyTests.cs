@@ -77,6 +77,7 @@ public sealed class SpacePolicyTests : IApplySink, IDisposable
 
     [Theory]
     [InlineData(2, true, "all: 38 for Quota")]
+    [InlineData(4, true, "all: 2 for Quota")]
     [InlineData(8, true, "all: 2 for Quota")]
     [InlineData(8, false, "all: 2 for Disk")]
     public void Precaution_keeps_many_keys_that_were_deleted_one_by_one_beside_overwrites(
